@@ -112,7 +112,10 @@ class ConvergenceWatch:
         self._slots: dict[str, Slot] = {}  # task id -> its slot
         self._by_node: dict[str, dict[Slot, None]] = {}  # slots that have something on a node
         self._dirty: dict[Slot, None] = {}
+        self._unsettled: dict[Slot, None] = {}  # touched before the last answer, which did not depend on them
+        self._wrong_slot: Slot | None = None  # one that keeps its service from being fine
         self._check: dict[Watched, None] = {}
+        self._recount: dict[Watched, None] = {}  # services of which a slot was judged anew
         self._led = False
         self._wrong = 0  # services that are not as they shall be
         self.handlers: Handlers = {
@@ -146,9 +149,12 @@ class ConvergenceWatch:
     @property
     def converged(self) -> bool:
         """Is all as it shall be now?"""
-        if self._dirty or self._check:
-            self._settle()
         self._led = self.leadership.leader != ""
+        self._unsettled.update(self._dirty)
+        self._dirty.clear()
+        if not self._check and self._is_still_wrong():
+            return False
+        self._settle()
         return not self._wrong and self._led and self.roles.agreed
 
     def reasons(self) -> list[str]:
@@ -294,18 +300,35 @@ class ConvergenceWatch:
         self.unplaced.pop(recorded.event.task, None)
 
     # -- looking again at what was touched --
+    def _is_still_wrong(self) -> bool:
+        """One wrong slot is answer enough: while thousands of tasks start, the others can be judged later."""
+        if self._wrong_slot is not None and self._wrong_slot not in self._unsettled:
+            return True
+        self._wrong_slot = None
+        while self._unsettled and self._wrong_slot is None:
+            self._settle_slot(self._unsettled.popitem()[0])
+        return self._wrong_slot is not None
+
+    def _settle_slot(self, slot: Slot) -> None:
+        service = slot.service
+        state, why, extra = self._judge(slot)
+        service.extra += extra - slot.extra
+        service.counts[slot.state] -= 1
+        service.counts[state] += 1
+        slot.state, slot.why, slot.extra = state, why, extra
+        self._recount[service] = None
+        if state == WRONG and service.event is not None and not service.event.ends_alone:
+            self._wrong_slot = slot
+
     def _settle(self) -> None:
-        while self._dirty:
-            slot, _ = self._dirty.popitem()
-            service = slot.service
-            state, why, extra = self._judge(slot)
-            service.extra += extra - slot.extra
-            service.counts[slot.state] -= 1
-            service.counts[state] += 1
-            slot.state, slot.why, slot.extra = state, why, extra
-            self._check[service] = None
-        while self._check:
-            service, _ = self._check.popitem()
+        self._wrong_slot = None
+        for slots in (self._unsettled, self._dirty):
+            while slots:
+                self._settle_slot(slots.popitem()[0])
+        self._recount.update(self._check)
+        self._check.clear()
+        while self._recount:
+            service, _ = self._recount.popitem()
             fine = _fine(service)
             self._wrong += service.fine - fine
             service.fine = fine
