@@ -8,7 +8,7 @@ that last wrote the object; `created_at` and `updated_at` are simulated microsec
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import field
 from typing import Any, NamedTuple, Self
 
@@ -34,18 +34,19 @@ from .specs import (
 from .states import IssuanceState, NodeRole, NodeState, PublishState, TaskState, UpdateState
 from .values import Micros
 
-Copier = Callable[[Any, Any], None]
-_COPIERS: dict[type, Copier] = {}
 
-
-def _copier(cls: Any) -> Copier:
-    """Copies every field from one object to another: straight-line code, generated once for each class."""
-    body = "\n".join(f"    new.{name} = old.{name}" for name in cls.__slots__)
-    scope: dict[str, Any] = {}
-    exec(f"def copy(old, new):\n{body}", scope)
-    copier: Copier = scope["copy"]
-    _COPIERS[cls] = copier
-    return copier
+def _evolver(cls: Any) -> Any:
+    """`evolve` as straight-line code for one class, with a parameter for each field."""
+    lines = [
+        f"def evolve(self, {''.join(f'{name}=_same, ' for name in cls.__slots__)}**_unknown):",
+        "_made = _new(self.__class__)",
+        *(f"_made.{name} = self.{name} if {name} is _same else {name}" for name in cls.__slots__),
+        "if _unknown: raise AttributeError(f'{type(self).__name__} has no field {min(_unknown)!r}')",
+        "return _made",
+    ]
+    scope: dict[str, Any] = {"_same": object(), "_new": object.__new__}
+    exec("\n ".join(lines), scope)
+    return scope["evolve"]
 
 
 class Evolving:
@@ -54,13 +55,9 @@ class Evolving:
     __slots__ = ()
 
     def evolve(self, **changes: Any) -> Self:
-        """Raises AttributeError where there is no such field."""
-        cls = type(self)
-        new = cls.__new__(cls)
-        (_COPIERS.get(cls) or _copier(cls))(self, new)
-        for name, value in changes.items():
-            setattr(new, name, value)
-        return new
+        """Raises AttributeError where there is no such field. The first call puts the class's own in its place."""
+        type(self).evolve = _evolver(type(self))  # type: ignore[method-assign]
+        return self.evolve(**changes)
 
 
 @dataclass(slots=True)

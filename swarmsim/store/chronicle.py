@@ -37,6 +37,7 @@ from .actions import CREATE, REMOVE, UPDATE, Change
 from .memory_store import MemoryStore, SlotKey, slot_key
 
 _MODE = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
+_STATES = {state.value: state for state in TaskState}
 DEFAULT_DELAY: Micros = 5 * SECOND
 DEFAULT_STOP_GRACE: Micros = 10 * SECOND
 DEFAULT_MONITOR: Micros = 5 * SECOND
@@ -62,15 +63,16 @@ class Chronicle:
         cause = out.cause
         told = []
         for change in changes:
-            out.cause = change.cause or cause
-            told.append(change._replace(cause=out.emit(self._event(index, change, component))))
-            if change.kind is CREATE and type(change.new) is Task and change.new.spec.container.secrets:
-                out.emit(SecretsUsed(change.new.id, tuple(s.name for s in change.new.spec.container.secrets)))
-            key = (type(change.new), change.new.id)
-            if change.kind is REMOVE:
+            kind, old, new, own_cause = change
+            out.cause = own_cause or cause
+            told.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
+            if kind is CREATE and type(new) is Task and new.spec.container.secrets:
+                out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))
+            key = (type(new), new.id)
+            if kind is REMOVE:
                 self._told.pop(key, None)
             else:
-                self._told[key] = change.new
+                self._told[key] = new
         out.cause = told[-1].cause if told else cause
         return told
 
@@ -129,11 +131,11 @@ class Chronicle:
             task.service_name,
             task.slot,
             self._task_generation.get(task.id, 1),
-            change.kind.name,
+            change.kind._name_,  # `name` is looked up in Python
             component,
             old.status.state if old is not None and change.kind is not CREATE else None,
-            TaskState(status.state),
-            TaskState(task.desired_state),
+            _STATES[status.state],
+            _STATES[task.desired_state],
             task.node_id,
             status.message,
             status.err,

@@ -83,7 +83,7 @@ class MemoryStore:
     def apply(self, actions: Iterable[Action], index: int, version: int | None = None) -> list[Change]:
         """Apply the actions of the entry at `index`; returns the changes in order. Watchers are told the `version`."""
         assert index > self.index, f"the store went back: {self.index} -> {index}"
-        changes = [self._apply_one(a.kind, a.new, a.cause) for a in actions]
+        changes = [self._apply_one(kind, new, cause) for kind, new, cause in actions]
         self.index = index
         if self.watchers:
             self.watchers.publish(changes, version)
@@ -97,12 +97,12 @@ class MemoryStore:
                 del table[new.id]
                 self._unindex(old)
             return Change(kind, old, old or new, cause)
-        if old is not None:
-            self._reindex(old, new)
-        else:
+        if old is None:
             self._index(new)
+        elif type(new) is not Task or old.node_id != new.node_id:
+            self._reindex(old, new)
         table[new.id] = new
-        return Change(kind, old, new, cause)
+        return tuple.__new__(Change, (kind, old, new, cause))  # in half the time of `Change(…)`
 
     def _index(self, obj: Any) -> None:
         if type(obj) is Task:
@@ -125,11 +125,8 @@ class MemoryStore:
                 del names[key]
 
     def _reindex(self, old: Any, new: Any) -> None:
-        if type(new) is Task:
-            if old.node_id != new.node_id:
-                self._unindex(old)
-                self._index(new)
-        elif type(new) in self._names and old.name != new.name:
+        """A task has got a node, or something else may have got a name."""
+        if type(new) is Task or (type(new) in self._names and old.name != new.name):
             self._unindex(old)
             self._index(new)
 

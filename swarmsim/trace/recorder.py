@@ -15,6 +15,7 @@ from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
 from typing import Any, NamedTuple, get_type_hints
 
+from ..api.states import TaskState
 from ..api.values import Micros
 from . import events as catalogue
 
@@ -74,7 +75,11 @@ def _field(hint: Any, value: str) -> str:
         return f"{{'null' if {value} is None else {value}}}"
     if hint == tuple[str, ...]:
         return f"[{{c(map(s, {value}))}}]"
-    return f"{{d(p({value}))}}"
+    if hint == tuple[int, ...]:
+        return f"[{{c(map(str, {value}))}}]"
+    if hint == TaskState | None:
+        return f"{{'null' if {value} is None else s({value}._name_)}}"
+    return f"{{'[]' if {value} == () else d(p({value}))}}"
 
 
 _FORMATTERS: dict[type, Callable[[Recorded, Any], str]] = {}
@@ -116,7 +121,7 @@ class Trace:
         """Stamp and keep `event`; returns its `seq`."""
         events = self.events
         seq = len(events) + 1
-        recorded = Recorded(seq, at, cause, event)
+        recorded = tuple.__new__(Recorded, (seq, at, cause, event))  # in half the time of `Recorded(…)`
         events.append(recorded)
         self._digest = None
         for listener in self.listeners:
@@ -191,6 +196,9 @@ class Trace:
         return self._digest
 
     def _without_gossip(self) -> Iterator[Recorded]:
+        if {type(recorded.event) for recorded in self.events}.isdisjoint(catalogue.BY_GOSSIP):
+            yield from self.events
+            return
         numbers = [0]  # by seq; what gossip brought has the number of its cause
         last = 0
         for _, at, cause, event in self.events:

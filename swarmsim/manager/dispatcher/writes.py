@@ -56,7 +56,8 @@ def status_change(task_id: str, status: TaskStatus, cause: int, leader: str) -> 
         if task is None or status.state < task.status.state:
             return
         known = task.status
-        if status.evolve(applied_at=known.applied_at, applied_by=known.applied_by) == known:
+        repeated = status.state == known.state
+        if repeated and status.evolve(applied_at=known.applied_at, applied_by=known.applied_by) == known:
             return
         applied = status.evolve(applied_by=leader, applied_at=tx.now)
         tx.update(task.evolve(status=applied), cause=cause)
