@@ -14,14 +14,13 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from ..api import task_state
 from ..api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from ..api.health import Health, health_check
 from ..api.objects import Task, TaskStatus
 from ..api.states import TaskState
 from ..machine import Micros, Outbox
 from . import mounts, runtimes
-
-S = TaskState
 
 #: daemon/cluster/executor/container: a container with a service binding leaves the load balancers this long
 #: before it is stopped.
@@ -81,50 +80,50 @@ def do(
     state = status.state
     if task.spec.runtime is not None:
         step = runtimes.advance(task, state)
-        operation.waits = step is None and state == S.RUNNING  # for the attachment's end
+        operation.waits = step is None and state == task_state.RUNNING  # for the attachment's end
         return None if step is None else Step(*step)
     wrong = mounts.refused(task.spec.container.mounts)
     if wrong:
         step = runtimes.resolve(state, wrong)
         return None if step is None else Step(*step)
     try:
-        if task.desired_state >= S.SHUTDOWN:
-            return None if state >= S.COMPLETE else (yield from _shut_down(task, binding, out))
-        if state > task.desired_state or state > S.RUNNING:
+        if task.desired_state >= task_state.SHUTDOWN:
+            return None if state >= task_state.COMPLETE else (yield from _shut_down(task, binding, out))
+        if state > task.desired_state or state > task_state.RUNNING:
             return None
         return (yield from _advance(task, state, binding, operation, out))
     except ContainerError as error:
-        failed = S.REJECTED if state < S.STARTING else S.FAILED
+        failed = task_state.REJECTED if state < task_state.STARTING else task_state.FAILED
         return Step(failed, status.message, error.text, error.exit_code)
 
 
 def _advance(
     task: Task, state: TaskState, binding: Binding, operation: Operation, out: Outbox
 ) -> Generator[Any, Any, Step | None]:
-    if state <= S.ASSIGNED:  # whatever is desired: taking it on is part of making its controller (`Resolve`)
-        return Step(S.ACCEPTED, "accepted")
-    if state == S.ACCEPTED:
-        return Step(S.PREPARING, "preparing") if state < task.desired_state else None
-    if state == S.PREPARING:
+    if state <= task_state.ASSIGNED:  # whatever is desired: taking it on is part of making its controller (`Resolve`)
+        return Step(task_state.ACCEPTED, "accepted")
+    if state == task_state.ACCEPTED:
+        return Step(task_state.PREPARING, "preparing") if state < task.desired_state else None
+    if state == task_state.PREPARING:
         operation.waits = True
         yield from _await_attachments(task, binding, operation, out)
         yield from _await_volumes(task, binding, operation, out)
         if operation.cancelled:
             return None
         yield out.execute(Prepare(task))
-        return Step(S.READY, "prepared")
-    if state == S.READY:
-        return Step(S.STARTING, "starting") if state < task.desired_state else None
-    if state == S.STARTING:
+        return Step(task_state.READY, "prepared")
+    if state == task_state.READY:
+        return Step(task_state.STARTING, "starting") if state < task.desired_state else None
+    if state == task_state.STARTING:
         if (yield out.execute(Start(task))) != STARTED_BEFORE:
             operation.waits = True
             yield from _while_healthy(task, Health.STARTING, binding, operation, out)
-        return Step(S.RUNNING, "started")
-    assert state == S.RUNNING, f"no step from {state.name}"
+        return Step(task_state.RUNNING, "started")
+    assert state == task_state.RUNNING, f"no step from {state.name}"
     operation.waits = True
     yield from _while_healthy(task, Health.HEALTHY, binding, operation, out)
     yield from _ended_well(task, "", out)
-    return Step(S.COMPLETE, "finished", exit_code=0)
+    return Step(task_state.COMPLETE, "finished", exit_code=0)
 
 
 def _while_healthy(
@@ -189,7 +188,7 @@ def shut_down(task: Task, binding: Binding, out: Outbox) -> Generator[Any, Any, 
 
 def remove(task: Task, status: TaskStatus, binding: Binding, out: Outbox) -> Generator[Any, Any, None]:
     """The managers deleted the task: it is shut down, if need be, and what is left of it goes (`Remove`)."""
-    if status.state < S.COMPLETE:
+    if status.state < task_state.COMPLETE:
         yield from shut_down(task, binding, out)
     if has_binding(task):
         binding.remove(task, out)
@@ -199,5 +198,5 @@ def remove(task: Task, status: TaskStatus, binding: Binding, out: Outbox) -> Gen
 def _shut_down(task: Task, binding: Binding, out: Outbox) -> Generator[Any, Any, Step]:
     code = yield from shut_down(task, binding, out)
     if code == 0 and task.spec.container.behaviour.on_stop == "complete":
-        return Step(S.COMPLETE, "finished", exit_code=0)
-    return Step(S.SHUTDOWN, "shutdown", exit_code=code)
+        return Step(task_state.COMPLETE, "finished", exit_code=0)
+    return Step(task_state.SHUTDOWN, "shutdown", exit_code=code)

@@ -12,8 +12,8 @@ from collections.abc import Callable, Generator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..api import task_state
 from ..api.objects import Task, TaskStatus
-from ..api.states import TaskState
 from ..machine import Micros, Outbox
 from ..trace.events import TaskAccepted
 from .controller import RETRY_DELAY, Binding, DeadlineExceeded, Operation, Step, do, has_binding, remove
@@ -120,10 +120,10 @@ class Worker:
         state = step.state
         managed.status = TaskStatus(state, step.message, step.err, out.now, step.exit_code)
         self._save(managed, out)
-        if state == TaskState.ACCEPTED:
+        if state == task_state.ACCEPTED:
             out.emit(TaskAccepted(out.address.node, managed.task.id, managed.task.name))
-        elif state == TaskState.RUNNING and has_binding(managed.task):
+        elif state == task_state.RUNNING and has_binding(managed.task):
             self._binding.activate(managed.task, out)
-        elif state > TaskState.RUNNING and has_binding(managed.task):
+        elif state > task_state.RUNNING and has_binding(managed.task):
             self._binding.remove(managed.task, out)
         self._report(managed.task.id, managed.status, out)

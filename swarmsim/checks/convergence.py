@@ -18,8 +18,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ..api import task_state
 from ..api.constraints import ConstraintError, Subject, matches, parse_constraints
-from ..api.states import Availability, NodeState, TaskState, UpdateState
+from ..api.states import Availability, NodeState, UpdateState
 from ..api.values import Micros
 from ..history.members import Members
 from ..trace.events import (
@@ -247,19 +248,19 @@ class ConvergenceWatch:
             slot.refused = ""
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
-        if e.now > TaskState.RUNNING:
+        if e.now > task_state.RUNNING:
             slot.left = True
             if e.error:
                 slot.failure = f"{e.now.name}: {e.error}"
-            if e.now is TaskState.COMPLETE and e.iteration is not None:
+            if e.now is task_state.COMPLETE and e.iteration is not None:
                 slot.done = e.iteration
-        if e.action == "REMOVE" and e.now < TaskState.RUNNING and e.desired <= TaskState.RUNNING:
+        if e.action == "REMOVE" and e.now < task_state.RUNNING and e.desired <= task_state.RUNNING:
             slot.service.lost = e.name
-        if e.action != "REMOVE" and e.now < TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
+        if e.action != "REMOVE" and e.now < task_state.RUNNING and e.desired >= task_state.SHUTDOWN:
             slot.service.unheard[e.task] = e
         else:
             slot.service.unheard.pop(e.task, None)
-        if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
+        if e.action == "REMOVE" or e.desired >= task_state.SHUTDOWN:
             slot.tasks.pop(e.task, None)
             self.unplaced.pop(e.task, None)
         else:
@@ -373,9 +374,9 @@ class ConvergenceWatch:
     def _why_not(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
         """What is wrong with the one task of a slot; "" where nothing is."""
         paused = service.mode == "global" and self._is_paused(slot.key)
-        if paused and task.now < TaskState.ASSIGNED:
+        if paused and task.now < task_state.ASSIGNED:
             return ""  # no task starts there
-        if task.now is not TaskState.RUNNING:
+        if task.now is not task_state.RUNNING:
             return self._state_said(slot, service, task)
         if task.template != service.template and not paused:
             return OUTDATED
@@ -391,16 +392,16 @@ class ConvergenceWatch:
     def _state_said(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
         state = task.now.name
         words = self.unplaced.get(task.task) or task.error
-        if task.now is TaskState.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
+        if task.now is task_state.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
             # scheduler.go `noSuitableNode`: such a task is not queued again, until another manager leads.
             state += " and will not be tried again, for its service has changed since"
-        elif task.now < TaskState.RUNNING and task.desired is TaskState.READY:
+        elif task.now < task_state.RUNNING and task.desired is task_state.READY:
             state += ", to start later"
         elif task.node and not self._ready(task.node):
             state += f" on {task.node}, which is {self._node_said(task.node)}"
             if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` hears of no nodes
                 state += ", and a job waits for its node"
-        if task.now < TaskState.RUNNING and slot.failure:
+        if task.now < task_state.RUNNING and slot.failure:
             words = words or f"the one before was {slot.failure}"
         return f"its task is {state}" + (f": {words}" if words else "")
 
@@ -419,7 +420,7 @@ class ConvergenceWatch:
             return ""
         wanted = [task for slot in service.slots.values() for task in slot.tasks.values()]
         for task in (*wanted, *service.unheard.values()):
-            if task.template != event.template or task.now >= TaskState.RUNNING:
+            if task.template != event.template or task.now >= task_state.RUNNING:
                 continue
             where = ""
             if task.task in self.unplaced:

@@ -9,6 +9,7 @@ slots, deleted services); and the reaper, which notes what was not assigned when
 
 from __future__ import annotations
 
+from ..api import task_state
 from ..api.states import TRANSITIONS, Component, TaskState
 from ..api.values import Micros
 from ..trace.events import StoreTurnedBack, TaskChanged
@@ -17,7 +18,7 @@ from .verdict import Broken, Handlers, Verdict, judged
 
 MAX_VIOLATIONS = 10
 
-_NEVER_RAN_OR_ENDED = frozenset(s for s in TaskState if s < TaskState.ASSIGNED or s > TaskState.RUNNING)
+_NEVER_RAN_OR_ENDED = frozenset(s for s in TaskState if s < task_state.ASSIGNED or s > task_state.RUNNING)
 #: Who creates tasks, and who deletes them in which states (orchestrators delete dead slots even while they run).
 CREATORS = frozenset({Component.ORCHESTRATOR})
 DELETERS: dict[Component, frozenset[TaskState]] = {
@@ -56,7 +57,7 @@ class TaskTransitions:
         if e.action == "UPDATE":
             wrong = self._update(e)
             self._tasks[e.task] = (e.now, e.desired)
-            if e.now < TaskState.ASSIGNED and e.desired > TaskState.RUNNING:
+            if e.now < task_state.ASSIGNED and e.desired > task_state.RUNNING:
                 self._noted[e.task] = None
         elif e.action == "CREATE":
             wrong = self._create(e)
@@ -74,7 +75,7 @@ class TaskTransitions:
             return f"the id {e.task} is used a second time"
         if not e.service:
             return f"{_who(e)} created it for no service"
-        if e.component not in CREATORS or e.now is not TaskState.NEW:
+        if e.component not in CREATORS or e.now is not task_state.NEW:
             return f"{_who(e)} created a task in {e.now.name}"
         return ""
 
@@ -88,11 +89,11 @@ class TaskTransitions:
         if e.now is not was:
             if e.now < was:
                 return f"its state went back from {was.name} to {e.now.name} ({_who(e)})"
-            if e.now is TaskState.REMOVE:
+            if e.now is task_state.REMOVE:
                 return f"{_who(e)} observed it in REMOVE, which is only ever desired"
             if (was, e.now) not in TRANSITIONS[e.component]:
                 return f"{_who(e)} moved it from {was.name} to {e.now.name}, which is not its own"
-            if TaskState.ASSIGNED <= e.now < TaskState.REJECTED and not e.node and e.now is not TaskState.SHUTDOWN:
+            if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:
                 return f"it is {e.now.name} without a node"
         if e.desired < desired:
             return f"its desired state went back from {desired.name} to {e.desired.name} ({_who(e)})"

@@ -10,6 +10,7 @@ from bisect import bisect_right
 from collections.abc import Callable
 from typing import NamedTuple
 
+from ..api import task_state
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
 from ..trace.events import (
@@ -162,9 +163,9 @@ class Service:
                 if count is None:
                     count = self.tasks_in[state] = StepFunction(0)
                 count.put(at, count.now + change)
-                if state is TaskState.RUNNING:
+                if state is task_state.RUNNING:
                     self.listed.put(at, count.now)
-        if now is TaskState.COMPLETE and e.iteration is not None and self.event is not None:
+        if now is task_state.COMPLETE and e.iteration is not None and self.event is not None:
             if e.iteration == self.event.iteration:
                 self.completed.put(at, self.completed.now + 1)
 
@@ -176,7 +177,7 @@ class Service:
             self._slots.pop(name, None)
 
     def _wait(self, at: Micros, e: TaskChanged) -> None:
-        pending = e.now < TaskState.ASSIGNED and is_wanted(e)
+        pending = e.now < task_state.ASSIGNED and is_wanted(e)
         known = self._waiting.get(e.task)
         if known is not None and (not pending or known[1] != e.error):
             del self._waiting[e.task]
@@ -198,7 +199,7 @@ class Service:
 
 def is_wanted(e: TaskChanged | None) -> bool:
     """Is the task in the store, and shall it go on?"""
-    return e is not None and e.action != "REMOVE" and e.desired < TaskState.SHUTDOWN
+    return e is not None and e.action != "REMOVE" and e.desired < task_state.SHUTDOWN
 
 
 class Services:
@@ -251,7 +252,7 @@ class Services:
     def _task(self, recorded: Recorded) -> None:
         """A task that shall stop before it was healthy is never put into the load balancers."""
         e: TaskChanged = recorded.event
-        if e.desired >= TaskState.SHUTDOWN:
+        if e.desired >= task_state.SHUTDOWN:
             self._unproven.pop(e.task, None)
 
     def _dropped(self, recorded: Recorded) -> None:

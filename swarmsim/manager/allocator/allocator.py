@@ -11,9 +11,9 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Mapping
 from typing import Any, NamedTuple
 
+from ...api import task_state
 from ...api.messages import Committed
 from ...api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
-from ...api.states import TaskState
 from ...api.values import Micros
 from ...machine import Address, Handler, Machine, Outbox
 from ...store import MemoryStore, Transaction
@@ -109,7 +109,7 @@ class Allocator(Machine):
         yield from self._allocate_nodes(list(self.store.nodes), out.cause, out)
         yield from self._allocate_services(dict.fromkeys(self.store.services, out.cause), 0, out)
         for task in self.store.tasks.values():
-            if task.status.state < TaskState.PENDING:
+            if task.status.state < task_state.PENDING:
                 self._pending_tasks[task.id] = out.cause
         yield from self._commit_event(out)
 
@@ -123,7 +123,7 @@ class Allocator(Machine):
         for service in self.store.services.values():
             self.networks.restore_service(service)
         for task in self.store.tasks.values():
-            if task.status.state <= TaskState.RUNNING:
+            if task.status.state <= task_state.RUNNING:
                 self._restore_attachments(("task", task.id), task.networks)
                 self._place_on_node(task)
 
@@ -335,7 +335,7 @@ class Allocator(Machine):
             if latest is None:
                 return
             task = latest
-        if removed or task.status.state > TaskState.RUNNING:
+        if removed or task.status.state > task_state.RUNNING:
             self._forget_task(task, cause)
             gone = self._on_node.pop(task.id, None)
             if (gone is not None and self._leave_node(*gone)) or (task.node_id and self._node_lacks(task.node_id)):
@@ -343,7 +343,7 @@ class Allocator(Machine):
             return
         if task.node_id and (self._place_on_node(task) or self._node_lacks(task.node_id)):
             todo.append((self._node_changed, task.node_id, cause))
-        if task.status.state >= TaskState.PENDING:
+        if task.status.state >= task_state.PENDING:
             self._pending_tasks.pop(task.id, None)
             self.unallocated_tasks.pop(task.id, None)
         else:
@@ -473,8 +473,8 @@ class Allocator(Machine):
         def change(tx: Transaction) -> None:
             now: Task = _existing(tx, Task, booking.task.id)
             status = now.status
-            if status.state < TaskState.PENDING:
-                status = status.evolve(state=TaskState.PENDING, message=ALLOCATED_MESSAGE, timestamp=out.now)
+            if status.state < task_state.PENDING:
+                status = status.evolve(state=task_state.PENDING, message=ALLOCATED_MESSAGE, timestamp=out.now)
             tx.update(now.evolve(networks=booking.networks, endpoint=booking.endpoint, status=status), booking.cause)
 
         return change

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from ...api import task_state
 from ...api.ids import new_id
 from ...api.objects import Node, Service, Task
 from ...api.specs import Replicated
-from ...api.states import TaskState
 from ...machine import Outbox
 from ...store import MemoryStore, Transaction
 from ...store.actions import REMOVE, Change
@@ -71,7 +71,7 @@ class ReplicatedOrchestrator(EventLoop):
 
     def _note_task(self, change: Change) -> None:
         task: Task = change.new
-        if task.desired_state > TaskState.RUNNING:
+        if task.desired_state > task_state.RUNNING:
             return
         if change.kind is not REMOVE:
             self._check_task(task, change.cause)
@@ -82,9 +82,9 @@ class ReplicatedOrchestrator(EventLoop):
 
     def _check_task(self, task: Task, cause: int) -> None:
         """A wanted task that ended, or stands where no task may, is to be restarted (tasks.go `handleTaskChange`)."""
-        if task.desired_state > TaskState.RUNNING:
+        if task.desired_state > task_state.RUNNING:
             return
-        if task.status.state <= TaskState.RUNNING:
+        if task.status.state <= task_state.RUNNING:
             if not task.node_id or not is_invalid(self.store.nodes.get(task.node_id)):
                 return
         if is_replicated(self.store.services.get(task.service_id)):
@@ -95,7 +95,7 @@ class ReplicatedOrchestrator(EventLoop):
         if change.kind is not REMOVE and not is_invalid(node):
             return
         for task in self.store.tasks_on_node(node.id):
-            if task.desired_state <= TaskState.RUNNING and is_replicated(self.store.services.get(task.service_id)):
+            if task.desired_state <= task_state.RUNNING and is_replicated(self.store.services.get(task.service_id)):
                 self._to_restart.setdefault(task.id, change.cause)
 
     # -- working --
@@ -115,7 +115,7 @@ class ReplicatedOrchestrator(EventLoop):
 
         def service_of(tx: Transaction, task: Task) -> Service | None:
             service: Service | None = tx.get(Service, task.service_id)
-            return service if task.desired_state <= TaskState.RUNNING and is_replicated(service) else None
+            return service if task.desired_state <= task_state.RUNNING and is_replicated(service) else None
 
         waiting, self._to_restart = self._to_restart, {}
         told: list[tuple[int, Any]] = []
@@ -142,7 +142,7 @@ class ReplicatedOrchestrator(EventLoop):
             yield from self.updates.update(service, order[: mode.replicas], out)
             surplus = [task for slot in order[mode.replicas :] for task in slot]
             changes = _deletions(dead, cause)
-            changes += [move_to(task.id, TaskState.REMOVE, cause) for task in surplus]
+            changes += [move_to(task.id, task_state.REMOVE, cause) for task in surplus]
             yield from write(changes, cause, out)
         else:
             yield from write(_deletions(dead, cause), cause, out)

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
+from ...api import task_state
 from ...api.constraints import Constraint, ConstraintError, node_matches, parse_constraints
 from ...api.objects import Cluster, Node, Service, Task, TaskStatus
 from ...api.specs import (
@@ -80,12 +81,12 @@ def new_task(
     """task.go `NewTask`; `fields` are what the caller wants otherwise (desired state, job iteration)."""
     spec = service.spec
     default_log_driver = cluster.spec.log_driver if cluster is not None else None
-    wanted = {"desired_state": TaskState.RUNNING, **fields}
+    wanted = {"desired_state": task_state.RUNNING, **fields}
     return Task(
         id=id,
         service_id=service.id,
         spec=spec.task,
-        status=TaskStatus(TaskState.NEW, CREATED_MESSAGE, timestamp=now),
+        status=TaskStatus(task_state.NEW, CREATED_MESSAGE, timestamp=now),
         slot=slot,
         node_id=node_id,
         spec_version=service.spec_version,
@@ -129,7 +130,7 @@ def write(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
 def set_service_tasks_remove(store: MemoryStore, service_id: str, cause: int, out: Outbox) -> Work:
     """The service is gone: all its tasks shall go, history included (service.go `SetServiceTasksRemove`)."""
     tasks = store.tasks_of_service(service_id)
-    yield from write([move_to(task.id, TaskState.REMOVE, cause) for task in tasks], cause, out)
+    yield from write([move_to(task.id, task_state.REMOVE, cause) for task in tasks], cause, out)
 
 
 # -- restart policy --
@@ -159,7 +160,7 @@ def is_task_dirty(service: Service, task: Task, node: Node | None) -> bool:
     wanted, has = service.spec.task, task.spec
     if placement_alone_differs(wanted, has) and _node_suits(wanted, node):
         return False
-    if task.desired_state <= TaskState.RUNNING and TaskState.READY <= task.status.state <= TaskState.RUNNING:
+    if task.desired_state <= task_state.RUNNING and task_state.READY <= task.status.state <= task_state.RUNNING:
         wanted, has = _without_pull_options(wanted), _without_pull_options(has)
     return wanted != has or service.spec.endpoint != task.endpoint_spec
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...api import task_state
 from ...api.messages import Committed
 from ...api.objects import Cluster, Service, Task
 from ...api.specs import Global, Replicated
-from ...api.states import TaskState
 from ...api.values import Micros
 from ...machine import Address, Handler, Machine, Outbox
 from ...store import MemoryStore
@@ -134,12 +134,12 @@ class TaskReaper(Machine):
 def _is_refuse(task: Task) -> bool:
     """Nobody needs it: orphaned without a service, or to be removed and not (or no longer) in an agent's hands."""
     state = task.status.state
-    if state >= TaskState.ORPHANED and not task.service_id:
+    if state >= task_state.ORPHANED and not task.service_id:
         return True
-    return task.desired_state is TaskState.REMOVE and (state < TaskState.ASSIGNED or state >= TaskState.COMPLETE)
+    return task.desired_state is task_state.REMOVE and (state < task_state.ASSIGNED or state >= task_state.COMPLETE)
 
 
 def _may_go(task: Task) -> bool:
     """It has ended, or will never begin."""
     state = task.status.state
-    return state > TaskState.RUNNING or (state < TaskState.ASSIGNED and task.desired_state > TaskState.RUNNING)
+    return state > task_state.RUNNING or (state < task_state.ASSIGNED and task.desired_state > task_state.RUNNING)

@@ -18,10 +18,11 @@ from collections import deque
 from collections.abc import Callable, Generator
 from typing import Any
 
+from ...api import task_state
 from ...api.ids import new_id
 from ...api.objects import Node, Service, Task, UpdateStatus
 from ...api.specs import FailureAction, UpdateConfig, UpdateOrder
-from ...api.states import TaskState, UpdateState
+from ...api.states import UpdateState
 from ...api.values import Micros
 from ...errors import ApiError, LeadershipLost
 from ...machine import SECOND, Outbox
@@ -78,7 +79,7 @@ class UpdateSupervisor:
         updater.done.fire(out)
 
     def follow(self, change: Change, out: Outbox) -> None:
-        if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= TaskState.RUNNING:
+        if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= task_state.RUNNING:
             updater = self.updates.get(change.new.service_id)
             if updater is not None:
                 updater.follow(change.new, change.cause, out)
@@ -192,7 +193,7 @@ class Updater:
     def follow(self, task: Task, cause: int, out: Outbox) -> None:
         """A task of the service is RUNNING or has ended. Failures first: they keep the worker from its next slot."""
         with caused_by(out, cause):
-            if self._watching and task.status.state > TaskState.RUNNING and task.id in self._created:
+            if self._watching and task.status.state > task_state.RUNNING and task.id in self._created:
                 self._failures.append((task, cause))
                 self._wake(out)
             reached = self._reached.get(task.id)
@@ -277,8 +278,8 @@ class Updater:
     def _update_slot(self, slot: Slot, out: Outbox) -> Work:
         """If a task of the slot is as it shall be already, use it; else create one."""
         clean = [task for task in slot if not self._is_dirty(task)]
-        running = [task for task in clean if task.desired_state is TaskState.RUNNING][:1]
-        waiting = [task for task in clean if task.desired_state < TaskState.RUNNING][-1:]
+        running = [task for task in clean if task.desired_state is task_state.RUNNING][:1]
+        waiting = [task for task in clean if task.desired_state < task_state.RUNNING][-1:]
         try:
             for existing in (running or waiting)[:1]:
                 yield from self._use_existing(slot, existing, out)
@@ -292,12 +293,12 @@ class Updater:
     def _use_existing(self, slot: Slot, existing: Task, out: Outbox) -> Work:
         """updater.go `useExistingTask`: shut the others down, release it if it still waits."""
         others = [task for task in slot if task is not existing]
-        if not others and existing.desired_state is TaskState.RUNNING:
+        if not others and existing.desired_state is task_state.RUNNING:
             return
 
         def change(tx: Transaction) -> DelayedStart | None:
             old = shut_down(tx, others)
-            if existing.desired_state is TaskState.RUNNING:
+            if existing.desired_state is task_state.RUNNING:
                 return None
             return self.restarts.delay_start(old, existing.id, 0, tx.now, tx.cause, out)
 
@@ -328,13 +329,13 @@ class Updater:
         if self._cancelled.fired:
             return
         self._created[new.id] = out.now
-        if start_first and reached.value is TaskState.RUNNING:
+        if start_first and reached.value is task_state.RUNNING:
             yield out.update(lambda tx: shut_down(tx, slot))
 
     def _new_task(self, old: Task, out: Outbox) -> Task:
         node = old.node_id if is_global(self.service) else ""
         cluster = self.store.cluster
-        return new_task(cluster, self.service, old.slot, node, out.now, new_id(out.rng), desired_state=TaskState.READY)
+        return new_task(cluster, self.service, old.slot, node, out.now, new_id(out.rng), desired_state=task_state.READY)
 
     # -- dirt --
     def _is_slot_dirty(self, slot: Slot) -> bool:
@@ -359,15 +360,15 @@ def shut_down(tx: Transaction, tasks: list[Task]) -> Task | None:
     last: Task | None = None
     error: UpdateError | None = None
     for original in tasks:
-        if original.desired_state > TaskState.RUNNING:
+        if original.desired_state > task_state.RUNNING:
             continue
         task: Task | None = tx.get(Task, original.id)
         if task is None:
             error = UpdateError(f"task {original.id} not found while trying to shut it down")
-        elif task.desired_state > TaskState.RUNNING:
+        elif task.desired_state > task_state.RUNNING:
             error = UpdateError(f"task {original.id} was already shut down when reached by updater")
         else:
-            tx.update(task.evolve(desired_state=TaskState.SHUTDOWN))
+            tx.update(task.evolve(desired_state=task_state.SHUTDOWN))
             last = original
     if last is None and error is not None:
         raise error

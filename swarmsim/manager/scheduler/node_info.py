@@ -10,9 +10,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ...api import task_state
 from ...api.objects import Node, Task
 from ...api.specs import NO_RESOURCES, PublishMode, Resources
-from ...api.states import Availability, NodeState, TaskState
+from ...api.states import Availability, NodeState
 from ...api.values import Micros
 from . import generic_resources as generic
 from .volumes import VolumeSet
@@ -41,7 +42,7 @@ def host_ports(task: Task) -> tuple[HostPort, ...]:
 
 
 def is_active(task: Task) -> bool:
-    return task.desired_state <= TaskState.COMPLETE
+    return task.desired_state <= task_state.COMPLETE
 
 
 def _described(node: Node) -> Resources:
@@ -115,7 +116,7 @@ class NodeInfo:
                 generic.consume(self.generic, task.assigned_generic)
         if task.endpoint is not None and task.endpoint.ports:
             self.host_ports.update(host_ports(task))
-        if task.desired_state <= TaskState.COMPLETE:
+        if task.desired_state <= task_state.COMPLETE:
             self._count(task, 1)
         return True
 

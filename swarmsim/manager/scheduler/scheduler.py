@@ -13,9 +13,10 @@ from functools import partial
 from random import Random
 from typing import Any, ClassVar, NamedTuple
 
+from ...api import task_state
 from ...api.messages import Committed
 from ...api.objects import Node, Task, TaskStatus, Volume
-from ...api.states import Availability, TaskState
+from ...api.states import Availability
 from ...api.values import Micros
 from ...errors import ApiError
 from ...machine import Address, Handler, Machine, Outbox
@@ -127,10 +128,10 @@ class Scheduler(Machine):
             self.volumes.add_or_update(volume)
         by_node: dict[str, list[Task]] = {}
         for task in self.store.tasks.values():
-            if not TaskState.PENDING <= task.status.state <= TaskState.RUNNING:
+            if not task_state.PENDING <= task.status.state <= task_state.RUNNING:
                 continue
-            pending = task.status.state == TaskState.PENDING
-            if pending and task.desired_state > TaskState.COMPLETE:
+            pending = task.status.state == task_state.PENDING
+            if pending and task.desired_state > task_state.COMPLETE:
                 continue
             self.tasks[task.id] = task
             self._causes[task.id] = out.cause
@@ -182,11 +183,11 @@ class Scheduler(Machine):
         if change.kind is REMOVE:
             return self._forget(self.tasks.get(task.id, task))
         state = task.status.state
-        if state < TaskState.PENDING:
+        if state < task_state.PENDING:
             return False
-        if state > TaskState.RUNNING:
+        if state > task_state.RUNNING:
             return change.kind is not CREATE and self._task_ended(task, out)
-        if task.node_id and state > TaskState.PENDING:
+        if task.node_id and state > task_state.PENDING:
             self.tasks[task.id] = task
             self.nodes.add_task(task)
             return False
@@ -206,7 +207,7 @@ class Scheduler(Machine):
         known = self.tasks.get(task.id)
         if known is None:
             return False
-        failed = task.status.state in (TaskState.FAILED, TaskState.REJECTED)
+        failed = task.status.state in (task_state.FAILED, task_state.REJECTED)
         if failed and task.status.state != known.status.state and task.id not in self.preassigned:
             self.nodes.task_failed(task, out.now)
         self._forget(known)
@@ -237,7 +238,7 @@ class Scheduler(Machine):
                 decisions.append(self._fit(task, info, pipeline.process(info), out.now))
         applied, failed = yield from self._apply(decisions, out)
         for decision in applied:
-            if decision.new.status.state == TaskState.ASSIGNED:
+            if decision.new.status.state == task_state.ASSIGNED:
                 self.pending_preassigned.pop(decision.old.id, None)
         for decision in failed:
             self._undo(decision)
@@ -273,7 +274,7 @@ class Scheduler(Machine):
         """
         assert info.ready, f"{task.id} was placed on {info.node.hostname}, which takes no tasks"
         assert task.node_id in ("", info.node.id), f"{task.id} was moved from {task.node_id} to {info.node.id}"
-        status = TaskStatus(TaskState.ASSIGNED, message, "", now)
+        status = TaskStatus(task_state.ASSIGNED, message, "", now)
         if cluster_mounts(task):
             try:
                 task = task.evolve(node_id=info.node.id, volumes=self.volumes.choose(task, info.node))
@@ -378,7 +379,7 @@ class Scheduler(Machine):
         return applied, failed
 
     def _announce(self, decision: Decision, out: Outbox) -> None:
-        if decision.new.status.state == TaskState.ASSIGNED:
+        if decision.new.status.state == task_state.ASSIGNED:
             self._causes.pop(decision.old.id, None)
         event = decision.event
         if event is not None:
@@ -432,8 +433,8 @@ class Scheduler(Machine):
 def _outdated(task: Task, now: Micros) -> Task:
     """Its service has a newer spec: no error, and if it shall stop anyway, it has (it would block an update)."""
     status = task.status.evolve(timestamp=now)
-    if status.state == TaskState.PENDING and task.desired_state >= TaskState.SHUTDOWN:
-        status = status.evolve(state=TaskState.SHUTDOWN, err="")
+    if status.state == task_state.PENDING and task.desired_state >= task_state.SHUTDOWN:
+        status = status.evolve(state=task_state.SHUTDOWN, err="")
     return task.evolve(status=status)
 
 
