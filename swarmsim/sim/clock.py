@@ -10,7 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from heapq import heappush
-from typing import Any
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any
 
 import simpy
 from simpy.events import NORMAL
@@ -29,9 +30,13 @@ class Happening:
 class Clock(simpy.Environment):
     """`now` is in microseconds since the swarm was ready."""
 
-    @property
-    def now(self) -> Micros:
-        return self._now  # type: ignore[return-value]
+    if TYPE_CHECKING:
+
+        @property
+        def now(self) -> Micros: ...
+
+    else:
+        now = property(attrgetter("_now"))  # read three times an event: no Python code runs for it
 
     def post(self, happening: Happening, delay: Micros) -> None:
         """As `schedule`, which takes a SimPy event."""

@@ -60,7 +60,7 @@ class Disk:
 
     @property
     def full(self) -> bool:
-        return any(trouble.kind == "full" for trouble in self._troubles)
+        return bool(self._troubles) and any(trouble.kind == "full" for trouble in self._troubles)
 
     @property
     def stalled(self) -> bool:

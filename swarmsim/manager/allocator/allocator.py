@@ -305,7 +305,10 @@ class Allocator(Machine):
     def _node_lacks(self, node_id: str) -> bool:
         """No address was left for it, say: each event of a task there tries again (`reallocateNode`)."""
         held = self.networks.held(("node", node_id))
-        return any(network not in held for network in self._node_wants(node_id))
+        for network in (self.networks.ingress, *self._node_networks.get(node_id, ())):
+            if network not in held and self.networks.is_global(network):
+                return True
+        return False
 
     def _attach_node(self, owner: tuple[str, str], attachment: NetworkAttachment) -> NetworkAttachment | None:
         try:

@@ -54,7 +54,7 @@ class EventLoop(Machine):
             self.restarts.follow(change, out)
         self._take_up(message.changes, out)
         # After the loop: a task that failed is restarted before its failure pauses or rolls back the update.
-        for change in message.changes:
+        for change in message.changes if self.updates.updates else ():
             self.updates.follow(change, out)
         return None
 
