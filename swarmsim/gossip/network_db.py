@@ -134,7 +134,8 @@ def apply_table_event(
     own = db.own.get(event.network)
     if event.owner == state.node or own is None:
         return
-    db.table_clock = max(db.table_clock, event.ltime + 1)
+    if event.ltime >= db.table_clock:
+        db.table_clock = event.ltime + 1
     if not _owner_attached(state, event):
         if not relay and not by_sync:
             # No repetition will come of a planned rumour: keep it until the owner is known.
@@ -143,7 +144,10 @@ def apply_table_event(
     before = db.rows[event.network].get(event.key)
     if before is not None and before.event.ltime >= event.ltime:
         return
-    _put(state, event, out)
+    if before is None:
+        _add(state, event, out)
+    else:
+        _put(state, event, out)
     if relay and own.in_sync and _worth_relaying(state, own, event, before is None, by_sync):
         own.relayed.insert(event.key, event)
         state.unsettled = True
@@ -196,6 +200,16 @@ def own_row(state: State, network: str, key: str) -> EndpointRecord | None:
 
 def visible(state: State, row: Row) -> bool:
     return not row.event.deleting and state.live(row.event.owner)
+
+
+def _add(state: State, event: TableEvent, out: Outbox) -> None:
+    """As `_put`, for a key that is new here: that happens for each task on each node of its network."""
+    owner, born, ltime, network, key, value, deleting, residual = event
+    state.db.rows[network][key] = Row(event, out.now + residual)
+    if not deleting and state.live(owner):
+        state.db.digests[network] ^= fingerprint(key, owner, born, ltime)
+        if not value.disabled and state.balancer.learn(value):
+            _report(EndpointLearned, state, value, out)
 
 
 def _put(state: State, event: TableEvent, out: Outbox) -> None:

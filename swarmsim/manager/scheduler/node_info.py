@@ -105,7 +105,7 @@ class NodeInfo:
         """Track `task`, which holds what it recorded; returns whether anything changed (`addTask`)."""
         known = self.tasks.get(task.id)
         if known is not None:
-            return self._change_desired(known, task)
+            return known.desired_state != task.desired_state and self._change_desired(known, task)
         self.tasks[task.id] = task
         resources = task.spec.resources
         if resources is not None:

@@ -55,7 +55,7 @@ def map_order(items: Sequence[T], rng: Random) -> list[T]:
     With up to eight items the first comes first more often than the others, as in Go; more start anywhere.
     """
     start = _start(len(items), rng)
-    return [*items[start:], *items[:start]]
+    return [*items[start:], *items[:start]] if start else [*items]
 
 
 def _start(n: int, rng: Random) -> int:
@@ -294,7 +294,7 @@ class Spread:
         count = len(nodes)
         position = start
         while len(skips) < count:
-            position = _skip(position, count, skips)
+            position = _skip(position, count, skips) if skips else position
             at = position % count
             if self._passes(nodes[at]):
                 return position

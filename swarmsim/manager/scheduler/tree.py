@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, insort
 from collections.abc import Iterator
+from functools import lru_cache
 from itertools import chain, islice
 from typing import Any, NamedTuple
 
@@ -31,6 +32,7 @@ def rank_of(failures: int, service_tasks: int, tasks: int) -> Rank:
     return (failures << _FAILURES) + (service_tasks << _SERVICE) + tasks
 
 
+@lru_cache(maxsize=1024)
 def read_rank(rank: Rank) -> tuple[int, int, int]:
     return rank >> _FAILURES, rank >> _SERVICE & _LOW, rank & _LOW
 
