@@ -606,7 +606,7 @@ def test_an_output_that_is_full_is_no_bug_of_ours(folder: Path) -> None:
 
 LONG = """\
 cluster: {managers: 1}
-duration: 300d
+duration: 30d
 services: {job: {image: "job:1", x-sim: {run: 1s}}}
 """
 
@@ -621,8 +621,9 @@ def ctrl_c_is_heard() -> Iterator[None]:
 
 @pytest.fixture
 def begun(folder: Path, ctrl_c_is_heard: None) -> Iterator[subprocess.Popen[bytes]]:
-    """A sweep that would take hours, in its own group of processes, some of whose runs are under way."""
+    """A sweep that would take minutes, in its own group of processes, some of whose runs are under way."""
     (folder / "long.yaml").write_text(LONG)
+    swarmsim.load("long.yaml")  # if it were refused, the sweep would end by itself
     command = [sys.executable, "-m", "swarmsim", "test", "small.yaml", "long.yaml", "--seeds", "1..4", "--jobs", "2"]
     process = subprocess.Popen(
         command, cwd=folder, start_new_session=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE
