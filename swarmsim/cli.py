@@ -7,6 +7,8 @@ seed differed, 130 Ctrl-C, 141 the output was not read to its end.
 
 from __future__ import annotations
 
+import atexit
+import copy
 import errno
 import gc
 import os
@@ -615,6 +617,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     arguments = list(sys.argv[1:] if arguments is None else arguments)
     gc.set_threshold(500_000, 10, 10)  # what is imported stays: looking through it would take a tenth of a start
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")  # looking for them reads all installed packages
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's threads would only spin while a figure is drawn
+    atexit.register(gc.freeze)  # Python's last look for garbage would take a sixth of a short command
     try:
         code = _dispatch(arguments)
         sys.stdout.flush()
@@ -653,9 +657,17 @@ def _write_no_more() -> None:
 _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "ClickException")
 
 
+def _app_for(arguments: list[str]) -> typer.Typer:
+    """With only the command that is called, if one is: typer would read the options of all."""
+    called = [one for one in app.registered_commands if getattr(one.callback, "__name__", "") in arguments[:1]]
+    smaller = copy.copy(app)
+    smaller.registered_commands = called or app.registered_commands
+    return smaller
+
+
 def _dispatch(arguments: list[str]) -> int:
     try:
-        code = int(app(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
+        code = int(_app_for(arguments)(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
         if code == INTERRUPTED:  # typer caught Ctrl-C
             raise KeyboardInterrupt
         return code
