@@ -13,6 +13,7 @@ from typing import Any
 
 from ..errors import SwarmsimError
 from ..faults import FAULTS, Fault
+from ..invariants import PROBE
 from ..scenario.loader import Scenario
 from ..trace.events import HARMLESS
 from ..workload import STEPS, RaftStep, Step
@@ -22,10 +23,8 @@ Verb = type[Fault] | type[Step]
 
 #: A drawn swarm signs for itself: what befalls external CAs is left out, as is what does no harm.
 LEFT_OUT = ("ca", *HARMLESS)
-#: The name of what is asked for at the end: a service, or an entry of the group's log.
-PROBE = "probe"
 #: What a drawn scenario has of its own.
-NOT_OF_BASE = ("timeline", "expect", "seed", "duration", "budget")
+NOT_OF_BASE = ("timeline", "expect", "seed", "duration", "budget", "checks")
 MODES: tuple[Words, ...] = (
     {"replicas": 1},
     {"replicas": 3},

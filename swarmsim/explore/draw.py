@@ -13,11 +13,12 @@ from collections.abc import Callable, Sequence
 
 from ..errors import ScenarioError, SwarmsimError
 from ..faults.crash import Crash
+from ..invariants import PROBE
 from ..scenario.loader import Scenario
 from ..scenario.schema import BudgetWords
 from ..scenario.selectors import NODE_OF_EVENT
 from ..sim import rng
-from .begin import GROUP_VERBS, PROBE, Words, begin, verbs
+from .begin import GROUP_VERBS, Words, begin, verbs
 from .budget import Budget
 from .entries import TRIES, Entries
 from .phases import Phases

@@ -12,7 +12,8 @@ from functools import cache
 from random import Random
 from typing import Any, ClassVar
 
-from .begin import PROBE, Beginning, Verb, Words
+from ..invariants import PROBE
+from .begin import Beginning, Verb, Words
 from .budget import Budget, lasts
 
 #: Tries to find an entry that the language accepts after the ones before it.

@@ -10,23 +10,27 @@ import json
 import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from copy import copy
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ..api.values import Micros
 from ..bugs import bug_said
 from ..errors import SwarmsimError
-from ..runner.run import Result
+from ..invariants import wrong_in
+from ..runner.run import Result, run
 from ..scenario.loader import Scenario
-from ..trace.events import EntryNotFired, FaultStarted, StepSent
 from .draw import PROBE, draw, file_of
-from .ends import faults_of, limited
 from .in_order import DIED, InOrder
-from .observed import misconduct, observed
 from .processes import processors
 from .shrink import shrink
+from .time_limit import limited
 
 Words = dict[str, Any]
+
+#: With this in its file, `run` and `test` judge a find as `explore` did.
+BY_INVARIANTS: Words = {"checks": "invariants"}
 
 
 class Find(NamedTuple):
@@ -51,18 +55,11 @@ def look(words: Words | None, file: str, seed: int) -> Find:
         return Find(seed, (f"a bug in swarmsim: {bug_said(error)}",))
 
 
-def wrong_in(result: Result) -> tuple[str, ...]:
-    """What must never be; and how all has ended, if it could heal: the probe is the last that happened."""
-    found = misconduct(result)
-    if found:
-        return found
-    begun = [*result.trace.of(StepSent, FaultStarted)]
-    short = result.scenario.stack.short  # a stack's services have its name before theirs
-    created = [r for r in begun if type(r.event) is StepSent and r.event.verb == "create"]
-    probes = [r.seq for r in created if short(r.event.target) == PROBE]
-    probes += [r.seq for r in begun if r.event.entry == PROBE]  # of a Raft group
-    probes += [r.seq for r in result.trace.of(EntryNotFired) if r.event.entry == PROBE]  # it asks the leader: nobody is
-    return tuple(faults_of(result)) if probes and all(r.seq <= probes[-1] for r in begun) else ()
+def observed(scenario: Scenario, seed: int) -> Result:
+    """A run with `checks: invariants`, whatever its file says."""
+    judged = copy(scenario)
+    judged.by_invariants = True
+    return run(judged, seed)
 
 
 def drawn(seed: int, base: Scenario | None) -> Scenario:
@@ -87,18 +84,24 @@ def smaller(base: Scenario | None, find: Find, told: Callable[[int, int], None] 
     with suppress(Exception):  # a bug of ours, or what only the whole scenario shows
         found = shrink(whole, find.seed, told, cause, observed)
         if found is not None:
-            return _without_probe(found.words, file, find)
-    return whole.words
+            return _without_probe(found.words, found.result.ended_at, file, find)
+    return {**whole.words, **BY_INVARIANTS}
 
 
-def _without_probe(words: Words, file: str, find: Find) -> Words:
-    """If the checks of every run see the fault, too, the run need not go on for long."""
+def _without_probe(words: Words, ended_at: Micros, file: str, find: Find) -> Words:
+    """If the fault shows without the last entry, too, the run need not go on for long."""
     services = {name: what for name, what in (words.get("services") or {}).items() if name != PROBE}
-    shorter = {**words, "services": services, "timeline": words["timeline"][:-1]}
-    result = observed(Scenario.of_words(shorter, file), find.seed)
-    failed = [f"{verdict.name}: {verdict.seen}" for verdict in result.verdicts if verdict.state == "FAIL"]
-    seen = {Find(find.seed, tuple(found)).cause for found in (failed, wrong_in(result))}
-    return shorter if find.cause in seen else words
+    timeline = [entry for entry in words["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
+    shorter = {**words, "services": services, "timeline": timeline}
+    for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
+        with suppress(SwarmsimError):  # another entry names the probe
+            result = observed(Scenario.of_words(tried, file), find.seed)
+            if Find(find.seed, wrong_in(result)).cause == find.cause:
+                return {**tried, **BY_INVARIANTS}
+            failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
+            if Find(find.seed, failed).cause == find.cause:
+                return tried
+    return {**words, **BY_INVARIANTS}
 
 
 def search(

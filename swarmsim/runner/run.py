@@ -47,6 +47,7 @@ class Result:
     why_ended: str
     cluster: Cluster
     took: float = 0.0  # seconds of real time
+    misconduct: tuple[str, ...] = ()  # the invariants whose violation ended the run
 
     @cached_property
     def sim_events(self) -> int:
@@ -64,6 +65,15 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Any]:
         """One for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
+        if not self.scenario.by_invariants:
+            return self.standard_verdicts
+        from ..invariants import verdicts_by_invariants
+
+        return verdicts_by_invariants(self)
+
+    @cached_property
+    def standard_verdicts(self) -> list[Any]:
+        """As without `checks: invariants`."""
         from ..checks import judge
 
         with collecting_seldom():
@@ -209,13 +219,21 @@ def _run(
     timeline.start()
     watch.start()
     LoopWatch(cluster.env, trace)
-    if until is None:
+    enough = [] if until is None else [until]
+    observer = None
+    if scenario.by_invariants:
+        from ..invariants import Observer
+
+        observer = Observer(scenario)
+        enough.append(observer.hear)
+    if not enough:
         ended_at, why = _carry_out(scenario, cluster, watch)
     else:
-        ended_at, why = _carry_out_until(scenario, cluster, watch, until)
+        ended_at, why = _carry_out_until(scenario, cluster, watch, enough)
     timeline.close(ended_at)
     trace.record(RunEnded(why), ended_at, 0)
-    return Result(scenario, seed, trace, ended_at, why, cluster, time.perf_counter() - began)
+    misconduct = () if observer is None else observer.found()
+    return Result(scenario, seed, trace, ended_at, why, cluster, time.perf_counter() - began, misconduct)
 
 
 def needs_gossip(scenario: Scenario) -> bool:
@@ -228,6 +246,7 @@ def needs_gossip(scenario: Scenario) -> bool:
     by_gossip = {kind.__name__ for kind in BY_GOSSIP}
     return (
         bool(scenario.components)
+        or scenario.by_invariants
         or scenario.cluster.probes == "exact"
         or any(isinstance(one.what, Request) for one in scenario.timeline)
         or any(one.is_fault and one.verb not in APART for one in scenario.timeline)
@@ -246,14 +265,15 @@ def _carry_out(scenario: Scenario, cluster: Cluster, watch: Watch) -> tuple[Micr
 
 
 def _carry_out_until(
-    scenario: Scenario, cluster: Cluster, watch: Watch, until: Callable[[Recorded], bool]
+    scenario: Scenario, cluster: Cluster, watch: Watch, conditions: Sequence[Callable[[Recorded], bool]]
 ) -> tuple[Micros, str]:
     env = cluster.env
     enough = simpy.Event(env)
 
     def hear(recorded: Recorded) -> None:
-        if not enough.triggered and until(recorded):
-            enough.succeed()
+        for holds in conditions:
+            if not enough.triggered and holds(recorded):
+                enough.succeed()
 
     for recorded in list(cluster.trace):  # what happened before anybody listened
         hear(recorded)

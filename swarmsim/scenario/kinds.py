@@ -13,7 +13,7 @@ from typing import Any
 from ..compose.reader import read_yaml
 from .schema import COMPOSE_KEYS
 
-_RUN = ("timeline", "expect", "without", "components", "budget", "duration", "seed", "name")
+_RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "seed", "name")
 #: Keys at the top of a scenario.
 TOP_KEYS = ("cluster", "stack", "env", *COMPOSE_KEYS, *_RUN)
 #: Keys that stand at the top of files for `docker compose`.

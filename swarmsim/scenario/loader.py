@@ -35,6 +35,7 @@ from .physics import spare, way
 from .placeable import unmet
 from .problems import Problems, keyed, unknown_key, yaml_slip
 from .schema import (
+    CHECK_SETS,
     COMPOSE_KEYS,
     MAX_SEED,
     TEN_YEARS,
@@ -79,6 +80,7 @@ class Scenario:
     added: tuple[type, ...] = ()  # those of them that the file does not name
     restored: tuple[str, ...] = ()  # rules that the file leaves off, and that are in force all the same
     budget: BudgetWords  # for `explore`
+    by_invariants: bool = False  # `checks: invariants`
     duration: Micros | None
     seed: int
     question: str
@@ -387,6 +389,10 @@ def _build(
     off = _without(data, problems)
     components = _components(data, file, problems)
     budget = problems.model(BudgetWords, data["budget"], ("budget",), "`budget`") if "budget" in data else None
+    checks = data.get("checks", "standard")
+    if checks not in CHECK_SETS:
+        what = f"`checks`: {said(checks)} is unknown; write standard or invariants, and your own under `expect`"
+        problems.add(("checks",), what)
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):
         problems.add(("name",), f"`name`: {said(name)} is no name; write a text")
@@ -427,6 +433,7 @@ def _build(
     made.ways, made.behind, made.spare = ways, behind, outside
     made.services, made.deploys = _services(stack), deploys
     made.timeline, made.expect = built, expect
+    made.by_invariants = checks == "invariants"
     made.budget = budget or BudgetWords()
     made.duration, made.seed, made.without, made.components = duration, seed, off, components
     made.question = said_at_top.get("question", "")

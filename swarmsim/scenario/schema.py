@@ -565,6 +565,10 @@ _MOST = {"type": ["integer", "string"], "examples": ["minority", "30%", 1]}
 MostWord = Annotated[int | Share, BeforeValidator(_most), WithJsonSchema(_MOST)]
 
 
+#: The values of `checks:` (docs/checks.md#invariants).
+CHECK_SETS = ("standard", "invariants")
+
+
 class BudgetWords(Words):
     """`budget:` within which `explore` draws faults (docs/running.md#explore). None: all there is."""
 
@@ -610,6 +614,7 @@ def json_schema() -> dict[str, Any]:
             "expect": {"type": "array", "items": {"oneOf": [of(model) for model in SUBJECTS.values()]}},
             "without": {"type": "array", "items": {"enum": list(RULES)}, "description": "rules that are off"},
             "components": {"type": "array", "items": {"type": "string"}, "description": "module:Class of your own"},
+            "checks": {"enum": list(CHECK_SETS), "description": "invariants: judge as swarmsim explore does"},
             "budget": of(BudgetWords),
             "duration": _DURATION,
             "seed": {"type": "integer", "minimum": 0, "maximum": MAX_SEED},

@@ -296,7 +296,7 @@ class _Waiting:
     def wait(self, event: simpy.Event | None) -> None:
         """Until the handler waits for something that is still to come, or has ended."""
         while event is not None:
-            if event.callbacks is not None:  # not processed yet
+            if not event.processed:
                 event.callbacks.append(self._resume)
                 return
             event = self._go_on(event)  # it has fired already

@@ -11,8 +11,8 @@ import swarmsim
 from swarmsim.api.states import TaskState
 from swarmsim.explore.both_ways import judge
 from swarmsim.explore.draw import draw, verbs
-from swarmsim.explore.ends import end_of, faults_of
 from swarmsim.faults import FAULTS
+from swarmsim.invariants.ends import end_of, faults_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.workload import STEPS
 

@@ -18,9 +18,9 @@ from distributed import LocalCluster
 
 from swarmsim import cli
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.ends import limited
 from swarmsim.explore.processes import on_dask, pool_of, processors
 from swarmsim.explore.search import search
+from swarmsim.explore.time_limit import limited
 
 SCENARIO = """\
 cluster: {managers: 3, workers: 2}
@@ -153,7 +153,7 @@ def test_the_cluster_decides_how_many_runs_go_on_at_once(
 
 def test_a_run_that_does_not_end_is_given_up_on_a_worker_too(monkeypatch: pytest.MonkeyPatch) -> None:
     """A worker runs it in a thread."""
-    monkeypatch.setattr("swarmsim.explore.ends.LIMIT", 0.1)
+    monkeypatch.setattr("swarmsim.explore.time_limit.LIMIT", 0.1)
     with ThreadPoolExecutor(1) as thread, pytest.raises(TimeoutError, match=r"not done after 0\.1 s"):
         thread.submit(_never_done).result()
 

@@ -11,8 +11,7 @@ import pytest
 import swarmsim
 from swarmsim.explore.search import look, smaller
 from swarmsim.node.supervisor import Supervisor
-
-from .planted import Slip
+from tests.slips import Slip
 
 NEUTRAL = swarmsim.Scenario(
     cluster={"managers": 3, "workers": 2},

@@ -69,6 +69,35 @@ def test_a_find_becomes_a_small_scenario_that_fails_by_itself(
     assert swarmsim.run(small).state == "FAIL"
 
 
+def test_a_find_that_no_standard_check_sees_is_kept_and_fails_until_it_is_mended(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert cli.main(["explore", "--without", "restart-delay", "--first"]) == 1
+    (path,) = Path("out").iterdir()
+
+    assert cli.main(["shrink", str(path), "--save"]) == 0
+
+    capsys.readouterr()
+    assert cli.main(["test", "scenarios/regressions"]) == 1
+    assert "before its restart delay was over" in capsys.readouterr().out
+    assert cli.main(["run", f"scenarios/regressions/{path.name}", "--with", "restart-delay", "--quiet"]) == 0
+
+
+def test_by_invariants_a_refused_command_is_no_failure_and_expectations_still_count() -> None:
+    refused = swarmsim.Scenario(cluster={"managers": 1}, timeline=[{"at": "1s", "demote": "m1"}])
+
+    assert not swarmsim.run(refused).passed
+    assert swarmsim.run(refused.but(checks="invariants")).passed
+    assert not swarmsim.run(refused.but(checks="invariants", expect=[{"leader_changes": 1}])).passed
+
+
+@pytest.mark.parametrize("checks", ["all", ["invariants"], {"leader": "any"}])
+def test_unknown_checks_are_refused_with_what_to_write(checks: object) -> None:
+    with pytest.raises(SwarmsimError, match="write standard or invariants"):
+        swarmsim.Scenario(cluster={"managers": 1}, checks=checks)
+
+
 def test_a_swarm_that_keeps_the_rules_recovers(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["explore", "--seeds", "1..10"]) == 0
     assert "PASS: all 10 situations ended well" in capsys.readouterr().out

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from ..checks import RaftSafety, TaskTransitions
 from ..checks.verdict import listen
-from ..runner.run import ENOUGH, Result, run
 from ..scenario.loader import Scenario
 from ..trace.recorder import Recorded
 from .conduct import Conduct
@@ -20,26 +19,17 @@ class Observer:
         self._judges = (*swarm, Elections(scenario.cluster))
         self._checks = (RaftSafety(), TaskTransitions())
         self._hears = listen([*self._judges, *self._checks, troubles])
+        self._finds = [*(judge.found for judge in self._judges), *(check.violations for check in self._checks)]
 
     def hear(self, recorded: Recorded) -> bool:
         """Was anything wrong so far?"""
         for handler in self._hears.get(type(recorded.event), ()):
             handler(recorded)
-        return any(judge.found for judge in self._judges) or any(check.violations for check in self._checks)
+        return any(self._finds)
 
     def found(self) -> tuple[str, ...]:
         broken = [f"{check.name}: {check.violations[0].said(check.name)}" for check in self._checks if check.violations]
         return (*broken, *(text for judge in self._judges for text in judge.found))
 
 
-def observed(scenario: Scenario, seed: int) -> Result:
-    return run(scenario, seed, until=Observer(scenario).hear)
-
-
-def misconduct(result: Result) -> tuple[str, ...]:
-    """What ended an observed run before its time."""
-    observer = Observer(result.scenario)
-    return observer.found() if result.why_ended == ENOUGH and any(map(observer.hear, result.trace)) else ()
-
-
-__all__ = ["misconduct", "observed"]
+__all__ = ["Observer"]

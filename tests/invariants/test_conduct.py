@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import swarmsim
-from swarmsim.explore.observed import misconduct, observed
+from swarmsim.explore.search import observed
 
 
 @pytest.mark.parametrize(
@@ -27,9 +27,9 @@ def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, said: str) 
 
     without = observed(scenario, 1)
 
-    assert said in misconduct(without)[0]
+    assert said in without.misconduct[0]
     assert without.why_ended == "enough was seen"
-    assert not misconduct(observed(scenario.but(without=None), 1))
+    assert not observed(scenario.but(without=None), 1).misconduct
 
 
 def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> None:
@@ -42,7 +42,7 @@ def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> No
         ],
     )
 
-    assert not misconduct(observed(scenario, 1))
+    assert not observed(scenario, 1).misconduct
 
 
 def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
@@ -51,7 +51,7 @@ def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
         cluster={"managers": 3, "workers": 2}, timeline=[{"at": "12s", "freeze": "leader", "for": "23s"}]
     )
 
-    assert not any(misconduct(observed(scenario, seed)) for seed in range(1, 9))
+    assert not any(observed(scenario, seed).misconduct for seed in range(1, 9))
 
 
 def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node() -> None:
@@ -65,7 +65,7 @@ def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node
         ],
     )
 
-    assert not misconduct(observed(scenario, 1))
+    assert not observed(scenario, 1).misconduct
 
 
 ROLLS_BACK = {"replicas": 5, "update_config": {"failure_action": "rollback"}}
@@ -80,7 +80,7 @@ def test_a_worker_may_have_been_connected_through_a_manager_that_loses_power() -
         ],
     )
 
-    assert not misconduct(observed(scenario, 10529))
+    assert not observed(scenario, 10529).misconduct
 
 
 def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
@@ -92,7 +92,7 @@ def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
         ],
     )
 
-    assert not misconduct(observed(scenario, 11077))
+    assert not observed(scenario, 11077).misconduct
 
 
 def test_a_slow_leader_writes_late_what_it_has_decided() -> None:
@@ -102,7 +102,7 @@ def test_a_slow_leader_writes_late_what_it_has_decided() -> None:
         timeline=[{"at": "10s", "slow": "leader", "by": "22935ms", "for": "50s"}],
     )
 
-    assert not misconduct(observed(scenario, 1))
+    assert not observed(scenario, 1).misconduct
 
 
 def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> None:
@@ -111,4 +111,4 @@ def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> Non
         timeline=[{"at": "10s", "leave": "w1"}, {"at": "12s", "crash": "m2", "for": "100s"}],
     )
 
-    assert not any(misconduct(observed(scenario, seed)) for seed in range(1, 5))
+    assert not any(observed(scenario, seed).misconduct for seed in range(1, 5))

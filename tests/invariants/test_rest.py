@@ -7,11 +7,10 @@ from collections.abc import Mapping
 import pytest
 
 import swarmsim
-from swarmsim.explore.ends import faults_of
-from swarmsim.explore.observed import observed
+from swarmsim.explore.search import observed
+from swarmsim.invariants.ends import faults_of
 from swarmsim.sim.links import Link
-
-from .planted import Slip
+from tests.slips import Slip
 
 CUT_OFF = {"at": "10s", "partition": "w1", "for": "3s"}
 

@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-import ctypes
 import re
-import signal
-import threading
-import time
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -19,7 +14,6 @@ from ..api.values import Micros
 from ..checks.convergence import Convergence
 from ..cluster import Cluster
 from ..node.body import SwarmNode
-from ..runner.run import Result
 from ..trace.events import (
     ContainerExited,
     LeaderUnknown,
@@ -31,9 +25,8 @@ from ..trace.events import (
     TaskChanged,
 )
 from .rest import behind, rested_until, unrest
+from .result import Result
 
-#: Seconds of processor time that a run may take; most take less than one.
-LIMIT = 60
 #: A task that changed within so long is on its way: its restart delay, its image and its start take less.
 MOVING = 10_000_000
 #: So long before it is a member again a manager may have asked for it.
@@ -85,7 +78,7 @@ def _moving(result: Result) -> set[str]:
 
 def faults_of(result: Result) -> list[str]:
     """What must not be when all has healed, whatever was drawn."""
-    found = [f"{v.name}: {v.seen}" for v in result.verdicts if v.state == "FAIL" and v.name != "timeline"]
+    found = [f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL" and v.name != "timeline"]
     if result.cluster.leader() is None:
         return [*(text for text in found if not text.startswith(Convergence.name)), *_leaderless(result.cluster)]
     if _is_stuck(result) or _is_disowned(result):
@@ -266,48 +259,4 @@ def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
                 yield text
 
 
-@contextmanager
-def limited() -> Iterator[None]:
-    """A run that does not end is a bug, too; it must not hold up thousands of others."""
-    if threading.current_thread() is not threading.main_thread():
-        with _limited_thread():
-            yield
-        return
-
-    def give_up(signum: int, frame: object) -> None:
-        raise TimeoutError(f"not done after {LIMIT} s")
-
-    before = signal.signal(signal.SIGVTALRM, give_up)
-    signal.setitimer(signal.ITIMER_VIRTUAL, LIMIT)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-        signal.signal(signal.SIGVTALRM, before)
-
-
-@contextmanager
-def _limited_thread() -> Iterator[None]:
-    """The same in a Dask worker, whose runs are not in the main thread: no signal reaches them."""
-    thread, over = threading.get_ident(), threading.Event()
-    clock = time.pthread_getcpuclockid(thread)
-    until = time.clock_gettime(clock) + LIMIT
-
-    def watch() -> None:
-        while not over.wait(0.5):
-            if time.clock_gettime(clock) > until:
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(TimeoutError))
-                return
-
-    watcher = threading.Thread(target=watch, daemon=True)
-    watcher.start()
-    try:
-        yield
-    except TimeoutError:
-        raise TimeoutError(f"not done after {LIMIT} s") from None
-    finally:
-        over.set()
-        watcher.join()
-
-
-__all__ = ["End", "end_of", "faults_of", "limited"]
+__all__ = ["End", "end_of", "faults_of"]

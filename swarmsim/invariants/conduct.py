@@ -27,14 +27,13 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from ..workload import BY_VERB
-from .begin import Beginning
 from .troubles import Troubles
 
 #: After a disturbance a node may be DOWN for that long without anybody's fault.
 CALM: Micros = 60_000_000
 #: Faults that hold messages up. They may arrive that long after it has ended.
 HOLD_UP = ("delay", "reorder", "slow")
-HELD_UP: Micros = Beginning.longest * 1000
+HELD_UP: Micros = 100_000_000
 #: What happens in one moment may be decided by what was true just before.
 MOMENT: Micros = 1_000_000
 #: So long the successor of a task waits for it to stop at most (orchestrator/restart/restart.go).

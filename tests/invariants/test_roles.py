@@ -7,17 +7,16 @@ from collections.abc import Mapping
 import pytest
 
 import swarmsim
-from swarmsim.explore.observed import misconduct, observed
+from swarmsim.explore.search import observed
 from swarmsim.manager.raft_node.state import MemberState
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
-
-from .planted import Slip
+from tests.slips import Slip
 
 
 def _seen(*timeline: Mapping[str, object]) -> tuple[str, ...]:
     scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, duration="200s", timeline=list(timeline))
-    return tuple(text for seed in range(1, 7) for text in misconduct(observed(scenario, seed)))
+    return tuple(text for seed in range(1, 7) for text in observed(scenario, seed).misconduct)
 
 
 def test_no_manager_is_removed_without_whom_the_others_have_no_majority(monkeypatch: pytest.MonkeyPatch) -> None:

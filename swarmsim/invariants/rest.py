@@ -11,7 +11,6 @@ from collections.abc import Iterator
 from ..api.states import NodeState
 from ..api.values import Micros
 from ..checks import ConvergenceWatch
-from ..runner.run import Result
 from ..trace.events import (
     BecameCandidate,
     EntriesApplied,
@@ -24,6 +23,7 @@ from ..trace.events import (
     StepAnswered,
     StepSent,
 )
+from .result import Result
 
 #: So long after the last disturbance all shall be in order.
 REST: Micros = 60_000_000

@@ -1,0 +1,45 @@
+"""What must hold whatever happens to a swarm (docs/checks.md#invariants).
+
+`explore` judges drawn scenarios by it, and a file asks for it with `checks: invariants`. The standard checks cannot
+serve there: a drawn command may be refused, or ask for the impossible, and nobody is at fault.
+
+    observer    at every event: `conduct` of tasks and nodes, `roles`, `elections`
+    ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers
+"""
+
+from __future__ import annotations
+
+from ..checks import FAIL, PASS, Convergence, Timeline, Verdict
+from ..trace.events import EntryNotFired, FaultStarted, StepSent
+from .ends import faults_of
+from .observer import Observer
+from .result import Result
+
+NAME = "invariants"
+#: The name of what is asked for at the end: a service, or an entry of a Raft group's log.
+PROBE = "probe"
+
+
+def wrong_in(result: Result) -> tuple[str, ...]:
+    """What must never be; and how all has ended, if it could heal: the probe is the last that happened."""
+    if result.misconduct:
+        return result.misconduct
+    begun = [*result.trace.of(StepSent, FaultStarted)]
+    short = result.scenario.stack.short  # a stack's services have its name before theirs
+    created = [r for r in begun if type(r.event) is StepSent and r.event.verb == "create"]
+    probes = [r.seq for r in created if short(r.event.target) == PROBE]
+    probes += [r.seq for r in begun if r.event.entry == PROBE]  # of a Raft group
+    probes += [r.seq for r in result.trace.of(EntryNotFired) if r.event.entry == PROBE]  # it asks the leader: nobody is
+    return tuple(faults_of(result)) if probes and all(r.seq <= probes[-1] for r in begun) else ()
+
+
+def verdicts_by_invariants(result: Result) -> list[Verdict]:
+    """The standard ones, with *invariants* in the place of *timeline* and *convergence*."""
+    kept = [v for v in result.standard_verdicts if v.name not in (Timeline.name, Convergence.name)]
+    wrong = [text for text in wrong_in(result) if not text.startswith(tuple(f"{v.name}: " for v in kept))]
+    if not wrong:
+        return [*kept, Verdict(NAME, PASS, "none is violated" if all(v.passed for v in kept) else "nothing more")]
+    return [*kept, Verdict(NAME, FAIL, wrong[0], details=tuple(wrong[1:]), at=result.ended_at)]
+
+
+__all__ = ["PROBE", "Observer", "verdicts_by_invariants", "wrong_in"]

@@ -1,0 +1,27 @@
+"""What the invariants need of a finished run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Protocol
+
+from ..api.values import Micros
+from ..checks.verdict import Verdict
+from ..cluster import Cluster
+from ..scenario.loader import Scenario
+from ..trace.recorder import Trace
+
+
+class Result(Protocol):
+    """A part of `swarmsim.Result`."""
+
+    scenario: Scenario
+    trace: Trace
+    cluster: Cluster
+    ended_at: Micros
+
+    @property
+    def standard_verdicts(self) -> Sequence[Verdict]: ...
+
+    @property
+    def misconduct(self) -> tuple[str, ...]: ...
