@@ -3,7 +3,7 @@
 `explore` judges drawn scenarios by it, and a file asks for it with `checks: invariants`. The standard checks cannot
 serve there: a drawn command may be refused, or ask for the impossible, and nobody is at fault.
 
-    observer    at every event: `conduct` of tasks and nodes, `roles`, `elections`
+    observer    at every event: `conduct` of tasks and nodes, `roles`, `timers`, `elections`
     ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers
 """
 

@@ -66,6 +66,7 @@ class Conduct:
         self._open: dict[str, Micros] = {}  # and into its availability
         self._touched: dict[str, Micros] = {}  # until when a fault or a step befell the node
         self._tasks: dict[str, TaskChanged] = {}
+        self._pending: dict[str, Micros] = {}  # when a task was given to the scheduler
         self._over: dict[str, Micros] = {}  # when a task ended
         self._begun: dict[Slot, TaskChanged] = {}  # the latest that was created
         self._ended: dict[Slot, TaskChanged] = {}  # and the latest that shall run no more
@@ -174,6 +175,8 @@ class Conduct:
             return
         if e.now > TaskState.RUNNING and e.was is not e.now:
             self._over[e.task] = recorded.at
+        if e.now is TaskState.PENDING:
+            self._pending.setdefault(e.task, recorded.at)
         slot = (e.service, e.slot or e.node)
         if e.action == "CREATE":
             self._begun[slot] = e
@@ -230,11 +233,12 @@ class Conduct:
         if any(count > len(names) for _, count, names in e.refusals):
             return  # who they are is not told
 
-        def fails(node: str) -> bool:
+        def fails(node: str, until: Micros = recorded.at) -> bool:
             times = self._failures.get((task.service, task.spec_version, node), [])
-            return sum(recorded.at - at < MONITORED for at in times) >= FAILURES
+            return sum(recorded.at - MONITORED < at <= until for at in times) >= FAILURES
 
-        if fails(e.node) and any(
+        # The scheduler decides before it writes: it surely knew only what had failed when the task became PENDING.
+        if fails(e.node, self._pending.get(e.task, 0)) and any(
             self._is_fit(node, recorded.at) and not fails(node) for node in {*self._nodes} - refused
         ):
             self.found.append(f"{e.name} went to {e.node}, where it fails, though other nodes are free")

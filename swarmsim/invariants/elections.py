@@ -150,6 +150,8 @@ class Elections:
             return
         if e.node not in self._latest[1]:  # who was removed may not know it, and asks for ever
             return
+        if {*self._groups.get(e.node, ())} != {*self._latest[1]}:  # it asks other servers than its rivals do
+            return
         self._candidates.setdefault(e.term, set()).add(e.node)
         if sum(len(names) > 1 for names in self._candidates.values()) >= TIES:
             self.found.append(f"{TIES} elections in a row had no winner, for several asked at once")

@@ -24,6 +24,7 @@ from ..trace.events import (
     StepSent,
     TaskChanged,
 )
+from .endpoints import stale_endpoints
 from .rest import behind, rested_until, unrest
 from .result import Result
 
@@ -87,7 +88,14 @@ def faults_of(result: Result) -> list[str]:
     if rested is not None:
         found += unrest(result, rested)
     found = [text for text in found if not (WISHES.search(text) or _is_known(text, result))]
-    return [*found, *_nodes(result), *_tasks(result), *_history(result), *_stores(result, rested)]
+    return [
+        *found,
+        *_nodes(result),
+        *_tasks(result),
+        *_history(result),
+        *_stores(result, rested),
+        *stale_endpoints(result),
+    ]
 
 
 def _is_known(text: str, result: Result) -> bool:

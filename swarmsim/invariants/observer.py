@@ -9,13 +9,14 @@ from ..trace.recorder import Recorded
 from .conduct import Conduct
 from .elections import Elections
 from .roles import Roles
+from .timers import Timers
 from .troubles import Troubles
 
 
 class Observer:
     def __init__(self, scenario: Scenario) -> None:
         troubles = Troubles()
-        swarm = () if scenario.cluster.only else (Conduct(troubles), Roles(troubles))
+        swarm = () if scenario.cluster.only else (Conduct(troubles), Roles(troubles), Timers(troubles))
         self._judges = (*swarm, Elections(scenario.cluster))
         self._checks = (RaftSafety(), TaskTransitions())
         self._hears = listen([*self._judges, *self._checks, troubles])

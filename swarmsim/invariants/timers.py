@@ -1,0 +1,84 @@
+"""What a leader does neither too soon nor too late: placing a new task, and giving up those of a lost node."""
+
+from __future__ import annotations
+
+from ..api.states import NodeState, TaskState
+from ..api.values import Micros
+from ..checks.verdict import Handlers
+from ..trace.events import (
+    EntriesApplied,
+    FaultEnded,
+    FaultStarted,
+    LeadershipGained,
+    NodeChanged,
+    TaskChanged,
+    TaskPlaced,
+)
+from ..trace.recorder import Recorded
+from .conduct import CALM, MOMENT
+from .troubles import Troubles
+
+#: scheduler.go `commitDebounceGap`: so long the scheduler waits for more commits.
+DEBOUNCE: Micros = 50_000
+#: dispatcher.go `defaultNodeDownPeriod`: the tasks of a node that is DOWN for so long are ORPHANED.
+DOWN_PERIOD: Micros = 24 * 3_600_000_000
+
+
+class Timers:
+    def __init__(self, troubles: Troubles) -> None:
+        self.found: list[str] = []
+        self._troubles = troubles
+        self._disturbed: Micros = -CALM  # when a fault last began or ended, or a leader came
+        self._applied: Micros = 0  # the last commit
+        self._burst: Micros = -MOMENT  # the first commit after a pause
+        self._created: dict[str, Micros] = {}
+        self._down: dict[str, Micros] = {}  # nodes, and since when
+        self._tasks: dict[str, TaskChanged] = {}
+        self.handlers: Handlers = {
+            EntriesApplied: self._commit,
+            TaskChanged: self._task,
+            TaskPlaced: self._placed,
+            NodeChanged: self._node,
+            LeadershipGained: self._disturb,
+            FaultStarted: self._disturb,
+            FaultEnded: self._fault_ended,
+        }
+
+    def _disturb(self, recorded: Recorded) -> None:
+        self._disturbed = recorded.at
+
+    def _commit(self, recorded: Recorded) -> None:
+        if recorded.at - self._applied > 2 * MOMENT:
+            self._burst = recorded.at
+        self._applied = recorded.at
+
+    def _task(self, recorded: Recorded) -> None:
+        self._created.setdefault(recorded.event.task, recorded.at)
+        self._tasks[recorded.event.task] = recorded.event
+
+    def _placed(self, recorded: Recorded) -> None:
+        e: TaskPlaced = recorded.event
+        calm = not self._troubles.cuts and recorded.at - self._disturbed > CALM
+        if calm and self._created.get(e.task, -CALM) >= self._burst > recorded.at - DEBOUNCE:
+            self.found.append(f"{e.name} was placed without waiting for more commits")
+
+    def _node(self, recorded: Recorded) -> None:
+        if recorded.event.state is NodeState.DOWN:
+            self._down.setdefault(recorded.event.id, recorded.at)
+        else:
+            self._down.pop(recorded.event.id, None)
+
+    def _fault_ended(self, recorded: Recorded) -> None:
+        """A new leader counts anew, and without one nothing is written: so a commit must have come since."""
+        for node, since in self._down.items():
+            due = max(since, self._disturbed) + DOWN_PERIOD + CALM
+            if due < self._applied:
+                tasks = (task for task in self._tasks.values() if task.node == node and task.action != "REMOVE")
+                alive = [task for task in tasks if TaskState.ASSIGNED <= task.now <= TaskState.RUNNING]
+                self.found += [
+                    f"{t.name} is still {t.now.name} on {node}, which has been DOWN for a day" for t in alive
+                ]
+        self._disturb(recorded)
+
+
+__all__ = ["Timers"]
