@@ -52,6 +52,7 @@ class Entries:
 
     def add(self, entry: Words, now: int) -> None:
         self.words["timeline"].append(entry)
+        self.joined += [entry["join"]] if "join" in entry else []
         self.budget.spend(entry, now)
         self.end = max(self.end, now + lasts(entry))
         self.longest = max(self.longest, lasts(entry))

@@ -63,14 +63,14 @@ def observed(scenario: Scenario, seed: int) -> Result:
 
 
 def drawn(seed: int, base: Scenario | None) -> Scenario:
-    """The scenario of that seed; many of its entries begin right after an event. Every second is of managers alone."""
+    """The scenario of that seed: every second is of managers alone, every fourth of an outage."""
     file = file_of(base)
 
     def look(words: Words) -> list[tuple[float, str, str]]:
         trace = observed(Scenario.of_words(words, file), seed).trace
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
-    return Scenario.of_words(draw(seed, base, look, group=seed % 2 == 0), file)
+    return Scenario.of_words(draw(seed, base, look, group=seed % 2 == 0, outage=seed % 4 == 3), file)
 
 
 def smaller(base: Scenario | None, find: Find, told: Callable[[int, int], None] | None = None) -> Words:
