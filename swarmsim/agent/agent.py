@@ -30,6 +30,7 @@ from ..api.messages import (
     UpdateVolumeStatusRequest,
 )
 from ..api.objects import Config, EncryptionKey, Node, NodeDescription, Secret, Task, TaskStatus
+from ..api.states import TaskState
 from ..api.volume_queue import TIMER
 from ..errors import ApiError
 from ..machine import Address, Disturbed, Handler, Machine, Micros, Outbox
@@ -114,6 +115,9 @@ class Agent(Machine):
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         self._started_at = out.now
+        for task, status in saved.values():
+            if status.state is TaskState.RUNNING:
+                self.service_binding.restore(task)
         self.worker.restore(saved, out)
         if self.formed is not None:
             self.session_id, self.manager, self.node, on_ingress, self.keys = self.formed

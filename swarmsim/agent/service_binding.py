@@ -34,6 +34,10 @@ class ServiceBinding:
             del self._joined[network]
             out.send(self.gossip, LeaveNetwork(network))
 
+    def restore(self, task: Task) -> None:
+        """The task ran before this agent started. Gossip may have outlived the one before, with the endpoints."""
+        self._active[task.id] = task.networks
+
     def activate(self, task: Task, out: Outbox) -> None:
         """The task runs: its endpoints take traffic."""
         self._active[task.id] = task.networks
