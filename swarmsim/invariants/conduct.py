@@ -65,13 +65,14 @@ class Conduct:
         self._since: dict[str, Micros] = {}  # when a node came into its state
         self._open: dict[str, Micros] = {}  # and into its availability
         self._touched: dict[str, Micros] = {}  # until when a fault or a step befell the node
+        self._given_up: dict[str, Micros] = {}  # when its heartbeat last expired
         self._tasks: dict[str, TaskChanged] = {}
         self._pending: dict[str, Micros] = {}  # when a task was given to the scheduler
         self._over: dict[str, Micros] = {}  # when a task ended
         self._begun: dict[Slot, TaskChanged] = {}  # the latest that was created
         self._ended: dict[Slot, TaskChanged] = {}  # and the latest that shall run no more
         self._successors: dict[str, Successor] = {}
-        self._restarts: Counter[tuple[Slot, str]] = Counter()
+        self._restarts: Counter[tuple[Slot, int | None]] = Counter()  # each version of a spec counts anew
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # of a service's version on a node
         self._period: Micros = MONITORED  # between two heartbeats, the shortest that there was
         self._clocks = False  # they differ, and delays with them
@@ -133,6 +134,7 @@ class Conduct:
         known = self._nodes.get(node)
         return (
             known is not None
+            and known.action != "REMOVE"
             and (known.state, known.availability) == (NodeState.READY, Availability.ACTIVE)
             and at - max(self._since[node], self._open[node]) > MOMENT
         )
@@ -146,7 +148,8 @@ class Conduct:
         if was is None or was.availability is not e.availability:
             self._open[e.id] = recorded.at
         if was is not None and was.state is not e.state and e.state is NodeState.DOWN and not self._troubles.cuts:
-            if e.node not in self._troubles.off and recorded.at - self._touched.get(e.node, -CALM) > CALM:
+            decided = self._given_up.pop(e.id, recorded.at)  # without a majority it is written much later
+            if e.node not in self._troubles.off and decided - self._touched.get(e.node, -CALM) > CALM:
                 self.found.append(f"{e.node} was marked DOWN, though nothing was wrong with it")
         self._nodes[e.id] = e
 
@@ -159,6 +162,7 @@ class Conduct:
         A leader that was frozen gives nodes up that were UNKNOWN to its successor only: it heard them before that.
         """
         e: HeartbeatExpired = recorded.event
+        self._given_up[e.node] = recorded.at
         known = self._nodes.get(e.node)
         waits = known is not None and known.state is NodeState.UNKNOWN and known.message != ""  # it says: a new leader
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
@@ -201,8 +205,8 @@ class Conduct:
         drained = node is not None and node.availability is Availability.DRAIN
         waits = node is not None and node.state is not NodeState.DOWN
         self._successors[new.task] = Successor(old.task, old.now, self._over.get(old.task, recorded.at), drained, waits)
-        self._restarts[slot, new.template] += 1
-        if 0 < service.max_attempts < self._restarts[slot, new.template]:
+        self._restarts[slot, new.spec_version] += 1
+        if 0 < service.max_attempts < self._restarts[slot, new.spec_version]:
             self.found.append(f"{new.name} was started again more often than its service allows")
 
     def _starts(self, recorded: Recorded, service: ServiceChanged) -> None:

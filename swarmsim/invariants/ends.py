@@ -16,10 +16,13 @@ from ..cluster import Cluster
 from ..node.body import SwarmNode
 from ..trace.events import (
     ContainerExited,
+    FaultStarted,
+    LeadershipEnded,
     LeaderUnknown,
     MembershipChanged,
     NewClusterForced,
     RoleTaken,
+    ServiceChanged,
     SessionFailed,
     StepSent,
     TaskChanged,
@@ -80,6 +83,8 @@ def _moving(result: Result) -> set[str]:
 def faults_of(result: Result) -> list[str]:
     """What must not be when all has healed, whatever was drawn."""
     found = [f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL" and v.name != "timeline"]
+    if _has_early_certificates(result):
+        return [text for text in found if not text.startswith(Convergence.name)]
     if result.cluster.leader() is None:
         return [*(text for text in found if not text.startswith(Convergence.name)), *_leaderless(result.cluster)]
     if _is_stuck(result) or _is_disowned(result):
@@ -100,7 +105,15 @@ def faults_of(result: Result) -> list[str]:
 
 def _is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    return any(known(text, result) for known in (_waits, _joined_again, _has_ended, _fails, _is_needed))
+    return any(known(text, result) for known in (_waits, _joined_again, _has_ended, _fails, _is_needed, _runs_twice))
+
+
+def _runs_twice(text: str, result: Result) -> bool:
+    """Is it a job under a manager that leads for the second time, and has two orchestrators of jobs (moby#53632)?"""
+    jobs = {r.event.service for r in result.trace.of(ServiceChanged) if r.event.mode.endswith("job")}
+    led_before = any(r.event.node == result.cluster.leader() for r in result.trace.of(LeadershipEnded))
+    has_quirk = "jobs-outlive-leadership" not in result.scenario.without
+    return has_quirk and led_before and any(re.search(rf"(^|: ){re.escape(job)}[.:]", text) for job in jobs)
 
 
 def _fails(text: str, result: Result) -> bool:
@@ -116,7 +129,7 @@ def _has_ended(text: str, result: Result) -> bool:
     """Has its node ended, or gone? Who could not join stays in `docker node ls`."""
     named = re.search(r"(\S+) (is a manager, and no member of the Raft group|shall be a worker)", text)
     node = result.cluster.nodes[named[1]] if named is not None else None
-    return node is not None and (node.error is not None or node.identity is None)
+    return node is not None and (node.error is not None or node.identity is None or _has_no_log(node))
 
 
 def _is_needed(text: str, result: Result) -> bool:
@@ -170,6 +183,13 @@ def _is_stuck(result: Result) -> bool:
     gone = [name for name in members if cluster.hosts[name].up and cluster.nodes[name].raft is None]
     again = all(_joined_again(f"{name} is a member of the Raft group, and no manager", result) for name in gone)
     return bool(gone) and again and 2 * len(gone) >= len(members)
+
+
+def _has_early_certificates(result: Result) -> bool:
+    """Has a leader whose clock was ahead issued one that is not valid yet? Nobody accepts it until then."""
+    identities = [node.identity for node in result.cluster.nodes.values() if node.identity is not None]
+    early = any(identity.valid[0] > result.ended_at for identity in identities)
+    return early and any(r.event.kind == "clock" for r in result.trace.of(FaultStarted))
 
 
 def _is_disowned(result: Result) -> bool:
