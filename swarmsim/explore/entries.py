@@ -18,6 +18,8 @@ from .budget import Budget, lasts
 
 #: Tries to find an entry that the language accepts after the ones before it.
 TRIES = 20
+#: How often one task is named, by its slot or its node, and not all of a service.
+ONE_TASK = 0.7
 #: Keys of Compose that an `update` may bring, beside `force`.
 PATCHES: tuple[Words, ...] = (
     {"image": "other:2"},
@@ -93,6 +95,8 @@ class Entries:
             return self.node()
         if kind == "host":
             return self.dice.choice((f"n{len(self.joined) + 1}", f"n{len(self.joined) + 1}", *nodes))
+        if kind == "tasks" and self.start.services and self.dice.random() < ONE_TASK:
+            return f"{self.dice.choice(self.start.services)}.{self.dice.choice(('1', '2', *nodes))}"
         return "default" if kind == "cluster" else self.dice.choice(self.start.services or [PROBE])
 
     def _value(self, setting: Mapping[str, Any]) -> Any:

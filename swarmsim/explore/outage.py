@@ -20,6 +20,8 @@ AWAY = ("crash", "stop_engine", "partition")
 EVENTS, KINDS = 6, 3
 #: In how many outages it is all about roles, and how many befall a manager.
 OF_ROLES, OF_MANAGERS = 0.6, 0.8
+#: How many begin while the node changes its role.
+AMID_A_CHANGE = 0.25
 #: How much is aimed at the node of the entry before.
 SAME_NODE = 0.4
 #: If the budget allows faults that are longer than usual, so many outages use it up.
@@ -41,7 +43,12 @@ class Outage(InSequence):
         else:
             nodes = self.start.managers if self.dice.random() < OF_MANAGERS else workers or self.start.managers
             span = int(min(self.start.longest, self.budget.longest) * self.dice.uniform(0.6, 1))
-            self._add_one(away, now, file, self.dice.choice(nodes), max(span, 1))
+            node = self.dice.choice(nodes)
+            if self.dice.random() < AMID_A_CHANGE:
+                change = "demote" if node in self.start.managers else "promote"
+                self._add_one([verb for verb in self.verbs if verb.verb == change], now, file, node)
+                now += self.time(10, 2_000)
+            self._add_one(away, now, file, node, max(span, 1))
             self._meanwhile(now, file)
         self.longest = min(self.longest, self.start.longest)
         self.add_probe()
@@ -59,7 +66,8 @@ class Outage(InSequence):
         for _ in range(TRIES if verbs else 0):
             verb = self.dice.choice(verbs)
             entry = {"at": f"{now}ms", **self.entry(verb)}
-            entry |= {verb.verb: node, "for": f"{lasting}ms"} if node else {}
+            entry |= {verb.verb: node} if node else {}
+            entry |= {"for": f"{lasting}ms"} if lasting else {}
             if self.budget.allows(entry, now) and self.is_possible(entry, file):
                 self.add(entry, now)
                 self.last = entry[verb.verb] if verb.aims[verb.verb] in ("nodes", "host") else self.last
