@@ -20,7 +20,7 @@ from ...api.messages import (
 )
 from ...errors import ApiError, LeadershipLost
 from ...machine import SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
-from ...raft.membership import ConfChange
+from ...raft.membership import ConfChange, ConfChangeV2
 from ...raft.messages import NONE, Propose, RaftError, RequestVote
 from ...store.actions import Proposal
 from ...trace.events import LogRepaired, RaftRestarted, SnapshotBroken
@@ -74,6 +74,8 @@ class RaftNode(ReadyLoop):
             return self.node
         changes = [entry.data for entry in found.entries if type(entry.data) is ConfChange and entry.data.node_id == id]
         joined = [change.context.host for change in changes if isinstance(change.context, Member)]
+        together = [entry.data.context for entry in found.entries if type(entry.data) is ConfChangeV2]
+        joined += [members[id].host for members in together if isinstance(members, dict) and id in members]
         return self.group.host(id) or self.group.removed.get(id) or "".join(joined[-1:])
 
     def _tell_damage(self, found: Recovered, out: Outbox) -> None:

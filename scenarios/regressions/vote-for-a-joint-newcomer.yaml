@@ -1,0 +1,10 @@
+# Question: does a server that restarts know for whom it voted, if that one came by a joint configuration?
+# Expect:   it does: the name stands in its log.
+cluster: {managers: 5, only: raft, raft: {check_quorum: false, spare: [m4, m5]}}
+timeline:
+  - {at: 1ms, crash: leader, for: 1s}
+  - {at: 700ms, change_members: "node of event", add: m5, drop: leader, when: {event: EntriesAppended}}
+  - {at: 22399ms, campaign: m5}
+  - {at: 22404ms, crash: "node of event", for: 64ms, when: {event: VoteGranted}}
+seed: 24600
+checks: invariants
