@@ -81,7 +81,7 @@ class Slot:
 class Watched:
     """One service: what is wanted, its slots, and how many of them are what."""
 
-    __slots__ = ("counts", "event", "extra", "fine", "lost", "name", "slots", "unheard")
+    __slots__ = ("counts", "event", "extra", "fine", "lost", "name", "slots", "unheard", "updating")
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -90,6 +90,7 @@ class Watched:
         self.counts = [0, 0, 0, 0]
         self.extra = 0
         self.fine = True
+        self.updating = False
         self.unheard: dict[str, TaskChanged] = {}  # tasks that shall stop before they ran, and have not said so
         self.lost = ""  # the last task that was deleted before it ran: a rolling update may wait for it
 
@@ -218,6 +219,9 @@ class ConvergenceWatch:
         service.event = None if e.action == "REMOVE" else e
         if was is None or was.spec_version != e.spec_version:
             service.lost = ""
+        # An update that changes nothing clears the status, and the one before it goes on (updater.go `Update`).
+        goes_on = service.updating and e.update is None and was is not None and was.template == e.template
+        service.updating = e.update in UNDER_WAY or goes_on
         self._check[service] = None
         if service.mode == "global-job":
             for node in self.nodes:
@@ -416,7 +420,7 @@ class ConvergenceWatch:
     def _awaited(self, service: Watched) -> str:
         """Whom an update waits for that cannot come: it has no time limit (updater.go `updateTask`)."""
         event = service.event
-        if event is None or event.update not in UNDER_WAY:
+        if event is None or not service.updating:
             return ""
         wanted = [task for slot in service.slots.values() for task in slot.tasks.values()]
         for task in (*wanted, *service.unheard.values()):
