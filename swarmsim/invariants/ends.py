@@ -18,6 +18,7 @@ from ..trace.events import (
     ContainerExited,
     FaultStarted,
     LeadershipEnded,
+    LeadershipGained,
     LeaderUnknown,
     MembershipChanged,
     NewClusterForced,
@@ -149,11 +150,13 @@ def _waits(text: str, result: Result) -> bool:
     A host that asks again, because its first certificate did not reach it, leaves a second node object behind.
     """
     found = re.search(r" on (\S+), which is ", text)
-    node = result.cluster.nodes.get(found[1]) if found is not None else None
-    if found is None or node is None or node.identity is None:
+    node = result.cluster.nodes.get(found[1].partition("~")[0]) if found is not None else None
+    if found is None or node is None:
         return False
+    if node.identity is None:  # it has given up, and the managers wrote down its request after that
+        return "which is UNKNOWN" in text
     ids = {n.id for n in result.cluster.store().nodes.values() if n.hostname == found[1]}
-    return bool(ids - {node.identity.node_id}) or _is_lost(found[1], result)
+    return bool(ids - {node.identity.node_id}) or _is_lost(node.host.name, result)
 
 
 def _joined_again(text: str, result: Result) -> bool:
@@ -266,7 +269,11 @@ def _history(result: Result) -> Iterator[str]:
         for task in store.tasks.values()
         if task.service_id in store.services and task.state > TaskState.RUNNING and task.id not in moving
     )
+    # The reaper looks at a slot when a task is created there; a new leader does not make up for the one before.
+    led_since = max((r.at for r in result.trace.of(LeadershipGained)), default=0)
     for (name, slot), count in kept.items():
+        if all(task.created_at < led_since for task in store.tasks_in_slot((name, slot))):
+            continue
         service = store.services[name]
         attempts = service.spec.task.restart.max_attempts if service.spec.task.restart else 0
         limit = attempts + 1 if attempts else store.cluster.spec.task_history_limit

@@ -120,7 +120,7 @@ class Roles:
     def _node(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
         waits = e.desired_role is NodeRole.MANAGER and e.role is NodeRole.MANAGER and e.state is NodeState.READY
-        if waits and e.node in self._workers:
+        if waits and e.action != "REMOVE" and e.node in self._workers:
             self._promoted[e.node] = None
         else:
             self._promoted.pop(e.node, None)
