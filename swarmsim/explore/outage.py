@@ -14,16 +14,24 @@ from .begin import NEW_PARTS, Verb
 from .entries import TRIES
 from .sequence import InSequence
 
-#: Faults that take a node away.
-AWAY = ("crash", "stop_engine", "partition")
+#: Faults that take a node away, and what befalls roles; each as often as it is named.
+AWAY = ("crash", "crash", "stop_engine", "partition")
+ROLES = (*NEW_PARTS, "crash", "crash", "promote", "demote", "demote", "partition")
+#: What happens during an outage is about roles, about tasks, or about anything.
+TOPICS = (ROLES, ROLES, ("update", "update", "scale", "kill", "pause", "drain"), ())
+#: Milliseconds between two entries: within what the first one began, or after an election. And after the last.
+GAPS = ((100, 10_000), (15_000, 30_000))
+AFTERWARDS = (40_000, 80_000)
 #: How much happens meanwhile at most, and how many kinds of it there are.
 EVENTS, KINDS = 6, 3
-#: In how many outages it is all about roles, and how many befall a manager.
-OF_ROLES, OF_MANAGERS = 0.6, 0.8
+#: How many outages befall a manager.
+OF_MANAGERS = 0.8
 #: How many begin while the node changes its role.
 AMID_A_CHANGE = 0.25
+#: In how many the leader restarts first, and forgets what it knew of the node; by when another is elected.
+RESTARTS, ELECTED = 0.3, 25_000
 #: How much is aimed at the node of the entry before.
-SAME_NODE = 0.4
+SAME_NODE = 0.25
 #: If the budget allows faults that are longer than usual, so many outages use it up.
 LONGEST = 0.1
 
@@ -34,32 +42,39 @@ class Outage(InSequence):
 
     def fill_outage(self, file: str) -> None:
         now = self.end = self.begins()
-        away = [verb for verb in self.verbs if verb.verb in AWAY]
+        away = self._allowed(AWAY)
         workers = self.start.workers
         if workers and self.start.longest < self.budget.longest < inf and self.dice.random() < LONGEST:
             # A worker that is off costs nothing, however long; a manager, or a task that fails meanwhile, would.
-            crash = [verb for verb in away if verb.verb == "crash"]
-            self._add_one(crash, now, file, self.dice.choice(workers), int(self.budget.longest))
+            self._add_one(self._allowed(["crash"]), now, file, self.dice.choice(workers), int(self.budget.longest))
         else:
-            nodes = self.start.managers if self.dice.random() < OF_MANAGERS else workers or self.start.managers
-            span = int(min(self.start.longest, self.budget.longest) * self.dice.uniform(0.6, 1))
-            node = self.dice.choice(nodes)
-            if self.dice.random() < AMID_A_CHANGE:
-                change = "demote" if node in self.start.managers else "promote"
-                self._add_one([verb for verb in self.verbs if verb.verb == change], now, file, node)
-                now += self.time(10, 2_000)
-            self._add_one(away, now, file, node, max(span, 1))
-            self._meanwhile(now, file)
-        self.longest = min(self.longest, self.start.longest)
+            self._outage(away, now, file)
+        self.longest = min(self.longest, 5 * self.start.longest)
         self.add_probe()
 
-    def _meanwhile(self, now: int, file: str) -> None:
-        roles = [verb for verb in dict.fromkeys(self.verbs) if verb.verb in ("crash", *NEW_PARTS)]
-        pool = roles if roles and self.dice.random() < OF_ROLES else self.verbs
+    def _outage(self, away: Sequence[Verb], now: int, file: str) -> None:
+        """It lasts until well after the last command, which must get done without the node."""
+        managers, workers = self.start.managers, self.start.workers
+        node = self.dice.choice([managers[0], *managers] if self.dice.random() < OF_MANAGERS else workers or managers)
+        if self.dice.random() < AMID_A_CHANGE:
+            self._add_one(self._allowed(["demote" if node in managers else "promote"]), now, file, node)
+            now += self.time(10, 2_000)
+        gaps = [self.time(*self.dice.choice(GAPS)) for _ in range(self.dice.randint(1, EVENTS))]
+        restart = 2 * ELECTED if self.dice.random() < RESTARTS else 0
+        lasting = restart + sum(gaps) + self.time(*AFTERWARDS)
+        self._add_one(away, now, file, node, int(min(lasting, self.budget.longest)))
+        if restart:
+            self._add_one(self._allowed(["crash"]), now + ELECTED, file, "leader", self.time(*GAPS[0]))
+            now += restart
+        pool = self._allowed(self.dice.choice(TOPICS)) or self.verbs
         few = self.dice.sample(pool, min(KINDS, len(pool)))
-        for _ in range(self.dice.randint(1, EVENTS)):
-            now += self.time(300, self.start.pace)
+        for gap in gaps:
+            now += gap
             self._add_one(few, now, file)
+
+    def _allowed(self, names: Sequence[str]) -> list[Verb]:
+        known = {verb.verb: verb for verb in self.verbs}
+        return [known[name] for name in names if name in known]
 
     def _add_one(self, verbs: Sequence[Verb], now: int, file: str, node: str = "", lasting: int = 0) -> None:
         """`node` and `lasting`: instead of drawn ones."""
