@@ -35,6 +35,11 @@ class Proposal(NamedTuple):
     component: Component
     single: bool = False
 
+    @property
+    def size(self) -> int:
+        """The bytes that Raft counts for it."""
+        return 64 * len(self.actions)
+
 
 class Change(NamedTuple):
     """One change as a watcher sees it: `old` is None for CREATE, `new` the last state for REMOVE.

@@ -19,6 +19,7 @@ Who belongs to the group, joining and leaving are in `manager.membership`, timeo
 Departures (2026-11-26): a peer that has been silent for 2 s is not reported as unreachable unless its connection was
 reset: the core notices by itself, a refusal later. A datagram, which SwarmKit does not send, is answered by nobody: a
 snapshot sent as one counts as lost after 2 s. A snapshot is made anew where the log has a joint configuration.
+While leadership is being transferred SwarmKit refuses every write; here those of components wait for the outcome.
 """
 
 from .formation import FIRST_TERM, form

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Mapping
+from contextlib import suppress
 from typing import Any
 
 from ...api.messages import (
@@ -18,6 +19,7 @@ from ...api.messages import (
     TransferLeadership,
     WakeUp,
 )
+from ...api.states import Component
 from ...errors import ApiError, LeadershipLost
 from ...machine import SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
 from ...raft.membership import ConfChange, ConfChangeV2
@@ -207,9 +209,12 @@ class RaftNode(ReadyLoop):
         out = self._out
         self.now = out.now = max(self.now, proposal.actions[0].new.updated_at)
         self._waiting[id(proposal)] = (proposal, on_commit)
+        if self.raw.lead_transferee != NONE and proposal.component is not Component.CONTROL_API:
+            self._held_back = proposal  # a component takes an error for its end, and this leader may stay
+            return
         before, out.cause = out.cause, cause
         try:
-            self.raw.propose(proposal, size=64 * len(proposal.actions))
+            self.raw.propose(proposal, size=proposal.size)
         except RaftError:
             del self._waiting[id(proposal)]
             raise LeadershipLost from None
@@ -218,6 +223,14 @@ class RaftNode(ReadyLoop):
         else:
             self._pump(out)
         out.cause = before
+
+    def _tick(self, out: Outbox) -> None:
+        super()._tick(out)
+        proposal = self._held_back
+        if proposal is not None and self.is_raft_leader and self.raw.lead_transferee == NONE:
+            with suppress(RaftError):  # it was removed, and is about to step down
+                self.raw.propose(proposal, size=proposal.size)
+                self._held_back = None
 
     # -- membership --
     def propose_change(self, change: ConfChange, out: Outbox) -> None:

@@ -222,6 +222,7 @@ class ReadyLoop(Experiments):
         """Every waiting proposal is cancelled, before committed entries are applied; it may commit all the same."""
         self.signalled = False
         self._waiting.clear()
+        self._held_back = None
         self.group.lost_leadership(out)
         self.proposer.lost()
         out.send(Address(self.node, "manager"), LeadershipChanged(False, self.raw.current_term))

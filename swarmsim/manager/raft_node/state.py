@@ -75,6 +75,7 @@ class MemberState(Machine):
         self._dozing_since: Micros | None = None  # the last tick that took place
         self._disturbed_at: Micros = -1
         self._put_to_sleep: tuple[str, ...] = ()
+        self._held_back: Proposal | None = None  # until a transfer of leadership has failed
         self._waiting: dict[int, tuple[Proposal, Callable[[int], None]]] = {}
         self._heard: dict[int, Micros] = {}
         self._lost: dict[int, None] = {}

@@ -1,0 +1,12 @@
+# Question: does a leader go on working when the manager to which it hands over is off?
+# Expect:   it does: what its scheduler decided meanwhile is written when the transfer has failed.
+cluster: {managers: 3, workers: 0, network: {latency: 100ms}}
+services:
+  web: {image: "img0:1", ports: ["8080:80"]}
+networks:
+  net: {}
+timeline:
+  - {at: 8ms, crash: m3, for: 90s}
+  - {at: 900ms, demote: m1}
+  - {at: 60s, promote: m1}
+seed: 28031
