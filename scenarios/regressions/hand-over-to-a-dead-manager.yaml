@@ -9,4 +9,7 @@ timeline:
   - {at: 8ms, crash: m3, for: 90s}
   - {at: 900ms, demote: m1}
   - {at: 60s, promote: m1}
+expect:
+  - {service: web, running: 1}
 seed: 28031
+checks: invariants

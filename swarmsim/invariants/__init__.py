@@ -10,6 +10,7 @@ serve there: a drawn command may be refused, or ask for the impossible, and nobo
 from __future__ import annotations
 
 from ..checks import FAIL, PASS, Convergence, Timeline, Verdict
+from ..checks.verdict import Broken
 from ..trace.events import EntryNotFired, FaultStarted, StepSent
 from .ends import faults_of
 from .observer import Observer
@@ -39,7 +40,8 @@ def verdicts_by_invariants(result: Result) -> list[Verdict]:
     wrong = [text for text in wrong_in(result) if not text.startswith(tuple(f"{v.name}: " for v in kept))]
     if not wrong:
         return [*kept, Verdict(NAME, PASS, "none is violated" if all(v.passed for v in kept) else "nothing more")]
-    return [*kept, Verdict(NAME, FAIL, wrong[0], details=tuple(wrong[1:]), at=result.ended_at)]
+    broken = (Broken(result.ended_at, result.wrong_event, NAME, wrong[0]),) if result.wrong_event else ()
+    return [*kept, Verdict(NAME, FAIL, wrong[0], details=tuple(wrong[1:]), broken=broken, at=result.ended_at)]
 
 
 __all__ = ["PROBE", "Observer", "verdicts_by_invariants", "wrong_in"]

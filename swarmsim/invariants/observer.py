@@ -15,6 +15,7 @@ from .troubles import Troubles
 
 class Observer:
     def __init__(self, scenario: Scenario) -> None:
+        self.wrong_event = 0  # the seq of the first at which anything was
         troubles = Troubles()
         swarm = () if scenario.cluster.only else (Conduct(troubles), Roles(troubles), Timers(troubles))
         self._judges = (*swarm, Elections(scenario.cluster))
@@ -26,7 +27,9 @@ class Observer:
         """Was anything wrong so far?"""
         for handler in self._hears.get(type(recorded.event), ()):
             handler(recorded)
-        return any(self._finds)
+        if not self.wrong_event and any(self._finds):
+            self.wrong_event = recorded.seq
+        return self.wrong_event > 0
 
     def found(self) -> tuple[str, ...]:
         broken = [f"{check.name}: {check.violations[0].said(check.name)}" for check in self._checks if check.violations]

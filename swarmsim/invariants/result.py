@@ -19,9 +19,8 @@ class Result(Protocol):
     trace: Trace
     cluster: Cluster
     ended_at: Micros
+    misconduct: tuple[str, ...]
+    wrong_event: int
 
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...
-
-    @property
-    def misconduct(self) -> tuple[str, ...]: ...

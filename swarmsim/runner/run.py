@@ -48,6 +48,7 @@ class Result:
     cluster: Cluster
     took: float = 0.0  # seconds of real time
     misconduct: tuple[str, ...] = ()  # the invariants whose violation ended the run
+    wrong_event: int = 0  # and the seq of the event that violated them
 
     @cached_property
     def sim_events(self) -> int:
@@ -232,8 +233,8 @@ def _run(
         ended_at, why = _carry_out_until(scenario, cluster, watch, enough)
     timeline.close(ended_at)
     trace.record(RunEnded(why), ended_at, 0)
-    misconduct = () if observer is None else observer.found()
-    return Result(scenario, seed, trace, ended_at, why, cluster, time.perf_counter() - began, misconduct)
+    misconduct, wrong = ((), 0) if observer is None else (observer.found(), observer.wrong_event)
+    return Result(scenario, seed, trace, ended_at, why, cluster, time.perf_counter() - began, misconduct, wrong)
 
 
 def needs_gossip(scenario: Scenario) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.report.causes import causes
 from swarmsim.report.page import lines
 from swarmsim.runner.run import Result
+from swarmsim.trace.events import FaultStarted, StepSent
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 
@@ -36,6 +38,39 @@ def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, 
     places = [said.find(words) for words in chain]
     assert -1 not in places, said
     assert places == sorted(places), said
+
+
+@pytest.mark.parametrize(
+    ("name", "subject", "chain"),
+    [
+        ("worker-crash", "web", ["runs on", "w1 is DOWN", "no heartbeat of w1", "crash w1"]),
+        ("leader-crash", "leader", ["becomes leader", "asks for votes", "m1 goes off", "crash m1"]),
+        ("partition-leader", "leader", ["becomes leader", "asks for votes", "partition m1"]),
+        ("container-killed", "web", ["runs on", "is FAILED", "killed, code 137", "kill w1"]),
+        ("drain", "web", ["runs on", "on w1 ends: stopped", "DRAIN", "drain w1"]),
+        ("scale", "web", ["ends: stopped", "shall be REMOVE", "scale web"]),
+        ("situations/leader-demoted", "leader", ["becomes leader", "m1 leads no more", "demote m1"]),
+        ("situations/failed-update-rolled-back", "web", ["ROLLBACK_STARTED", "is FAILED", "update web"]),
+        ("situations/node-removed", "web", ["runs on", "is ORPHANED", "remove_node w2"]),
+        ("incidents/etcd-13527-stalled-disk", "leader", ["becomes leader", "asks for votes", "disk m1: stalled"]),
+    ],
+)
+def test_the_chain_is_what_the_comment_of_a_scenario_expects(name: str, subject: str, chain: list[str]) -> None:
+    result = swarmsim.run(SCENARIOS / f"{name}.yaml")
+
+    said = causes(result.history, result.verdicts, subject)
+
+    assert re.search(".*".join(chain), " ".join(said)), said
+    assert said[-1].split()[0] in {f"{r.at / 1e6:.3f}" for r in result.trace.of(FaultStarted, StepSent)}
+
+
+def test_a_violated_invariant_is_told_by_the_event_that_violated_it() -> None:
+    result = swarmsim.run(swarmsim.load(SCENARIOS / "ablation" / "restart-delay.yaml").but(checks="invariants"))
+
+    first, *before = causes(result.history, result.verdicts, "invariants")
+
+    assert "shall be RUNNING" in first
+    assert "create broken" in before[-1]
 
 
 def test_a_slot_is_told_by_its_newest_task(crash: Result) -> None:
