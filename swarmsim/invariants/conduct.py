@@ -206,7 +206,7 @@ class Conduct:
         drained = node is not None and node.availability is Availability.DRAIN
         waits = node is not None and node.state is not NodeState.DOWN
         self._successors[new.task] = Successor(old.task, old.now, self._over.get(old.task, recorded.at), drained, waits)
-        self._restarts[slot, new.spec_version] += 1
+        self._restarts[slot, new.spec_version] += old.spec_version == new.spec_version  # else the updater may act
         if 0 < service.max_attempts < self._restarts[slot, new.spec_version]:
             self.found.append(f"{new.name} was started again more often than its service allows")
 

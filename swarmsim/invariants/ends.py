@@ -106,7 +106,17 @@ def faults_of(result: Result) -> list[str]:
 
 def _is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    return any(known(text, result) for known in (_waits, _joined_again, _has_ended, _fails, _is_needed, _runs_twice))
+    return any(
+        known(text, result)
+        for known in (_waits, _joined_again, _has_ended, _fails, _is_needed, _runs_twice, _is_drained)
+    )
+
+
+def _is_drained(text: str, result: Result) -> bool:
+    """An update of a global service keeps to the nodes that it began with, and waits for one that was drained since."""
+    slot = re.search(r"(\S+)\.\S+: its task is PENDING: 1 node not available", text)
+    changes = (r.event for r in result.trace.of(ServiceChanged))
+    return slot is not None and any(e.service == slot[1] and e.update is not None for e in changes)
 
 
 def _runs_twice(text: str, result: Result) -> bool:
