@@ -142,13 +142,12 @@ SERVICES = {
 
 def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
     """One cause: how often, in what words, and the smallest scenario that shows it."""
-    from ..explore.search import smaller
+    from ..explore.search import smallest
     from ..explore.shrink import as_file
     from ..scenario.words import count_of
 
-    find = finds[0]
+    find, found = smallest(base, finds)
     say(f"{count_of(len(finds), 'time')}: {find.wrong[0]}")
-    found = smaller(base, find)
     path = str(Path(out) / f"explore-{find.seed}.yaml")
     comments = [f"Question: {QUESTION}", f"Found:    {find.wrong[0]}"]
     write(path, [as_file(found, comments)])

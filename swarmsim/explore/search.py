@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from copy import copy
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -29,6 +30,8 @@ from .time_limit import limited
 
 Words = dict[str, Any]
 
+#: So many finds of a cause are shrunk at most, to get one with so few entries.
+SHRUNK, FEW = 6, 3
 #: With this in its file, `run` and `test` judge a find as `explore` did.
 BY_INVARIANTS: Words = {"checks": "invariants"}
 
@@ -86,6 +89,17 @@ def smaller(base: Scenario | None, find: Find, told: Callable[[int, int], None] 
         if found is not None:
             return _without_probe(found.words, found.result.ended_at, file, find)
     return {**whole.words, **BY_INVARIANTS}
+
+
+def smallest(base: Scenario | None, finds: Iterable[Find]) -> tuple[Find, Words]:
+    """Of finds with one cause the first that shrinks to a few entries, or else the shortest."""
+    shrunk = []
+    for find in islice(finds, SHRUNK):
+        words = smaller(base, find)
+        if len(words["timeline"]) <= FEW:
+            return find, words
+        shrunk.append((find, words))
+    return min(shrunk, key=lambda one: len(one[1]["timeline"]))
 
 
 def _without_probe(words: Words, ended_at: Micros, file: str, find: Find) -> Words:
@@ -157,4 +171,4 @@ class _Log:
             out.write(json.dumps(find._asdict()) + "\n")
 
 
-__all__ = ["Find", "look", "search", "smaller"]
+__all__ = ["Find", "look", "search", "smaller", "smallest"]
