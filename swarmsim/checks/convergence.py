@@ -431,6 +431,8 @@ class ConvergenceWatch:
                 where = f"which is {task.now.name}: {self.unplaced[task.task]}"
             elif task.node and not self._ready(task.node):
                 where = f"assigned to {task.node}, which is {self._node_said(task.node)}"
+            elif task.node and task.now is task_state.PENDING and task.error:
+                where = f"which is PENDING: {task.error}"
             if where:
                 return f"waits, without limit, for {task.name}, {where}"
         return f"waits, without limit, for {service.lost}, which was deleted" if service.lost else ""
