@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from enum import IntEnum
 
-from ..api.states import TaskState
+from ..api import task_state
 from ..api.values import Micros
 from ..trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted, TaskChanged
 from ..trace.recorder import Recorded, Trace
@@ -78,9 +78,9 @@ class _Reader:
         before = self._tasks.get(e.task)
         self._tasks[e.task] = e
         if e.now is not (before.now if before is not None else e.was):
-            if e.now in (TaskState.FAILED, TaskState.REJECTED):
+            if e.now in (task_state.FAILED, task_state.REJECTED):
                 self._node(e.node).failed.append(recorded.at)
-            elif e.now is TaskState.COMPLETE:
+            elif e.now is task_state.COMPLETE:
                 self._node(e.node).completed.append(recorded.at)
         self._count(recorded.at, e.task)
 
@@ -125,8 +125,8 @@ def place(task: TaskChanged | None, container: str | None, unproven: bool = Fals
         return container, Doing.STOPPING if not wanted else Doing.STARTING if unproven else Doing.RUNNING
     if task is None or task.action == "REMOVE":
         return None
-    if task.now is TaskState.RUNNING:
+    if task.now is task_state.RUNNING:
         return task.node, Doing.STALE
-    if not wanted or task.now > TaskState.RUNNING:
+    if not wanted or task.now > task_state.RUNNING:
         return None
-    return (NOWHERE, Doing.WAITING) if task.now < TaskState.ASSIGNED else (task.node, Doing.STARTING)
+    return (NOWHERE, Doing.WAITING) if task.now < task_state.ASSIGNED else (task.node, Doing.STARTING)

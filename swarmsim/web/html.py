@@ -179,7 +179,7 @@ def _cell(history: History, name: str, at: int) -> str:
 
 def embedded(data: Any) -> str:
     """JSON that no browser takes for HTML."""
-    text = json.dumps(data, ensure_ascii=False, separators=(",", ":"))
+    text = json.dumps(data, ensure_ascii=False, check_circular=False, separators=(",", ":"))
     return text.replace("<", "\\u003c").replace("\u2028", "\\u2028").replace("\u2029", "\\u2029")
 
 
