@@ -177,3 +177,15 @@ say(JSON.stringify(inside.map(({ text, from }) => [text, lanes.timeAt(from) / 1e
 
     assert texts
     assert all(at >= 20 for _, at in texts)
+
+
+def test_after_many_changes_within_a_pixel_a_lane_shows_the_last_value(tmp_path: Path) -> None:
+    code = """
+const burst = { times: Array.from({ length: 5000 }, (_, i) => 1e6 + i), at: (time) => time - 1e6 };
+say(JSON.stringify([...lanes.spans(0, burst)]));
+"""
+
+    spans = drawn(code, tmp_path)
+
+    assert len(spans) <= 3
+    assert spans[-1][2] == [4999]

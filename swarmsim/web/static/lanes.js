@@ -238,7 +238,9 @@ export class Lanes {
     if (all.length > MAX_SPANS) {
       const pixel = (this.until - this.from) / (this.width - this.left);
       let last = -Infinity;
-      all = all.filter((time) => time - last >= pixel && ((last = time), true));
+      // The last change of a burst stays, too: its value is the one that lasts.
+      const lasts = (time, i) => (all[i + 1] ?? Infinity) - time >= pixel;
+      all = all.filter((time, i) => (time - last >= pixel || lasts(time, i)) && ((last = time), true));
     }
     for (let i = 0; i < all.length; i++) {
       yield [all[i], all[i + 1] ?? this.until, steps.map((one) => one.at(all[i]))];

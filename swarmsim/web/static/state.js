@@ -104,7 +104,8 @@ export function logs(model, time) {
   const managers = model.nodes.filter((node) => node.manager && time >= node.since);
   const held = managers.map((node) => model.log(node, time));
   const last = Math.max(0, ...held.flat().map((entry) => entry.last));
-  const first = Math.max(1, last - MAX_COLUMNS + 1);
+  const columns = MAX_COLUMNS - 2 * Math.max(0, String(last).length - 3); // long indexes need wider ones
+  const first = Math.max(1, last - columns + 1);
   const table = make("table", "logs");
   const head = make("tr", "", make("th", "", "index"));
   for (let index = first; index <= last; index++) head.append(make("th", "", String(index)));
