@@ -5,15 +5,16 @@ from __future__ import annotations
 import inspect
 import sys
 import textwrap
+from types import ModuleType
 from typing import NamedTuple
 
 import pytest
 
 
 class Slip(NamedTuple):
-    """In that method, `right` is written `wrong`."""
+    """In that method or function, `right` is written `wrong`."""
 
-    owner: type
+    owner: type | ModuleType
     method: str
     right: str
     wrong: str

@@ -1,58 +1,49 @@
 """`explore` finds bugs that were planted, from one file that knows of none of them, and shrinks what it finds.
 
-To be quick each search begins shortly before its find. docs/performance.md says how many runs it takes from the first
-seed on, and what else is found.
+To be quick each search begins at its find. `python -m tests.explore.mutants` searches for all from the first seed on.
 """
 
 from __future__ import annotations
 
 import pytest
 
-import swarmsim
-from swarmsim.explore.search import look, smaller
-from swarmsim.node.supervisor import Supervisor
-from tests.slips import Slip
-
-NEUTRAL = swarmsim.Scenario(
-    cluster={"managers": 3, "workers": 2},
-    services={"web": {"image": "web:1", "deploy": {"replicas": 4}}, "db": {"image": "db:1"}},
-)
+from .mutants import MUTANTS, found
 
 
 @pytest.mark.parametrize(
-    ("rule", "first"),
+    ("name", "first"),
     [
         ("max-attempts", 17),
-        ("restart-delay", 7),
-        ("dirty-slots", 15),
-        ("unknown-grace", 29),
-        ("higher-term", 1),
-        ("one-vote", 1),
-        ("random-timeouts", 1),
-        ("one-change", 1),
+        ("restart-delay", 3),
+        ("dirty-slots", 1),
+        ("unknown-grace", 7),
+        ("orphaning", 19),
+        ("debounce", 3),
+        ("higher-term", 2),
+        ("one-vote", 2),
+        ("random-timeouts", 23),
+        ("one-change", 4),
+        ("demoted-manager-starts-again", 3),
+        ("certificate-awaited-from-a-dead-manager", 547),
+        ("network-left-without-tombstones", 9),
     ],
 )
-def test_a_rule_that_is_off_is_found_and_told_in_a_few_lines(rule: str, first: int) -> None:
-    seeds = range(first, first + 10)
+def test_a_planted_bug_is_found_and_told_in_a_few_lines(name: str, first: int) -> None:
+    one = found(name, range(first, first + 10))
 
-    seed = _found(NEUTRAL.but(without=[rule]), seeds)
-
-    assert not any(look(NEUTRAL.words, NEUTRAL.file, each).wrong for each in range(first, seed + 1))
-
-
-def test_a_demoted_manager_that_starts_again_is_found_and_told_in_a_few_lines(monkeypatch: pytest.MonkeyPatch) -> None:
-    same = "    if life == self._manager_life:\n        self._awaits_role"
-    with monkeypatch.context() as planted:
-        Slip(Supervisor, "_manager_ended", same, "    if True:\n        self._awaits_role").plant(planted)
-        seed = _found(NEUTRAL, range(13, 23))
-
-    assert not any(look(NEUTRAL.words, NEUTRAL.file, each).wrong for each in range(13, seed + 1))
+    assert one is not None
+    assert len(one.small.timeline) <= 3
+    assert len(one.small.hosts) <= 5
 
 
-def _found(base: swarmsim.Scenario, seeds: range) -> int:
-    """The first of these seeds that shows that something is wrong; it is then shrunk."""
-    find = next(find for seed in seeds if (find := look(base.words, base.file, seed)).wrong)
-    small = swarmsim.Scenario.of_words(smaller(base, find), base.file)
-    assert len(small.timeline) <= 3
-    assert len(small.hosts) <= 5
-    return find.seed
+def test_of_two_finds_of_a_cause_the_shorter_is_written() -> None:
+    one = found("persist-vote", [34, 90])
+
+    assert one is not None
+    assert (one.find.seed, one.small.seed) == (34, 90)
+
+
+@pytest.mark.parametrize("name", MUTANTS)
+def test_each_mutant_still_fits_the_code(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    for slip in MUTANTS[name]:
+        slip.plant(monkeypatch)
