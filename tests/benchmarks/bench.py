@@ -8,10 +8,12 @@ The tables are written to docs/performance.md, for comparing before and after a 
 from __future__ import annotations
 
 import argparse
+import os
 import platform
 import sys
 import sysconfig
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 import simpy
@@ -47,7 +49,8 @@ def main() -> None:
         write_only(wanted.only, part)
         return
     lines = [
-        f"Median of {repeats} runs, of 3 if they are long, of 1 if they are very long.",
+        f"Processor time on {processor()}, {os.cpu_count()} cores.",
+        f"Median of {repeats} runs, of 3 or 5 if they are long, of 1 if they are very long.",
         f"Python {platform.python_version()}, built {how_built()}, SimPy {simpy.__version__}.",
     ]
     print("\n".join(lines))
@@ -56,6 +59,15 @@ def main() -> None:
         print("\n".join(part), flush=True)
         lines += part
     write(lines)
+
+
+def processor() -> str:
+    """Its name, where the system tells it (Linux)."""
+    with suppress(OSError):
+        for line in Path("/proc/cpuinfo").read_text(encoding="utf-8").splitlines():
+            if line.startswith("model name"):
+                return line.partition(":")[2].strip()
+    return platform.processor() or platform.machine()
 
 
 def how_built() -> str:

@@ -141,9 +141,10 @@ def line(shape: Shape, row: Row, first: dict[str, float]) -> list[str]:
     each = row.units / shape.tasks
     times = each / first.setdefault(shape.name, each)
     used = f"{peak(__file__, str(SHAPES.index(shape))):,}" if shape.tasks >= 100_000 else ""
+    against = f"{row.seconds / shape.go:.2f} × {shape.go} s" if shape.go else ""
     return [
         *(shape.name, f"{shape.nodes:,}", f"{shape.tasks:,}"),
-        *(f"{row.seconds:.2f}", str(shape.go or ""), f"{row.units:,.0f}", f"{each:.0f}", f"{times:.2f}", used),
+        *(f"{row.seconds:.2f}", against, f"{row.units:,.0f}", f"{each:.0f}", f"{times:.2f}", used),
     ]
 
 

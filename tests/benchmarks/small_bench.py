@@ -6,14 +6,12 @@ All in process time, which other programs on the machine disturb least.
 from __future__ import annotations
 
 import os
-import platform
 import resource
 import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from pathlib import Path
 from statistics import median
 
@@ -53,18 +51,19 @@ def command(*arguments: str) -> float:
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
 
-def processor() -> str:
-    """Its name, where the system tells it (Linux)."""
-    with suppress(OSError):
-        for line in Path("/proc/cpuinfo").read_text(encoding="utf-8").splitlines():
-            if line.startswith("model name"):
-                return line.partition(":")[2].strip()
-    return platform.processor() or platform.machine()
-
-
 def thousand(*arguments: str) -> float:
     """Seconds of a thousand runs of a command that takes seeds, without its start."""
     return (command(*arguments, "--seeds", f"1..{RUNS + 1}") - command(*arguments, "--seeds", "1")) / RUNS * 1_000
+
+
+def two_jobs(out: str) -> float:
+    """How many times as fast a search is with two processes as with one."""
+    seconds = []
+    for jobs in ("1", "2"):
+        started = time.perf_counter()
+        command("explore", "--seeds", "1..400", "--jobs", jobs, "--out", out)
+        seconds.append(time.perf_counter() - started)
+    return seconds[0] / seconds[1]
 
 
 def many_seeds() -> float:
@@ -119,6 +118,7 @@ def rows(repeats: int) -> list[str]:
             "one seed: 3 managers + 5 workers, a minute with three faults, all checks": many_seeds,
             "1,000 runs of `swarmsim test scenarios/worker-crash.yaml`": lambda: thousand("test", file),
             "1,000 runs of `swarmsim survive scenarios/shop.yml`": lambda: thousand(*survive),
+            "1,000 runs of `swarmsim explore`": lambda: thousand("explore", "--out", out),
             "the page of a run: 100 workers, 2,000 tasks, two crashes and an update": page(),
             "an entry of the timeline, of 1,000": lambda: entry(1_000),
             "an entry of the timeline, of 5,000": lambda: entry(5_000),
@@ -132,5 +132,5 @@ def rows(repeats: int) -> list[str]:
             times = f"{seconds / first:.2f}" if first else ""
             a_second = f"{1 / seconds:,.1f}" if name.startswith("one seed") else ""
             lines.append([name, f"{seconds:.4f}", f"{units:,.0f}", a_second, times])
-    head = f"Processor time on {processor()}, {os.cpu_count()} cores."
-    return [head, "", *table(("what", "seconds here", "bare timeouts", "a second and core", "times"), lines)]
+        jobs = f"By the clock, 400 runs of `explore` are {two_jobs(out):.2f} times as fast with two jobs as with one."
+    return [*table(("what", "seconds here", "bare timeouts", "a second and core", "times"), lines), "", jobs]
