@@ -154,5 +154,7 @@ def test_asking_whether_all_is_well_after_each_event_looks_only_at_what_was_touc
         watch.feed(recorded)
         assert watch.converged is False
 
+    assert not judged, "one wrong slot that nothing touched is answer enough"
+    assert watch.reasons()
     assert set(judged) == {"big"}
     assert len(judged) < len(trace[before:])
