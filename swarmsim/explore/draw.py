@@ -16,19 +16,22 @@ from ..scenario.schema import BudgetWords
 from ..sim import rng
 from .begin import GROUP_VERBS, Words, begin, verbs
 from .budget import Budget
-from .outage import Outage
 from .phases import Phases
 from .sequence import InSequence, Look
 
 
 def draw(
-    seed: int, base: Scenario | None = None, look: Look | None = None, group: bool = False, outage: bool = False
+    seed: int,
+    base: Scenario | None = None,
+    look: Look | None = None,
+    group: bool = False,
+    timeline: type[InSequence] = InSequence,
 ) -> Words:
     """The scenario of that number: the same on every machine.
 
     `base`: whose cluster, services and rules are taken instead of drawn ones; its timeline and expectations are not.
     `look`: runs what is drawn so far of a swarm; then some entries begin right after an event that happened there.
-    `group`: of a Raft group by itself, not of a swarm. `outage`: of a swarm in which a node is away for long.
+    `group`: of a Raft group by itself, not of a swarm. `timeline`: how that of a swarm is drawn.
     """
     dice = rng.stream(seed, "draw")
     bounds = BudgetWords() if base is None else base.budget
@@ -41,10 +44,8 @@ def draw(
     drawing = dice, start, allowed, Budget(bounds, start.managers, start.workers), words
     if start.alone:
         Phases(*drawing).fill()
-    elif outage:
-        Outage(*drawing).fill_outage(file_of(base))
     else:
-        InSequence(*drawing).fill(look, file_of(base))
+        timeline(*drawing).fill(look, file_of(base))
     return words
 
 

@@ -12,7 +12,7 @@ from typing import Any, ClassVar
 
 from .begin import NEW_PARTS, Verb
 from .entries import TRIES
-from .sequence import InSequence
+from .sequence import InSequence, Look
 
 #: Faults that take a node away, and what befalls roles; each as often as it is named.
 AWAY = ("crash", "crash", "stop_engine", "partition")
@@ -40,7 +40,7 @@ class Outage(InSequence):
     extras: ClassVar[float] = 0.15
     last: Any = None  # the node of the entry before
 
-    def fill_outage(self, file: str) -> None:
+    def fill(self, look: Look | None, file: str) -> None:
         now = self.end = self.begins()
         away = self._allowed(AWAY)
         workers = self.start.workers

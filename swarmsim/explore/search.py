@@ -24,12 +24,17 @@ from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from .draw import PROBE, draw, file_of
 from .in_order import DIED, InOrder
+from .outage import Outage
 from .processes import processors
+from .rush import Rush
+from .sequence import InSequence
 from .shrink import shrink
 from .time_limit import limited
 
 Words = dict[str, Any]
 
+#: How the timelines of swarms are drawn, in turn.
+TIMELINES = (InSequence, Outage, Rush, Outage, InSequence, Outage, InSequence, Outage)
 #: So many finds of a cause are shrunk at most, to get one with so few entries.
 SHRUNK, FEW = 6, 3
 #: With this in its file, `run` and `test` judge a find as `explore` did.
@@ -66,14 +71,16 @@ def observed(scenario: Scenario, seed: int) -> Result:
 
 
 def drawn(seed: int, base: Scenario | None) -> Scenario:
-    """The scenario of that seed: every second is of managers alone, every fourth of an outage."""
+    """The scenario of that seed: every second is of managers alone."""
     file = file_of(base)
 
     def look(words: Words) -> list[tuple[float, str, str]]:
         trace = observed(Scenario.of_words(words, file), seed).trace
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
-    return Scenario.of_words(draw(seed, base, look, group=seed % 2 == 0, outage=seed % 4 == 3), file)
+    return Scenario.of_words(
+        draw(seed, base, look, group=seed % 2 == 0, timeline=TIMELINES[seed // 2 % len(TIMELINES)]), file
+    )
 
 
 def smaller(base: Scenario | None, find: Find, told: Callable[[int, int], None] | None = None) -> Words:

@@ -8,8 +8,10 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.explore.budget import Budget
+from swarmsim.explore.budget import Budget, lasts
 from swarmsim.explore.draw import draw
+from swarmsim.explore.outage import Outage
+from swarmsim.explore.rush import Rush
 from swarmsim.scenario.schema import BudgetWords
 
 MANAGERS, WORKERS = ["m1", "m2", "m3"], ["w1", "w2"]
@@ -75,3 +77,14 @@ def test_a_wrong_word_is_told_with_its_line(words: str, said: str, tmp_path: Pat
         swarmsim.load(str(file))
 
     assert f"mine.yaml:3: {said}" in str(error.value)
+
+
+@pytest.mark.parametrize("timeline", [Outage, Rush])
+def test_outages_and_rushes_keep_to_the_budget(timeline: type[Outage]) -> None:
+    base = swarm(**{"only": ["crash", "scale"], "for": "5s", "managers": 0})
+
+    entries = [entry for seed in range(12) for entry in draw(seed, base, timeline=timeline)["timeline"][:-1]]
+
+    crashes = [entry for entry in entries if "scale" not in entry]
+    assert crashes
+    assert all(entry["crash"].startswith("w") and lasts(entry) <= 5_000 for entry in crashes)
