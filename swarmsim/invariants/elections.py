@@ -155,7 +155,7 @@ class Elections:
         if {*self._groups.get(e.node, ())} != {*self._latest[1]}:  # it asks other servers than its rivals do
             return
         self._candidates.setdefault(e.term, set()).add(e.node)
-        if sum(len(names) > 1 for names in self._candidates.values()) >= TIES:
+        if all(len(self._candidates.get(e.term - back, ())) > 1 for back in range(TIES)):
             self.found.append(f"{TIES} elections in a row had no winner, for several asked at once")
 
     def _votes(self, recorded: Recorded) -> None:
