@@ -144,11 +144,11 @@ class Link:
             waiting.popleft()
 
     def release(self, now: Micros) -> list[Any]:
-        """The way is open: what still waits, each stream's messages in order."""
-        waiting = [message for since, message in self.pushed if now - since <= PUSH_LIMIT]
-        waiting += [message for since, message in self.stalled if now - since <= STALL_LIMIT]
+        """The way is open: what still waits, in the order in which it was sent."""
+        waiting = [one for one in self.stalled if now - one[0] <= STALL_LIMIT]
+        waiting += [one for one in self.pushed if now - one[0] <= PUSH_LIMIT]
         self.hang_up()
-        return waiting
+        return [message for _, message in sorted(waiting, key=lambda one: one[0])]
 
     def hang_up(self) -> None:
         """The connections are gone, with all that would have been sent again."""

@@ -1,0 +1,12 @@
+# Question: does a worker hear of its promotion if the answer to its registration was held up, too?
+# Expect:   it does: what waited for the cut to end arrives in the order in which it was sent.
+cluster: {managers: 1, workers: 1}
+services:
+  probe: {image: "probe:1"}
+timeline:
+  - {at: 22s, crash: w1, for: 2s}
+  - {at: 23s, partition: w1, for: 3s, direction: in}
+  - {at: 25s, promote: w1}
+  - {at: 100s, create: probe}
+seed: 61861
+checks: invariants
