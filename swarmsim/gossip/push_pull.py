@@ -199,6 +199,15 @@ def rejoin(state: State, out: Outbox) -> None:
         out.send(Address(peer, "gossip"), everything(state, out, reply=False, join=True), STREAM)
 
 
+def greet_lone_manager(state: State, name: str, out: Outbox) -> None:
+    """The only manager may have restarted between two probes, and knows nobody to join.
+
+    In Docker it has a new name then, so probes of the old one fail and the others rejoin; here they ask at once.
+    """
+    if tuple(state.bootstrap) == (name,) and name != state.node and state.live(name) and not state.doubts(name):
+        out.send(Address(name, "gossip"), everything(state, out, reply=False, join=True), STREAM)
+
+
 def _lost(state: State, now: Micros) -> list[str]:
     """The managers to try, if none is alive: those that may be there, but for the failed that are tried each second."""
     if state.joining or any(state.live(name) for name in state.bootstrap if name != state.node):

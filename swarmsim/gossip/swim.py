@@ -157,6 +157,7 @@ def _disturbed(state: State, src: Address, message: Disturbed, out: Outbox) -> N
     if message.node and not _is_known(state, message.node):
         return  # while many join at once, most know nothing of most others yet
     watch(state, out)
+    push_pull.greet_lone_manager(state, message.node, out)
     state.common.rumours.clear()  # who was to bring them may be off
     state.touched = True
     if state.uncertain is None or state.uncertain or not state.calm():
