@@ -21,7 +21,7 @@ from ...api.messages import (
 )
 from ...api.states import Component
 from ...errors import ApiError, LeadershipLost
-from ...machine import SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
+from ...machine import ASIDE, SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
 from ...raft.membership import ConfChange, ConfChangeV2
 from ...raft.messages import NONE, Propose, RaftError, RequestVote
 from ...store.actions import Proposal
@@ -164,6 +164,9 @@ class RaftNode(ReadyLoop):
         if id not in (NONE, self.id):
             if self._dozing_since is not None:
                 self._wake(out)
+                leader = self.group.host(self.raw.leader_id)
+                if leader not in ("", self.node):  # the reset may have come late, and to this follower alone
+                    out.send(Address(leader, "raft"), WakeUp(), ASIDE)
             self._lost[id] = None
             self.raw.report_unreachable(id)
         self._pump(out)
