@@ -19,6 +19,8 @@ from .result import Result
 NAME = "invariants"
 #: The name of what is asked for at the end: a service, or an entry of a Raft group's log.
 PROBE = "probe"
+#: So many microseconds before it the last of the other entries must have begun.
+HEALS = 30_000_000
 
 
 def wrong_in(result: Result) -> tuple[str, ...]:
@@ -31,7 +33,11 @@ def wrong_in(result: Result) -> tuple[str, ...]:
     probes = [r.seq for r in created if short(r.event.target) == PROBE]
     probes += [r.seq for r in begun if r.event.entry == PROBE]  # of a Raft group
     probes += [r.seq for r in result.trace.of(EntryNotFired) if r.event.entry == PROBE]  # it asks the leader: nobody is
-    return tuple(faults_of(result)) if probes and all(r.seq <= probes[-1] for r in begun) else ()
+    if not probes:
+        return ()
+    probe = result.trace[probes[-1]]
+    healed = all(r is probe or r.at <= probe.at - HEALS for r in begun)  # what waited for an event may have come late
+    return tuple(faults_of(result)) if healed else ()
 
 
 def verdicts_by_invariants(result: Result) -> list[Verdict]:

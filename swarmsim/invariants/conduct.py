@@ -92,7 +92,10 @@ class Conduct:
 
     # -- what is known --
     def _service(self, recorded: Recorded) -> None:
-        self._services[recorded.event.service] = recorded.event
+        """After an update a task that waits may have another delay, or be started by the updater."""
+        name = recorded.event.service
+        self._services[name] = recorded.event
+        self._successors = {task: one for task, one in self._successors.items() if self._tasks[task].service != name}
 
     def _led(self, recorded: Recorded) -> None:
         """A new leader knows neither whom its predecessor waited for, nor how often anything failed.
@@ -238,13 +241,14 @@ class Conduct:
         if any(count > len(names) for _, count, names in e.refusals):
             return  # who they are is not told
 
-        def fails(node: str, until: Micros = recorded.at) -> bool:
+        def fails(node: str, since: Micros, until: Micros) -> bool:
             times = self._failures.get((task.service, task.spec_version, node), [])
-            return sum(recorded.at - MONITORED < at <= until for at in times) >= FAILURES
+            return sum(since - MONITORED < at <= until for at in times) >= FAILURES
 
-        # The scheduler decides before it writes: it surely knew only what had failed when the task became PENDING.
-        if fails(e.node, self._pending.get(e.task, 0)) and any(
-            self._is_fit(node, recorded.at) and not fails(node) for node in {*self._nodes} - refused
+        pending = self._pending.get(e.task, 0)  # the scheduler has decided at some time between then and now
+        if fails(e.node, recorded.at, pending) and any(
+            self._is_fit(node, recorded.at) and not fails(node, pending, recorded.at)
+            for node in {*self._nodes} - refused
         ):
             self.found.append(f"{e.name} went to {e.node}, where it fails, though other nodes are free")
 

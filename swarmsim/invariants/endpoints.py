@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from ..api.values import Micros
 from ..trace.events import (
     ContainerExited,
+    ContainerStarted,
     EndpointDropped,
     EndpointLearned,
     HostCrashed,
@@ -33,7 +34,8 @@ def stale_endpoints(result: Result) -> Iterator[str]:
             known.get(e.node, {}).pop((e.task, e.network), None)
         elif type(e) is not ManagerStopped or e.with_node:
             known.pop(e.node, None)
-    ended = {r.event.task for r in result.trace.of(ContainerExited) if r.at < result.ended_at - REPAIRED}
+    last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice
+    ended = {task for task, r in last.items() if type(r.event) is ContainerExited and r.at < result.ended_at - REPAIRED}
     for node, endpoints in known.items():
         for (task, _), name in endpoints.items():
             if task in ended:

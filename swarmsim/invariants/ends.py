@@ -28,6 +28,7 @@ from ..trace.events import (
     StepSent,
     TaskChanged,
 )
+from .conduct import UPDATES
 from .endpoints import stale_endpoints
 from .rest import behind, rested_until, unrest
 from .result import Result
@@ -108,13 +109,33 @@ def _is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
     return any(
         known(text, result)
-        for known in (_waits, _joined_again, _has_ended, _fails, _is_needed, _runs_twice, _is_drained)
+        for known in (
+            _waits,
+            _joined_again,
+            _has_ended,
+            _fails,
+            _is_needed,
+            _runs_twice,
+            _is_drained,
+            _was_updated_twice,
+        )
     )
 
 
+def _was_updated_twice(text: str, result: Result) -> bool:
+    """The same update once more clears the status of the first, which then cannot write that it is paused or complete.
+
+    That write would have made the orchestrator look at the service again (updater.go `completeUpdate`).
+    """
+    slot = re.search(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)", text)
+    changes = [r.event for r in result.trace.of(ServiceChanged) if slot is not None and r.event.service == slot[1]]
+    cleared = (a.update in UPDATES and b.update is None and a.template == b.template for a, b in pairwise(changes))
+    return any(cleared) and changes[-1].update is None
+
+
 def _is_drained(text: str, result: Result) -> bool:
-    """An update of a global service keeps to the nodes that it began with, and waits for one that was drained since."""
-    slot = re.search(r"(\S+)\.\S+: its task is PENDING: 1 node not available", text)
+    """An update of a global service keeps to the nodes that it began with, and waits for one drained or removed since."""
+    slot = re.search(r"(\S+)\.\S+: its task is PENDING(: 1 node not available| on \S+, which is gone)", text)
     changes = (r.event for r in result.trace.of(ServiceChanged))
     return slot is not None and any(e.service == slot[1] and e.update is not None for e in changes)
 
@@ -138,9 +159,15 @@ def _fails(text: str, result: Result) -> bool:
 
 def _has_ended(text: str, result: Result) -> bool:
     """Has its node ended, or gone? Who could not join stays in `docker node ls`."""
-    named = re.search(r"(\S+) (is a manager, and no member of the Raft group|shall be a worker)", text)
+    named = re.search(r"(\S+) (is a manager, and no member of the Raft group|shall be a (worker|manager))", text)
     node = result.cluster.nodes[named[1]] if named is not None else None
-    return node is not None and (node.error is not None or node.identity is None or _has_no_log(node))
+    return node is not None and (node.error is not None or node.identity is None or _is_down_for_good(node, result))
+
+
+def _is_down_for_good(node: SwarmNode, result: Result) -> bool:
+    """Is it lost, and DOWN for that?"""
+    known = result.cluster.store().nodes.get(node.identity.node_id) if node.identity is not None else None
+    return (known is None or known.status.state is not NodeState.READY) and _is_lost(node.host.name, result)
 
 
 def _is_needed(text: str, result: Result) -> bool:
@@ -242,6 +269,8 @@ def _is_lost(name: str, result: Result) -> bool:
     managers = {n.hostname for n in result.cluster.store().nodes.values() if n.role is NodeRole.MANAGER}
     if not managers & (set(node.remotes.weights) - {name}) or _has_no_log(node):
         return True
+    if node.raft is not None and name not in managers and not node.raft.raw.promotable():
+        return True  # demoted before its log made it a member: it asks for no votes, so nobody tells it
     if node.raft is None or not node.raft.group.members or leader in node.raft.members():
         return False
     return any(r.event.node == name for r in result.trace.of(LeaderUnknown))  # who joined after its log ends
@@ -279,12 +308,12 @@ def _history(result: Result) -> Iterator[str]:
         for task in store.tasks.values()
         if task.service_id in store.services and task.state > TaskState.RUNNING and task.id not in moving
     )
-    # The reaper looks at a slot when a task is created there; a new leader does not make up for the one before.
+    # The reaper looks at a slot when a task is created there; not for a new leader, nor for a new limit.
     led_since = max((r.at for r in result.trace.of(LeadershipGained)), default=0)
     for (name, slot), count in kept.items():
-        if all(task.created_at < led_since for task in store.tasks_in_slot((name, slot))):
-            continue
         service = store.services[name]
+        if all(task.created_at < max(led_since, service.updated_at) for task in store.tasks_in_slot((name, slot))):
+            continue
         attempts = service.spec.task.restart.max_attempts if service.spec.task.restart else 0
         limit = attempts + 1 if attempts else store.cluster.spec.task_history_limit
         if isinstance(service.spec.mode, Replicated | Global) and 0 <= limit < count:

@@ -23,6 +23,7 @@ from ..trace.events import (
     StepAnswered,
     StepSent,
 )
+from .conduct import HELD_UP, HOLD_UP
 from .result import Result
 
 #: So long after the last disturbance all shall be in order.
@@ -40,6 +41,8 @@ def rested_until(result: Result) -> Micros | None:
         return None
     happened = result.trace.of(FaultStarted, FaultEnded, StepSent, StepAnswered, *LATE)
     before = max((r.at for r in happened if r.seq < steps[-1].seq), default=0)
+    if any(r.event.kind in HOLD_UP and steps[-1].at < r.at + HELD_UP for r in result.trace.of(FaultEnded)):
+        return None
     return steps[-1].at if steps[-1].at - before >= REST else None
 
 
