@@ -81,6 +81,7 @@ class Roles:
             self._leader = ""
 
     def _left(self, recorded: Recorded) -> None:
+        self._ended(recorded)
         self._workers.pop(recorded.event.node, None)
         self._promoted.pop(recorded.event.node, None)
 

@@ -1,4 +1,6 @@
 cluster: {managers: 3, workers: 4}
+services:
+  probe: {image: "probe:1"}
 timeline:
   - {at: 20s, demote: m3}
   - {at: 21s, promote: w4}

@@ -1,4 +1,6 @@
 cluster: {managers: 2, workers: 1}
+services:
+  probe: {image: "probe:1"}
 timeline:
   - {at: 16s, promote: w1}
   - {at: 17s, partition: w1, for: 100s}
