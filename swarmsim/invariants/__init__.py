@@ -5,6 +5,7 @@ serve there: a drawn command may be refused, or ask for the impossible, and nobo
 
     observer    at every event: `conduct` of tasks and nodes, `roles`, `timers`, `elections`
     ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers
+    known       what SwarmKit leaves to its operators
 """
 
 from __future__ import annotations
