@@ -61,7 +61,7 @@ def _was_updated_twice(text: str, result: Result) -> bool:
 
 
 def _is_drained(text: str, result: Result) -> bool:
-    """An update of a global service keeps to the nodes that it began with, and waits for one drained or removed since."""
+    """An update of a global service keeps to the nodes that it began with, even if one is drained or removed."""
     slot = re.search(r"(\S+)\.\S+: its task is PENDING(: 1 node not available| on \S+, which is gone)", text)
     changes = (r.event for r in result.trace.of(ServiceChanged))
     return slot is not None and any(e.service == slot[1] and e.update is not None for e in changes)

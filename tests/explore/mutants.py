@@ -2,7 +2,7 @@
 
     python -m tests.explore.mutants [NAME …]
 
-prints the rows of the table in docs/performance.md#what-explore-finds; without names, all of them.
+prints a row for each, or for all: the figures of docs/performance.md#what-explore-finds.
 """
 
 from __future__ import annotations
