@@ -36,6 +36,8 @@ HOLD_UP = ("delay", "reorder", "slow")
 HELD_UP: Micros = 100_000_000
 #: What happens in one moment may be decided by what was true just before.
 MOMENT: Micros = 1_000_000
+#: After a fault a write may wait so long behind those that have piled up.
+QUEUED: Micros = 5_000_000
 #: So long the successor of a task waits for it to stop at most (orchestrator/restart/restart.go).
 WAITS: Micros = 60_000_000
 #: The updater starts a task that has the new spec at once, whatever it waits for (update/updater.go `useExistingTask`).
@@ -130,7 +132,7 @@ class Conduct:
 
     def _is_late(self, node: str, at: Micros) -> bool:
         """May what happens now have been decided long ago, for messages are held up?"""
-        return self._troubles.cuts > 0 or at < self._touched.get(node, 0)
+        return self._troubles.cuts > 0 or at < self._touched.get(node, -CALM)
 
     def _is_fit(self, node: str, at: Micros) -> bool:
         """Is it there and open for tasks, and has it been for a moment?"""
@@ -202,7 +204,7 @@ class Conduct:
         new, old = self._begun.get(slot), self._ended.get(slot)
         if new is None or old is None or new.index != old.index or not new.template == old.template == service.template:
             return
-        late = self._is_late(old.node, recorded.at)
+        late = self._is_late(old.node, recorded.at - QUEUED)
         if old.now is TaskState.RUNNING and not (service.constraints or late) and self._is_fit(old.node, recorded.at):
             self.found.append(f"{new.name} was replaced, though it ran as it should")
         node = self._nodes.get(old.node)
