@@ -287,6 +287,8 @@ class RaftSafety:
             member.applied_ever = self._handed_over = e.commit
         else:
             self._remembers(recorded, e, member)
+            if e.commit > member.log.last:  # a snapshot that reached the disk in the moment of the crash
+                member.applied_ever = max(member.applied_ever, e.commit)
             self._revise(e, member)
             # A change that it does not know to be committed is not in force yet: it may campaign in the older group.
             member.group = self._group_at(e.commit) or member.group

@@ -105,7 +105,8 @@ def _is_needed(text: str, result: Result) -> bool:
     if demoted is None or leader is None:
         return False
     left = [name for name in leader.members() if name != demoted[1]]
-    return 2 * sum(cluster.hosts[name].up and cluster.nodes[name].raft is not None for name in left) <= len(left)
+    there = [cluster.nodes[name] for name in left if cluster.hosts[name].up]
+    return 2 * sum(node.raft is not None and not _has_no_log(node) for node in there) <= len(left)
 
 
 def _waits(text: str, result: Result) -> bool:
