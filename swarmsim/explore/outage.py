@@ -1,6 +1,6 @@
 """The timeline of a swarm as most incidents read: a node is away for long, and operators act meanwhile.
 
-They use a few kinds of command, again and again and mostly on the same node. Drawing from a small part of the verbs
+They use a few kinds of command, again and again and often on the same node. Drawing from a small part of the verbs
 finds what needs the same two or three in a row.
 """
 
@@ -42,17 +42,16 @@ class Outage(InSequence):
 
     def fill(self, look: Look | None, file: str) -> None:
         now = self.end = self.begins()
-        away = self._allowed(AWAY)
         workers = self.start.workers
         if workers and self.start.longest < self.budget.longest < inf and self.dice.random() < LONGEST:
             # A worker that is off costs nothing, however long; a manager, or a task that fails meanwhile, would.
             self._add_one(self._allowed(["crash"]), now, file, self.dice.choice(workers), int(self.budget.longest))
         else:
-            self._outage(away, now, file)
+            self._outage(now, file)
         self.longest = min(self.longest, 5 * self.start.longest)
         self.add_probe()
 
-    def _outage(self, away: Sequence[Verb], now: int, file: str) -> None:
+    def _outage(self, now: int, file: str) -> None:
         """It lasts until well after the last command, which must get done without the node."""
         managers, workers = self.start.managers, self.start.workers
         node = self.dice.choice([managers[0], *managers] if self.dice.random() < OF_MANAGERS else workers or managers)
@@ -62,7 +61,7 @@ class Outage(InSequence):
         gaps = [self.time(*self.dice.choice(GAPS)) for _ in range(self.dice.randint(1, EVENTS))]
         restart = 2 * ELECTED if self.dice.random() < RESTARTS else 0
         lasting = restart + sum(gaps) + self.time(*AFTERWARDS)
-        self._add_one(away, now, file, node, int(min(lasting, self.budget.longest)))
+        self._add_one(self._allowed(AWAY), now, file, node, int(min(lasting, self.budget.longest)))
         if restart:
             self._add_one(self._allowed(["crash"]), now + ELECTED, file, "leader", self.time(*GAPS[0]))
             now += restart

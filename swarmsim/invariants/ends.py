@@ -63,12 +63,13 @@ def _moving(result: Result) -> set[str]:
 def faults_of(result: Result) -> list[str]:
     """What must not be when all has healed, whatever was drawn."""
     found = [f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL" and v.name != "timeline"]
+    unsafe = [text for text in found if not text.startswith(Convergence.name)]
     if has_early_certificates(result):
-        return [text for text in found if not text.startswith(Convergence.name)]
+        return unsafe
     if result.cluster.leader() is None:
-        return [*(text for text in found if not text.startswith(Convergence.name)), *_leaderless(result.cluster)]
+        return [*unsafe, *_leaderless(result.cluster)]
     if is_stuck(result) or is_disowned(result):
-        return [text for text in found if not text.startswith(Convergence.name)]
+        return unsafe
     rested = rested_until(result)
     if rested is not None:
         found += unrest(result, rested)
