@@ -51,12 +51,12 @@ class SecretsStay:
         e: TaskChanged = recorded.event
         for secret in self._mounts.get(e.task, ()):
             users = self._users.setdefault((e.node, secret), {})
+            host = self._hosts.get(e.node, e.node)
             if e.action != "REMOVE" and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
                 users[e.task] = None
-            elif users.pop(e.task, True) is None and not users:
-                host = self._hosts.get(e.node, e.node)
-                if secret in self._held.get(host, ()):
-                    self._needless[host, secret] = recorded.at
+                self._check_gone(host, secret, recorded.at, recorded.seq)  # from now on it is needed again
+            elif users.pop(e.task, True) is None and not users and secret in self._held.get(host, ()):
+                self._needless[host, secret] = recorded.at
 
     def _holds(self, recorded: Recorded) -> None:
         e: SecretsHeld = recorded.event

@@ -1,0 +1,11 @@
+# Question: may a node keep a secret when the successor of its last task comes at once?
+# Expect:   yes. The check *secrets stay* must not count the time in which the successor runs.
+cluster: {managers: 1, workers: 0}
+services:
+  extra1: {image: "extra1:1", secrets: [extra-key]}
+timeline:
+  - {at: 40s, crash: leader, for: 5s}
+seed: 1000
+secrets:
+  extra-key: {external: true}
+checks: invariants
