@@ -139,7 +139,7 @@ class Member:
     def __init__(self, log: Log, group: Group) -> None:
         self.log = log
         self.group = group
-        self.before: tuple[Micros, Group] = (-1, group)  # until when another group was in force, and which
+        self.before: int = 0  # so far its log was on a majority of an earlier group, while that was in force
         self.term = 0
         self.durable_term = 0
         self.leads: int | None = None  # the term in which it leads
@@ -433,6 +433,7 @@ class RaftSafety:
             self._violated(recorded, "a log has no gaps", text)
             log.items += [None] * (e.first - log.last - 1)
         log.cut(e.first - 1)
+        member.before = min(member.before, e.first - 1)
         if e.first <= log.base.index:
             log.base = self._formed_item(e.first - 1, 0)
             log.items.clear()
@@ -534,11 +535,8 @@ class RaftSafety:
     def _first_applied(self, recorded: Recorded, e: EntriesApplied, member: Member, item: Item) -> None:
         """QuorumLogInv: an entry that someone applies is durable on a majority; and who leads a later term has it."""
         self._committed.put(e.term, item)
-        holders = member.group.lacks(lambda name: self._member(name).log.holds(item))
-        until, before = member.before
-        if holders and until == recorded.at:  # what was committed together with a change was counted before it
-            holders = before.lacks(lambda name: self._member(name).log.holds(item))
-        if holders:
+        holders = self._too_few(member.group, item)
+        if holders and item.index > member.before:  # what was committed before a change was applied counted then
             text = f"{e.node} applied entry {_named(item)}, durable on {holders} members"
             self._violated(recorded, "committed is on a majority", text)
         if member.leads is not None and item.term < member.leads:
@@ -548,6 +546,9 @@ class RaftSafety:
             other = self._member(name)
             if other.leads is not None and other.leads > e.term:
                 self._check_completeness(recorded, name, other, item)
+
+    def _too_few(self, group: Group, item: Item) -> str:
+        return group.lacks(lambda name: self._member(name).log.holds(item))
 
     def _snapshot_installed(self, recorded: Recorded) -> None:
         e: SnapshotInstalled = recorded.event
@@ -576,8 +577,11 @@ class RaftSafety:
         """
         e: MembershipChanged = recorded.event
         member, group = self._member(e.node), Group(e.members, e.outgoing)
-        if member.before[0] != recorded.at:
-            member.before = recorded.at, member.group
+        for index in range(max(e.index, member.before) + 1, member.log.last + 1):
+            item = member.log.at(index)
+            if item is not None and self._too_few(member.group, item):
+                break
+            member.before = index
         member.group = group
         known = self._groups.get(e.index)
         if known is None:

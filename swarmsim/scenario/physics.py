@@ -156,6 +156,7 @@ class RaftWords(Physics):
     backoff: StrictBool = False
     pre_vote: StrictBool = False
     check_quorum: StrictBool = True
+    batch: StrictBool = True
     fsync: Times | None = None  # cluster.FSYNC
     transport: Literal["streams", "datagrams"] = "streams"
     behind: Annotated[
@@ -202,6 +203,7 @@ class RaftWords(Physics):
             backoff=self.backoff,
             pre_vote=self.pre_vote,
             check_quorum=self.check_quorum,
+            batch=self.batch,
             behind=behind,
             spare=spare,
             datagrams=self.transport == "datagrams",

@@ -96,11 +96,15 @@ class ReadyLoop(Experiments):
             for m in ready.messages:  # of several terms that it heard of during a flush the last one is written
                 if type(m) is RequestVoteResponse and m.vote_granted and m.term < hard.current_term:
                     self._tell_vote(m.term, m.dst, out)
+        if ready.snapshot is None:  # else they follow it
+            self._tell_entries(ready, out)
+        if hard is not None and hard.voted_for:
+            self._tell_vote(hard.current_term, hard.voted_for, out)
+
+    def _tell_entries(self, ready: Any, out: Outbox) -> None:
         if ready.entries:
             terms = tuple(entry.term for entry in ready.entries)
             out.emit(EntriesAppended(self.node, self.raw.current_term, ready.entries[0].index, terms))
-        if hard is not None and hard.voted_for:
-            self._tell_vote(hard.current_term, hard.voted_for, out)
 
     def _tell_vote(self, term: int, candidate: int, out: Outbox) -> None:
         if (term, candidate) != self._voted:
@@ -173,6 +177,7 @@ class ReadyLoop(Experiments):
     def _after_persist(self, ready: Any, out: Outbox) -> None:
         if ready.snapshot is not None:
             self._install(ready.snapshot, out)
+            self._tell_entries(ready, out)
         soft = ready.soft_state
         if self.signalled and soft is not None and soft.role is not LEADER:
             self._lose_leadership(out)
@@ -198,8 +203,9 @@ class ReadyLoop(Experiments):
         is made anew, as etcd's server does for each (server.go `createMergedSnapshotMessage`).
         """
         snapshot, applied = rpc.snapshot, self.raw.last_applied
-        since = self.raw.log.slice(snapshot.index + 1, applied + 1)
-        if any(entry.type is EntryType.CONF_CHANGE_V2 for entry in since):
+        outdated = snapshot.index + 1 < self.raw.log.first_index  # the log was compacted while the message waited
+        since = [] if outdated else self.raw.log.slice(snapshot.index + 1, applied + 1)
+        if outdated or any(entry.type is EntryType.CONF_CHANGE_V2 for entry in since):
             term = self.raw.log.term(applied)
             snapshot = Snapshot(applied, term or 0, self.raw.conf, (self.store.save(), self.group.save()))
         return rpc._replace(snapshot=snapshot._replace(conf_state=self.raw.conf))

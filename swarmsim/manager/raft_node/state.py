@@ -155,6 +155,8 @@ def recover(
         check_quorum=own.check_quorum,
         pre_vote=own.pre_vote,
     )
+    if not own.batch:
+        config = replace(config, max_size_per_msg=0, max_committed_size_per_ready=config.max_size_per_msg)
     make = _core(own.rules, own.candidate_ticks, own.backoff, differences)
     return make(config, hard_state=found.hard_state, snapshot=found.snapshot, entries=found.entries)
 
