@@ -147,6 +147,7 @@ class Cluster:
         self.all_names = tuple(self.names)  # one for all nodes
         self.common = Common()
         self.keyrings = Keyrings(self.network)
+        self._endings: dict[str, simpy.Event] = {}
         self.chronicle = Chronicle()
         self.hosts: dict[str, Host] = {
             name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names
@@ -297,13 +298,19 @@ class Cluster:
         node.end_leaving(seq)
         self.trace.record(DiskWiped(name, SWARM_STATE), self.env.now, seq)
 
+    def await_engine(self, name: str) -> Generator[simpy.Event, Any, None]:
+        """While one command ends its node, the next one waits (daemon/cluster `controlMutex`)."""
+        while name in self._endings and not self._endings[name].processed:
+            yield self._endings[name]
+
     def _hang_up(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
         """Its node ends, and all that others see of it is that their connections are reset."""
         self.hosts[name].serves = False
         self.network.silence(name, cause)
         self.network.reset_connections(name, cause)
         self.network.disturb(name, cause)
-        yield simpy.Timeout(self.env, LEAVING)
+        ending = self._endings[name] = simpy.Timeout(self.env, LEAVING)
+        yield ending
         if not self.hosts[name].up:  # what it knows of the swarm is on its disk still
             raise ApiError("Unavailable", "error during connect: the engine went away")
 

@@ -39,6 +39,7 @@ class InitSwarm(DirectStep):
 
     def ask(self, cluster: Cluster, order: Order) -> Asking:
         name = order.targets[0]
+        yield from cluster.await_engine(name)
         node = cluster.nodes[name]
         if self.force_new_cluster and node.in_swarm and cluster.hosts[name].up:
             if node.is_locked:

@@ -50,6 +50,7 @@ class Leave(DirectStep):
 
     def ask(self, cluster: Cluster, order: Order) -> Asking:
         for name in order.targets:
+            yield from cluster.await_engine(name)
             if not cluster.hosts[name].up:
                 raise ClientError(NO_DAEMON)
             if cluster.nodes[name].identity is None:
