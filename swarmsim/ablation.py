@@ -296,8 +296,7 @@ RULES: dict[str, Rule] = {
 
 #: Rules whose loss no scenario shows, and why not. `tests/raft/test_ablation.py` shows each in the core alone.
 NOT_SHOWN: dict[str, str] = {
-    "apply-change-before-campaign": "an entry is applied in the moment in which it is known to be committed",
-    "commit-new-only": "entries come with all that are missing before them, so leftovers end at the first conflict",
+    "commit-new-only": "a leader begins to send where the logs differ, so its first entry ends all leftovers",
 }
 
 
