@@ -27,6 +27,7 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from ..workload import BY_VERB
+from .stored import Stored
 from .troubles import Troubles
 
 #: After a disturbance a node may be DOWN for that long without anybody's fault.
@@ -59,9 +60,10 @@ class Successor(NamedTuple):
 
 
 class Conduct:
-    def __init__(self, troubles: Troubles) -> None:
+    def __init__(self, troubles: Troubles, stored: Stored) -> None:
         self.found: list[str] = []
         self._troubles = troubles
+        self._stored = stored
         self._services: dict[str, ServiceChanged] = {}
         self._nodes: dict[str, NodeChanged] = {}
         self._since: dict[str, Micros] = {}  # when a node came into its state
@@ -189,6 +191,8 @@ class Conduct:
             self._pending.setdefault(e.task, recorded.at)
         slot = (e.service, e.slot or e.node)
         if e.action == "CREATE":
+            if self._begun.get(slot, e).spec_version != e.spec_version:  # also one that a rollback brings back
+                del self._restarts[slot, e.spec_version]
             self._begun[slot] = e
             self._pair(recorded, service, slot)
         elif before is not None and before.desired <= TaskState.RUNNING < e.desired:
@@ -239,6 +243,9 @@ class Conduct:
         service = self._services.get(task.service) if task is not None else None
         if task is None or service is None or service.constraints or service.mode != "replicated":
             return
+        placed = self._stored.tasks.get(e.task)
+        if placed is None or (placed.spec.placement is not None and placed.spec.placement.preferences):
+            return  # it is shared among zones first
         refused = {name for _, _, names in e.refusals for name in names}
         if any(count > len(names) for _, count, names in e.refusals):
             return  # who they are is not told

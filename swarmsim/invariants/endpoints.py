@@ -1,9 +1,11 @@
-"""What load balancers owe when all has healed: no traffic to containers that ended long ago."""
+"""What load balancers owe when all has healed: traffic to containers that run, and none to those that ended."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..api.objects import Task
+from ..api.states import TaskState
 from ..api.values import Micros
 from ..trace.events import (
     ContainerExited,
@@ -11,9 +13,7 @@ from ..trace.events import (
     EndpointDropped,
     EndpointLearned,
     HostCrashed,
-    ManagerStopped,
     NodeLeft,
-    NodeStopped,
 )
 from .result import Result
 
@@ -21,25 +21,48 @@ from .result import Result
 REPAIRED: Micros = 90_000_000
 
 
-def stale_endpoints(result: Result) -> Iterator[str]:
-    """One line for each that a node still has at the end of the run."""
+def wrong_endpoints(result: Result) -> Iterator[str]:
+    """One line for each that a node still has at the end of the run, or still lacks."""
     known: dict[str, dict[tuple[str, str], str]] = {}  # node -> task and network -> the task's name
-    for recorded in result.trace.of(
-        EndpointLearned, EndpointDropped, HostCrashed, NodeLeft, NodeStopped, ManagerStopped
-    ):
+    for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, NodeLeft):
         e = recorded.event
         if type(e) is EndpointLearned:
             known.setdefault(e.node, {})[e.task, e.network] = e.name
         elif type(e) is EndpointDropped:
             known.get(e.node, {}).pop((e.task, e.network), None)
-        elif type(e) is not ManagerStopped or e.with_node:
+        else:
             known.pop(e.node, None)
     last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice
     ended = {task for task, r in last.items() if type(r.event) is ContainerExited and r.at < result.ended_at - REPAIRED}
     for node, endpoints in known.items():
         for (task, _), name in endpoints.items():
-            if task in ended:
+            if task in ended and _takes_part(node, result):
                 yield f"{node} still sends traffic to {name}, whose container ended long ago"
+    settled = {
+        r.event.task: r.event.node
+        for r in last.values()
+        if type(r.event) is ContainerStarted and r.at < result.ended_at - REPAIRED
+    }
+    yield from _missing(result, known, settled)
 
 
-__all__ = ["stale_endpoints"]
+def _takes_part(name: str, result: Result) -> bool:
+    node = result.cluster.nodes[name]
+    return node.in_swarm and node.error is None
+
+
+def _missing(result: Result, known: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]) -> Iterator[str]:
+    """Nodes whose tasks have long been on one network know each other's. `settled`: such tasks, and their hosts."""
+    store = result.cluster.store()
+    on: dict[str, list[Task]] = {}
+    for task in filter(None, map(store.tasks.get, settled)):
+        if task.state is task.desired_state is TaskState.RUNNING and task.updated_at < result.ended_at - REPAIRED:
+            for attachment in task.networks:
+                on.setdefault(attachment.network_id, []).extend([task] if attachment.addresses else [])
+    for network, tasks in on.items():
+        for node in dict.fromkeys(settled[task.id] for task in tasks):
+            lacks = [task for task in tasks if (task.id, network) not in known.get(node, {})]
+            yield from (f"{node} sends no traffic to {task.name}, which has long been running" for task in lacks)
+
+
+__all__ = ["wrong_endpoints"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from itertools import pairwise
 from typing import NamedTuple
 
 from ..api.specs import Global, Replicated
@@ -11,14 +12,17 @@ from ..api.states import Availability, NodeRole, NodeState, TaskState
 from ..api.values import Micros
 from ..checks.convergence import Convergence
 from ..cluster import Cluster
+from ..history.short import outages
 from ..trace.events import (
     ContainerExited,
     LeadershipGained,
+    SecretsHeld,
     StepSent,
     TaskChanged,
 )
-from .endpoints import stale_endpoints
+from .endpoints import wrong_endpoints
 from .known import MOVING, has_early_certificates, is_disowned, is_known, is_lost, is_stuck
+from .placement import misplaced
 from .rest import behind, rested_until, unrest
 from .result import Result
 
@@ -78,9 +82,13 @@ def faults_of(result: Result) -> list[str]:
         *found,
         *_nodes(result),
         *_tasks(result),
+        *misplaced(result, _moving(result)),
+        *_secrets(result),
         *_history(result),
         *_stores(result, rested),
-        *stale_endpoints(result),
+        *_copies(result.cluster),
+        *wrong_endpoints(result),
+        *_outages(result),
     ]
 
 
@@ -118,8 +126,21 @@ def _tasks(result: Result) -> Iterator[str]:
             yield f"{task.service_name} is ASSIGNED on {node.hostname}, which is READY"
         if task.state is TaskState.RUNNING and task.id not in running:
             yield f"{task.service_name} is RUNNING on {node.hostname}, without a container"
-        if task.state is TaskState.RUNNING and task.desired_state > TaskState.RUNNING:
+        if task.state is TaskState.RUNNING and task.desired_state > TaskState.COMPLETE:
             yield f"{task.service_name} on {node.hostname} shall stop, and runs"
+
+
+def _secrets(result: Result) -> Iterator[str]:
+    """A node has the secrets of the tasks that run there; that it has no others is the check *secrets stay*."""
+    store, moving = result.cluster.store(), _moving(result)
+    held = {r.event.node: r.event.secrets for r in result.trace.of(SecretsHeld)}
+    stored = {secret.name for secret in store.secrets.values() if secret.spec.driver is None}
+    for container in result.cluster.containers() if stored else ():
+        task = store.tasks.get(container.task)
+        if task is not None and task.desired_state is TaskState.RUNNING and task.id not in moving:
+            for secret in task.spec.container.secrets:
+                if secret.name in stored and secret.name not in held.get(container.node, ()):
+                    yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
 
 
 def _history(result: Result) -> Iterator[str]:
@@ -156,6 +177,24 @@ def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
             own = cluster.nodes[name].raft if name in members and cluster.hosts[name].up else None
             if own is not None and leader in own.members() and not is_lost(name, result):
                 yield text
+
+
+def _copies(cluster: Cluster) -> Iterator[str]:
+    """Managers that have applied the same entries have the same store, by a snapshot or not."""
+    leader, store = cluster.leader(), cluster.store()
+    for name, node in cluster.nodes.items():
+        if name == leader or node.raft is None or not cluster.hosts[name].up or name in cluster.chronicle.former:
+            continue
+        copy = cluster.store(name)
+        if copy.index == store.index and copy.tables != store.tables:
+            yield f"{name} and {leader} have applied the same entries, and their stores differ"
+
+
+def _outages(result: Result) -> Iterator[str]:
+    """Reports add them up."""
+    for service in result.history.services.by_name.values():
+        if any(one.until > later.since for one, later in pairwise(outages(service, result.ended_at))):
+            yield f"a time in which {service.name} was short is counted twice"
 
 
 __all__ = ["End", "end_of", "faults_of"]

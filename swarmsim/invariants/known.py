@@ -19,6 +19,7 @@ from ..trace.events import (
     ServiceChanged,
     SessionFailed,
     TaskChanged,
+    TaskNotPlaced,
 )
 from .conduct import UPDATES
 from .result import Result
@@ -31,15 +32,31 @@ ON_ITS_WAY = 1_000_000
 WISHES = re.compile(
     r"no suitable node|the update is paused|the update waits, without limit|will not be tried again"
     r"|a job waits for its node|its max-concurrent is 0|No such image|its task is (FAILED|REJECTED|COMPLETE)"
-    r"|the one before was (FAILED|REJECTED)"
+    r"|the one before was (FAILED|REJECTED)|its task is PENDING: (host-mode port|insufficient resources)"
 )
 
 
 def is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    of_tasks = (_waits, _fails, _runs_twice, _is_drained, _was_updated_twice, _was_reaped)
+    of_tasks = (_waits, _fails, _runs_twice, _is_drained, _was_updated_twice, _was_reaped, _is_tried_again, _works_on)
     of_roles = (_joined_again, _has_ended, _is_needed)
     return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_roles))
+
+
+def _is_tried_again(text: str, result: Result) -> bool:
+    """With start-first an old task stays if the new one fails. An update that goes on then begins anew, for ever."""
+    slot = re.search(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)", text)
+    lately = (r.event for r in result.trace.of(TaskChanged) if r.at >= result.ended_at - 3 * MOVING)
+    return slot is not None and any(e.service == slot[1] and e.now >= TaskState.FAILED for e in lately)
+
+
+def _works_on(text: str, result: Result) -> bool:
+    """Is it a job whose containers never end, or that has room for only some of them at a time?"""
+    slot = re.search(r"(\S+)\.\S+: its task is RUNNING$", text)
+    if slot is None:
+        return False
+    endless = any(r.event.service == slot[1] and not r.event.run_time for r in result.trace.of(ServiceChanged))
+    return endless or any(r.event.name.startswith(f"{slot[1]}.") for r in result.trace.of(TaskNotPlaced))
 
 
 def _was_reaped(text: str, result: Result) -> bool:

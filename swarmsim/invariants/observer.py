@@ -4,23 +4,40 @@ from __future__ import annotations
 
 from ..checks import RaftSafety, TaskTransitions
 from ..checks.verdict import listen
+from ..manager.orchestrator.restart import RestartSupervisor
+from ..manager.scheduler import Scheduler
+from ..manager.scheduler.placement import Placement
+from ..manager.scheduler.spread import Spread
 from ..scenario.loader import Scenario
+from ..store.chronicle import Chronicle
 from ..trace.recorder import Recorded
+from .allocation import Allocation
 from .conduct import Conduct
 from .elections import Elections
+from .placement import Placements
+from .restarts import Restarts
 from .roles import Roles
+from .stored import Stored
 from .timers import Timers
 from .troubles import Troubles
+from .updates import Updates
 
 
 class Observer:
-    def __init__(self, scenario: Scenario) -> None:
+    def __init__(self, scenario: Scenario, chronicle: Chronicle) -> None:
         self.wrong_event = 0  # the seq of the first at which anything was
-        troubles = Troubles()
-        swarm = () if scenario.cluster.only else (Conduct(troubles), Roles(troubles), Timers(troubles))
-        self._judges = (*swarm, Elections(scenario.cluster))
+        troubles, stored = Troubles(), Stored(chronicle)
+        spreads = not any(issubclass(own, Placement | Spread | Scheduler) for own in scenario.components)
+        by_policy = not any(issubclass(own, RestartSupervisor) for own in scenario.components)
+        of_swarm = (Conduct(troubles, stored), Roles(troubles), Timers(troubles))
+        of_services = (Updates(stored, troubles), Restarts(stored, by_policy))
+        listeners = (
+            *(() if scenario.cluster.only else (*of_swarm, *of_services)),
+            Elections(scenario.cluster),
+        )
+        self._judges = (*listeners, Allocation(stored), Placements(stored, spreads))
         self._checks = (RaftSafety(), TaskTransitions())
-        self._hears = listen([*self._judges, *self._checks, troubles])
+        self._hears = listen([stored, *listeners, *self._checks, troubles])
         self._finds = [*(judge.found for judge in self._judges), *(check.violations for check in self._checks)]
 
     def hear(self, recorded: Recorded) -> bool:

@@ -22,6 +22,7 @@ from ..trace.events import (
     SnapshotInstalled,
     StepAnswered,
     StepSent,
+    TaskChanged,
 )
 from .conduct import HELD_UP, HOLD_UP
 from .result import Result
@@ -30,6 +31,8 @@ from .result import Result
 REST: Micros = 60_000_000
 #: What shows that packets were held up for longer than a fault lasted.
 LATE = (BecameCandidate, LeadershipGained, NodeRegistered)
+#: What *convergence* says of a job that takes long.
+AT_WORK = "its task is RUNNING"
 #: A follower hears with the next heartbeat what is committed: so old a write must be everywhere.
 SPREAD: Micros = 5_000_000
 
@@ -54,9 +57,13 @@ def unrest(result: Result, at: Micros) -> Iterator[str]:
             break
         watch.feed(recorded)
     reasons = watch.reasons()
-    for text in reasons:
+    busy = {r.event.service for r in result.trace.of(TaskChanged) if at - REST < r.at < at}
+    rolling = tuple(name + end for name in busy if watch.services[name].updating for end in ".:")
+    for text in (text for text in reasons if not text.startswith(rolling)):
         service = text.partition(": ")[0]
-        if not any(other.startswith(f"{service}.") for other in reasons):  # else its slots say why
+        if not text.endswith(AT_WORK) and not any(
+            other.startswith(f"{service}.") for other in reasons
+        ):  # else its slots say why
             yield text
     now = result.cluster.store().nodes
     for node in watch.nodes.values():

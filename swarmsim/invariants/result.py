@@ -8,6 +8,7 @@ from typing import Protocol
 from ..api.values import Micros
 from ..checks.verdict import Verdict
 from ..cluster import Cluster
+from ..history import History
 from ..scenario.loader import Scenario
 from ..trace.recorder import Trace
 
@@ -21,6 +22,9 @@ class Result(Protocol):
     ended_at: Micros
     misconduct: tuple[str, ...]
     wrong_event: int
+
+    @property
+    def history(self) -> History: ...
 
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...

@@ -225,7 +225,7 @@ def _run(
     if scenario.by_invariants:
         from ..invariants import Observer
 
-        observer = Observer(scenario)
+        observer = Observer(scenario, cluster.chronicle)
         enough.append(observer.hear)
     if not enough:
         ended_at, why = _carry_out(scenario, cluster, watch)

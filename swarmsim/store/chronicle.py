@@ -64,17 +64,21 @@ class Chronicle:
         told = []
         for change in changes:
             kind, old, new, own_cause = change
-            out.cause = own_cause or cause
-            told.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
-            if kind is CREATE and type(new) is Task and new.spec.container.secrets:
-                out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))
             key = (type(new), new.id)
             if kind is REMOVE:
                 self._told.pop(key, None)
             else:
                 self._told[key] = new
+            out.cause = own_cause or cause
+            told.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
+            if kind is CREATE and type(new) is Task and new.spec.container.secrets:
+                out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))
         out.cause = told[-1].cause if told else cause
         return told
+
+    def told(self, kind: type, id: str) -> Any:
+        """The object of which the last event about it told; None if that was its removal."""
+        return self._told.get((kind, id))
 
     @property
     def swarm(self) -> Cluster | None:

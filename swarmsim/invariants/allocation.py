@@ -1,0 +1,80 @@
+"""What the allocator owes: everybody gets what was asked for, and nobody what another one has."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ..api.objects import Network, NetworkAttachment, Node, Service, Task
+from ..api.specs import PublishMode
+from ..api.states import TaskState
+from ..manager.allocator.network import VXLAN_IDS_WANTED
+from .stored import Stored
+
+
+class Allocation:
+    def __init__(self, stored: Stored) -> None:
+        self.found: list[str] = []
+        self._stored = stored
+        self._holders: dict[str, str] = {}  # `port 8080/tcp` -> a name
+        self._held: dict[str, list[str]] = {}  # by id
+        stored.watchers[Task].append(self._task)
+        stored.watchers[Service].append(self._service)
+        stored.watchers[Node].append(self._node)
+        stored.watchers[Network].append(self._network)
+
+    def _task(self, old: Task, new: Task | None) -> None:
+        if new is None or new.state > TaskState.RUNNING:
+            self._release((new or old).id)
+        elif new.state is TaskState.PENDING:
+            self._hold(new.id, new.name, _addresses(new.networks))
+            if len(new.networks) < len({one.target for one in new.spec.networks}):
+                self.found.append(f"{new.name} was given to the scheduler without all its networks")
+
+    def _node(self, old: Node, new: Node | None) -> None:
+        if new is None:
+            self._release(old.id)
+        else:
+            self._hold(new.id, new.hostname, _addresses(new.attachments))
+
+    def _service(self, old: Service, new: Service | None) -> None:
+        if new is None:
+            self._release(old.id)
+            return
+        known = {name for network in self._stored.networks.values() for name in (network.id, network.name)}
+        missing = [one.target for one in new.spec.task.networks if one.target not in known]
+        self.found += [f"{new.name} was accepted, though there is no network {name}" for name in missing]
+        held = []
+        if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being given up
+            ports = [port for port in new.endpoint.ports if port.publish_mode is PublishMode.INGRESS]
+            held += [f"port {port.published_port}/{port.protocol}" for port in ports]
+            held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
+        self._hold(new.id, new.name, held)
+
+    def _network(self, old: Network, new: Network | None) -> None:
+        if new is None:
+            self._release(old.id)
+        elif new.vni:
+            given = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
+            self._hold(new.id, new.name, [t for subnet, vni in given for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
+            wanted = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
+            if wanted.lstrip("+0") not in ("", str(new.vni)):
+                self.found.append(f"{new.name} asked for VXLAN id {wanted}, and got {new.vni}")
+
+    def _hold(self, id: str, name: str, things: list[str]) -> None:
+        self._release(id)
+        self._held[id] = things
+        for thing in dict.fromkeys(things):
+            if thing in self._holders:
+                self.found.append(f"{name} was given {thing}, which {self._holders[thing]} has")
+            self._holders[thing] = name
+
+    def _release(self, id: str) -> None:
+        for thing in self._held.pop(id, ()):
+            self._holders.pop(thing, None)
+
+
+def _addresses(attachments: Iterable[NetworkAttachment]) -> list[str]:
+    return [f"address {address}" for one in attachments for address in one.addresses]
+
+
+__all__ = ["Allocation"]

@@ -1,0 +1,78 @@
+"""Whether a task gets a successor is up to its restart policy, and how many a job starts is up to the job."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+
+from ..api.objects import Task
+from ..api.specs import ReplicatedJob, RestartCondition, RestartPolicy
+from ..api.states import TaskState
+from ..checks.verdict import Handlers
+from ..trace.events import LeadershipEnded, RestartRefused, RestartScheduled
+from ..trace.recorder import Recorded
+from .stored import Stored
+
+
+class Restarts:
+    """`by_policy`: the restart supervisor is SwarmKit's."""
+
+    def __init__(self, stored: Stored, by_policy: bool) -> None:
+        self.found: list[str] = []
+        self._stored = stored
+        self._created: Counter[tuple[str, int]] = Counter()  # in a slot of a service; 0: on any node
+        self._shut_down: dict[str, Task] = {}  # as they were then
+        self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
+        self._led_before = False  # who leads again has two orchestrators of jobs (moby#53632)
+        of_policy = {RestartScheduled: self._restarted, RestartRefused: self._refused} if by_policy else {}
+        self.handlers: Handlers = {LeadershipEnded: self._ended, **of_policy}
+        stored.watchers[Task].append(self._task)
+
+    def _ended(self, recorded: Recorded) -> None:
+        self._led_before = True
+
+    def _task(self, old: Task | None, task: Task | None) -> None:
+        if task is None:
+            return
+        if old is None:
+            self._created[task.service_id, task.slot] += 1
+        elif old.desired_state < TaskState.SHUTDOWN <= task.desired_state:
+            self._shut_down[task.id] = task
+        if task.job_iteration is not None and not self._led_before:
+            run = self._runs[task.service_id, task.job_iteration]
+            run[task.id] = task
+            if task.desired_state > TaskState.COMPLETE or task.state > TaskState.COMPLETE:
+                del run[task.id]
+            elif old is None:
+                self._count(task, run)
+
+    def _count(self, task: Task, run: dict[str, Task]) -> None:
+        job = self._stored.services.get(task.service_id)
+        if job is None or job.job_iteration != task.job_iteration or not isinstance(job.spec.mode, ReplicatedJob):
+            return
+        most = job.spec.mode.max_concurrent
+        if len(run) > job.spec.mode.total_completions:
+            self.found.append(f"{job.name} has started more tasks than it needs")
+        elif len(run) > most and sum(one.state < TaskState.COMPLETE for one in run.values()) > most:
+            self.found.append(f"{job.name} has more tasks at once than it allows")
+
+    def _restarted(self, recorded: Recorded) -> None:
+        task = self._shut_down.pop(recorded.event.task, None)
+        if task is not None and not _meets_condition(task):
+            self.found.append(f"{task.name} was restarted against its restart condition")
+
+    def _refused(self, recorded: Recorded) -> None:
+        task = self._shut_down.pop(recorded.event.task, None)
+        if task is None or not _meets_condition(task):
+            return
+        if not 0 < (task.spec.restart or RestartPolicy()).max_attempts < self._created[task.service_id, task.slot]:
+            self.found.append(f"{task.name} was not restarted, though its restart policy asks for it")
+
+
+def _meets_condition(task: Task) -> bool:
+    condition = (task.spec.restart or RestartPolicy()).condition
+    if task.state is TaskState.COMPLETE:
+        return condition is RestartCondition.ANY and task.job_iteration is None
+    return condition is not RestartCondition.NONE
+
+
+__all__ = ["Restarts"]

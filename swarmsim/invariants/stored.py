@@ -1,0 +1,68 @@
+"""The objects of the store as the last event left them: events tell neither addresses nor all of a spec."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from typing import Any
+
+from ..api.objects import Network, Node, Service, Task
+from ..api.states import TaskState
+from ..api.values import Micros
+from ..checks.verdict import Handlers
+from ..store.chronicle import Chronicle
+from ..trace.events import NodeChanged, ObjectChanged, ServiceChanged, StoreTurnedBack, TaskChanged
+from ..trace.recorder import Recorded
+
+#: Is given an object as it was and as it is; None where there is none.
+Watcher = Callable[[Any, Any], None]
+
+
+class Stored:
+    """Watchers hear of a write before it is entered here."""
+
+    def __init__(self, chronicle: Chronicle) -> None:
+        self.tasks: dict[str, Task] = {}
+        self.services: dict[str, Service] = {}
+        self.nodes: dict[str, Node] = {}
+        self.networks: dict[str, Network] = {}
+        self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # those that hold something there
+        self.written: dict[str, int] = {}  # at which Raft index, by id
+        self.now: Micros = 0
+        self.index = 0  # of this write
+        self.last_index = 0  # of the one before, which may be part of the same commit
+        self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
+        self._chronicle = chronicle
+        self.handlers: Handlers = {
+            TaskChanged: self._task,
+            ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
+            NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
+            ObjectChanged: self._object,
+            StoreTurnedBack: lambda r: self.watchers.clear(),  # what they remember has not happened then
+        }
+
+    def _task(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        self._write(recorded, Task, e.task, self.tasks)
+        if e.task in self.tasks and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
+            self.on_node[e.node][e.task] = self.tasks[e.task]
+        else:
+            self.on_node[e.node].pop(e.task, None)
+
+    def _object(self, recorded: Recorded) -> None:
+        if recorded.event.kind == "network":
+            self._write(recorded, Network, recorded.event.id, self.networks)
+
+    def _write(self, recorded: Recorded, kind: type, id: str, table: dict[str, Any]) -> None:
+        self.now, self.last_index, self.index = recorded.at, self.index, recorded.event.index
+        new = self._chronicle.told(kind, id)
+        for watcher in self.watchers[kind]:
+            watcher(table.get(id), new)
+        self.written[id] = self.index
+        if new is None:
+            table.pop(id, None)
+        else:
+            table[id] = new
+
+
+__all__ = ["Stored"]

@@ -1,0 +1,140 @@
+"""What a rolling update owes its `update_config`: parallelism, delay, order, and the action on a failure.
+
+One is judged from the write that starts it, as long as its spec and the leader stay the same.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from math import inf
+
+from ..api.objects import Service, Task
+from ..api.specs import FailureAction, UpdateConfig, UpdateOrder
+from ..api.states import Availability, NodeState, TaskState, UpdateState
+from ..api.values import Micros
+from ..checks.verdict import Handlers
+from ..store.chronicle import DEFAULT_MONITOR
+from ..store.memory_store import SlotKey, slot_key
+from ..trace.events import LeadershipGained
+from .conduct import UPDATES, WAITS
+from .stored import Stored
+from .troubles import Troubles
+
+ACTIONS = {UpdateState.PAUSED: FailureAction.PAUSE, UpdateState.ROLLBACK_STARTED: FailureAction.ROLLBACK}
+
+
+@dataclass
+class Update:
+    config: UpdateConfig
+    version: int  # of the spec
+    index: int  # at which it began
+    started: dict[str, float] = field(default_factory=dict)  # its tasks, and when they ran or ended
+    busy: list[str] = field(default_factory=list)  # those of them that may keep it from another slot
+    replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
+    replaced_by: dict[str, str] = field(default_factory=dict)
+    failed: str = ""  # the name of the task that should end it
+    under_way: int = 0  # so many more may have been decided before that
+
+
+class Updates:
+    def __init__(self, stored: Stored, troubles: Troubles) -> None:
+        self.found: list[str] = []
+        self._stored = stored
+        self._troubles = troubles
+        self._updates: dict[str, Update] = {}  # by service
+        self._wanted: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
+        self._shut_down: dict[SlotKey, int] = {}  # at which index the last task was
+        self.handlers: Handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
+        stored.watchers[Service].append(self._service)
+        stored.watchers[Task].append(self._task)
+
+    def _service(self, old: Service | None, new: Service | None) -> None:
+        if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
+            return
+        ended, status = self._updates.pop(new.id, None), new.update_status
+        if status is None:
+            return
+        blamed = status.message.rpartition(" ")[2]
+        if ended is not None and status.state in ACTIONS and blamed in ended.started:
+            self._gives_up(ended, ACTIONS[status.state], blamed)
+        if status.state in UPDATES:
+            config = new.spec.update if status.state is UpdateState.UPDATING else new.spec.rollback
+            self._updates[new.id] = Update(config or UpdateConfig(), new.spec_version, self._stored.index)
+
+    def _gives_up(self, update: Update, action: FailureAction, blamed: str) -> None:
+        task = self._stored.tasks.get(blamed)
+        if task is None:
+            return
+        did = f"the update of {task.service_name} was {'paused' if action is FailureAction.PAUSE else 'rolled back'}"
+        is_next = self._stored.written[blamed] == self._stored.index - 1 and task.status.applied_at == task.updated_at
+        if task.state <= TaskState.RUNNING:
+            self.found.append(f"{did}, though {task.name} has not failed")
+        elif action is not update.config.failure_action:
+            self.found.append(f"{did}, though its failure action is {update.config.failure_action.name.lower()}")
+        elif is_next and task.slot and task.desired_state is TaskState.RUNNING:
+            self.found.append(f"{did} before {task.name}, which failed, was restarted")
+
+    def _task(self, old: Task | None, new: Task | None) -> None:
+        task = new or old
+        assert task is not None
+        slot, update = slot_key(task), self._updates.get(task.service_id)
+        if update is not None and new is not None:
+            if old is not None:
+                self._changed(update, old, new)
+            elif self._shut_down.get(slot) != self._stored.index:  # a restart shuts the old task down first
+                self._created(update, new)
+        if new is not None and new.desired_state <= TaskState.RUNNING:
+            self._wanted[slot][task.id] = None
+        elif task.id in self._wanted[slot]:
+            del self._wanted[slot][task.id]
+            self._shut_down[slot] = self._stored.index
+
+    def _created(self, update: Update, task: Task) -> None:
+        if task.desired_state is not TaskState.READY or task.spec_version != update.version:
+            return
+        config = update.config
+        if config.parallelism:
+            update.busy = [id for id in update.busy if update.started[id] + config.delay > self._stored.now]
+        if 0 < config.parallelism <= len(update.busy):
+            self.found.append(f"{task.name} was updated sooner than parallelism and delay allow")
+        update.under_way -= 1
+        if update.failed and config.parallelism and update.under_way < 0:
+            self.found.append(f"{task.name} was updated, though the new {update.failed} had failed")
+        update.started[task.id] = inf
+        update.busy.append(task.id)
+        if len(before := self._wanted[slot_key(task)]) == 1:
+            (old,) = before
+            update.replaces[task.id], update.replaced_by[old] = old, task.id
+
+    def _changed(self, update: Update, old: Task, task: Task) -> None:
+        config, now, tasks = update.config, self._stored.now, self._stored.tasks
+        if task.id in update.started and task.state >= TaskState.RUNNING:
+            since = update.started[task.id] = min(update.started[task.id], now)
+            if task.state > TaskState.RUNNING and not update.failed and self._must_stop(config, now - int(since)):
+                update.failed, update.under_way = task.name, config.parallelism
+        if old.desired_state is task.desired_state:
+            return
+        if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
+            before = tasks.get(update.replaces.get(task.id, ""))
+            if before is not None and self._runs_well(before, update) and now - task.created_at < WAITS:
+                self.found.append(f"the new {task.name} was started while the old one ran, in spite of stop-first")
+        elif config.order is UpdateOrder.START_FIRST and task.desired_state is TaskState.SHUTDOWN:
+            after = tasks.get(update.replaced_by.get(task.id, ""))
+            if after is not None and after.state < TaskState.RUNNING and self._runs_well(task, update):
+                self.found.append(f"the old {task.name} was stopped before the new one ran, in spite of start-first")
+
+    def _must_stop(self, config: UpdateConfig, ran: Micros) -> bool:
+        monitor = DEFAULT_MONITOR if config.monitor is None else config.monitor
+        tolerant = config.failure_action is FailureAction.CONTINUE or config.max_failure_ratio > 0
+        return ran < monitor and not (tolerant or self._troubles.cuts)
+
+    def _runs_well(self, task: Task, update: Update) -> bool:
+        """On a node to which nothing has happened during the update?"""
+        node = self._stored.nodes.get(task.node_id)
+        if task.state is not TaskState.RUNNING or node is None or self._stored.written[node.id] > update.index:
+            return False
+        return node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE
+
+
+__all__ = ["Updates"]
