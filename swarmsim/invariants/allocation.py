@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..api.objects import Network, NetworkAttachment, Node, Service, Task
-from ..api.specs import PublishMode
+from ..api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
+from ..api.specs import EndpointSpec, PortConfig, PublishMode
 from ..api.states import TaskState
 from ..manager.allocator.network import VXLAN_IDS_WANTED
 from .stored import Stored
@@ -27,7 +27,8 @@ class Allocation:
             self._release((new or old).id)
         elif new.state is TaskState.PENDING:
             self._hold(new.id, new.name, _addresses(new.networks))
-            if len(new.networks) < len({one.target for one in new.spec.networks}):
+            published = bool(_routed(new.endpoint_spec) and _routed(new.endpoint))  # so it is on `ingress`, too
+            if len(new.networks) < len({one.target for one in new.spec.networks}) + published:
                 self.found.append(f"{new.name} was given to the scheduler without all its networks")
 
     def _node(self, old: Node, new: Node | None) -> None:
@@ -45,8 +46,9 @@ class Allocation:
         self.found += [f"{new.name} was accepted, though there is no network {name}" for name in missing]
         held = []
         if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being given up
-            ports = [port for port in new.endpoint.ports if port.publish_mode is PublishMode.INGRESS]
-            held += [f"port {port.published_port}/{port.protocol}" for port in ports]
+            held += [_said(port) for port in _routed(new.endpoint)]
+            asked = [_said(port) for port in _routed(new.spec.endpoint) if port.published_port]
+            self.found += [f"{new.name} asked for {port}, and did not get it" for port in asked if port not in held]
             held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
         self._hold(new.id, new.name, held)
 
@@ -71,6 +73,15 @@ class Allocation:
     def _release(self, id: str) -> None:
         for thing in self._held.pop(id, ()):
             self._holders.pop(thing, None)
+
+
+def _routed(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]:
+    """Its ports of the routing mesh."""
+    return [port for port in (endpoint.ports if endpoint else ()) if port.publish_mode is PublishMode.INGRESS]
+
+
+def _said(port: PortConfig) -> str:
+    return f"port {port.published_port}/{port.protocol}"
 
 
 def _addresses(attachments: Iterable[NetworkAttachment]) -> list[str]:

@@ -249,6 +249,8 @@ class Conduct:
         refused = {name for _, _, names in e.refusals for name in names}
         if any(count > len(names) for _, count, names in e.refusals):
             return  # who they are is not told
+        if 0 < sum(nodes for *_, nodes in e.ranks) < len(self._stored.nodes) - len(refused):
+            return  # tasks of the same batch have filled others
 
         def fails(node: str, since: Micros, until: Micros) -> bool:
             times = self._failures.get((task.service, task.spec_version, node), [])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator
 from itertools import pairwise
@@ -15,8 +16,10 @@ from ..cluster import Cluster
 from ..history.short import outages
 from ..trace.events import (
     ContainerExited,
+    FaultStarted,
     LeadershipGained,
     SecretsHeld,
+    StepAnswered,
     StepSent,
     TaskChanged,
 )
@@ -84,6 +87,8 @@ def faults_of(result: Result) -> list[str]:
         *_tasks(result),
         *misplaced(result, _moving(result)),
         *_secrets(result),
+        *_leftovers(result),
+        *_unanswered(result),
         *_history(result),
         *_stores(result, rested),
         *_copies(result.cluster),
@@ -141,6 +146,29 @@ def _secrets(result: Result) -> Iterator[str]:
             for secret in task.spec.container.secrets:
                 if secret.name in stored and secret.name not in held.get(container.node, ()):
                     yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
+
+
+def _leftovers(result: Result) -> Iterator[str]:
+    """Tasks that were removed and have ended, and addresses of nodes on networks where they have no task."""
+    store, moving = result.cluster.store(), _moving(result)
+    for task in store.tasks.values():
+        if task.desired_state is TaskState.REMOVE and task.state > TaskState.RUNNING and task.id not in moving:
+            yield f"{task.name} was removed and has ended, and is still in the store"
+    for node in store.nodes.values():
+        tasks = [t for t in store.tasks_on_node(node.id) if t.state <= TaskState.RUNNING or t.id in moving]
+        used = {one.network_id for task in tasks for one in task.networks}
+        for network in (store.networks.get(one.network_id) for one in node.attachments):
+            if network is not None and not network.spec.ingress and network.id not in used:
+                yield f"{node.hostname} keeps its address on {network.name}, where it has no task"
+
+
+def _unanswered(result: Result) -> Iterator[str]:
+    """The first command, to a swarm that nothing has befallen, may be refused; it must not run into a time limit."""
+    first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
+    network = result.scenario.cluster.network
+    if [*map(type, first)] == [StepSent, StepAnswered] and not (network.loss or result.scenario.ways):
+        if re.search("Timeout was reached|DeadlineExceeded", first[1].error):
+            yield f"`{first[1].verb}` timed out, though nothing was wrong"
 
 
 def _history(result: Result) -> Iterator[str]:

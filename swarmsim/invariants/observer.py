@@ -15,6 +15,7 @@ from .allocation import Allocation
 from .conduct import Conduct
 from .elections import Elections
 from .placement import Placements
+from .recovery import Recovery
 from .restarts import Restarts
 from .roles import Roles
 from .stored import Stored
@@ -29,7 +30,7 @@ class Observer:
         troubles, stored = Troubles(), Stored(chronicle)
         spreads = not any(issubclass(own, Placement | Spread | Scheduler) for own in scenario.components)
         by_policy = not any(issubclass(own, RestartSupervisor) for own in scenario.components)
-        of_swarm = (Conduct(troubles, stored), Roles(troubles), Timers(troubles))
+        of_swarm = (Conduct(troubles, stored), Roles(troubles), Timers(troubles), Recovery(stored, troubles))
         of_services = (Updates(stored, troubles), Restarts(stored, by_policy))
         listeners = (
             *(() if scenario.cluster.only else (*of_swarm, *of_services)),

@@ -58,9 +58,18 @@ class Updates:
         blamed = status.message.rpartition(" ")[2]
         if ended is not None and status.state in ACTIONS and blamed in ended.started:
             self._gives_up(ended, ACTIONS[status.state], blamed)
+        if ended is not None and status.state is UpdateState.COMPLETED:
+            self._completes(ended)
         if status.state in UPDATES:
             config = new.spec.update if status.state is UpdateState.UPDATING else new.spec.rollback
             self._updates[new.id] = Update(config or UpdateConfig(), new.spec_version, self._stored.index)
+
+    def _completes(self, update: Update) -> None:
+        tasks = self._stored.tasks
+        for new, old in update.replaces.items():
+            both = [tasks[id] for id in (new, old) if id in tasks and tasks[id].state is TaskState.RUNNING]
+            if [task.desired_state for task in both] == [TaskState.RUNNING] * 2:
+                self.found.append(f"an update is complete, and the old {tasks[old].name} runs beside the new one")
 
     def _gives_up(self, update: Update, action: FailureAction, blamed: str) -> None:
         task = self._stored.tasks.get(blamed)
@@ -105,7 +114,8 @@ class Updates:
         update.busy.append(task.id)
         if len(before := self._wanted[slot_key(task)]) == 1:
             (old,) = before
-            update.replaces[task.id], update.replaced_by[old] = old, task.id
+            if self._stored.tasks[old].spec_version != update.version:  # else it came since, and the updater misses it
+                update.replaces[task.id], update.replaced_by[old] = old, task.id
 
     def _changed(self, update: Update, old: Task, task: Task) -> None:
         config, now, tasks = update.config, self._stored.now, self._stored.tasks

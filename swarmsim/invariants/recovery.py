@@ -1,0 +1,96 @@
+"""What a swarm owes before a fault is over: a node that is off is DOWN, and its tasks are started elsewhere.
+
+At the end of a run the node is back, so a swarm that merely waited for it would look well, too.
+"""
+
+from __future__ import annotations
+
+from ..api.states import NodeState, TaskState
+from ..api.values import Micros
+from ..checks.verdict import Handlers
+from ..trace.events import (
+    BecameCandidate,
+    ClusterChanged,
+    FaultEnded,
+    FaultStarted,
+    HostCrashed,
+    LeadershipEnded,
+    LeadershipGained,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeLeft,
+    RoleTaken,
+    SwarmReady,
+)
+from ..trace.recorder import Recorded
+from .conduct import HOLD_UP, QUEUED
+from .stored import Stored
+from .troubles import Troubles
+
+#: A new leader waits six heartbeats for a node, each up to half a second longer (dispatcher/nodes.go).
+BEATS, JITTER = 6, 500_000
+#: By then a leader without a majority has stepped down.
+STEPS_DOWN: Micros = 25_000_000
+
+
+class Recovery:
+    def __init__(self, stored: Stored, troubles: Troubles) -> None:
+        self.found: list[str] = []
+        self._stored = stored
+        self._troubles = troubles
+        self._leader = ""
+        self._period: Micros = 0  # of heartbeats, the longest that there was
+        self._last: Micros = 0  # when anything happened that may hold a leader up
+        self._in_doubt = False  # for good
+        self.handlers: Handlers = {
+            SwarmReady: self._ready,
+            ClusterChanged: self._cluster,
+            LeadershipGained: self._gained,
+            FaultStarted: self._fault,
+            FaultEnded: self._fault,
+            NewClusterForced: self._doubt,
+            **dict.fromkeys((LeadershipEnded, HostCrashed, NodeLeft, ManagerStopped, RoleTaken), self._ended),
+            **dict.fromkeys((BecameCandidate, MembershipChanged), self._happens),
+        }
+
+    def _ready(self, recorded: Recorded) -> None:
+        self._leader = recorded.event.leader
+        self._cluster(recorded)
+
+    def _cluster(self, recorded: Recorded) -> None:
+        self._period = max(self._period, recorded.event.heartbeat_period)
+
+    def _gained(self, recorded: Recorded) -> None:
+        self._leader, self._last = recorded.event.node, recorded.at
+
+    def _ended(self, recorded: Recorded) -> None:
+        self._happens(recorded)
+        if recorded.event.node == self._leader:
+            self._leader = ""
+
+    def _happens(self, recorded: Recorded) -> None:
+        self._last = recorded.at
+
+    def _doubt(self, recorded: Recorded) -> None:
+        self._in_doubt = True
+
+    def _fault(self, recorded: Recorded) -> None:
+        due = self._last + max(BEATS * (self._period + JITTER), STEPS_DOWN) + QUEUED
+        if self._leader and recorded.at > due and not (self._troubles.cuts or self._in_doubt):
+            self._look(recorded.at)
+        self._in_doubt = self._in_doubt or recorded.event.kind in (*HOLD_UP, "disk")
+        self._happens(recorded)
+
+    def _look(self, at: Micros) -> None:
+        for node in self._stored.nodes.values():
+            if node.hostname not in self._troubles.off or node.created_at > self._last:
+                continue
+            off = f"{node.hostname} has been off for {(at - self._troubles.off[node.hostname]) / 1e6:.0f} s"
+            if node.status.state is NodeState.READY or (node.status.state is NodeState.UNKNOWN and node.status.message):
+                self.found.append(f"{off}, and is still {node.status.state.name}")
+            tasks = [t for t in self._stored.on_node[node.id].values() if t.desired_state is TaskState.RUNNING]
+            self.found += [f"{off}, and {task.name} is still wanted there" for task in tasks if task.slot]
+
+
+__all__ = ["Recovery"]
