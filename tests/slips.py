@@ -25,4 +25,8 @@ class Slip(NamedTuple):
         assert source.count(self.right) == 1, f"{self.method} says no longer: {self.right}"
         names: dict[str, object] = {}
         exec(source.replace(self.right, self.wrong), vars(sys.modules[method.__module__]), names)
-        monkeypatch.setattr(self.owner, self.method, names[self.method])
+        planted = names[self.method]
+        if isinstance(self.owner, ModuleType) and inspect.isfunction(planted):  # others may have imported it
+            monkeypatch.setattr(method, "__code__", planted.__code__)
+        else:
+            monkeypatch.setattr(self.owner, self.method, planted)

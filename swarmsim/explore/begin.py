@@ -56,6 +56,8 @@ GROUPS: tuple[tuple[float, str, Words], ...] = (
     (0.2, "raft", {"pre_vote": True}),
     (0.5, "raft", {"tick": "clock", "election": "1s..2s", "heartbeat": "200ms"}),
     (0.6, "swarm", {"snapshot_interval": 2, "log_entries_for_slow_followers": 0}),
+    (0.4, "raft", {"batch": False}),  # so that a follower has a part of what it lacked
+    (0.4, "raft", {"fsync": "20ms..200ms"}),  # and much happens during a write
 )
 
 
@@ -90,7 +92,7 @@ def ends(fault: type[Fault]) -> bool:
     return "for_" in fault.model_fields
 
 
-OFTEN = {"partition": 8, "crash": 4, "delay": 2, "duplicate": 3}
+OFTEN = {"partition": 8, "crash": 4, "disk": 5, "delay": 2, "duplicate": 3}
 
 
 def _weighed() -> Iterator[Verb]:

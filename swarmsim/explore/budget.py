@@ -14,6 +14,8 @@ from ..workload import BY_VERB, Step
 
 Words = dict[str, Any]
 KINDS: dict[str, type[Fault] | type[Step]] = {**FAULTS, **BY_VERB}
+#: Selectors that are drawn.
+ONE_OF_MANAGERS, ONE_OF_WORKERS = ("one of managers", "one of followers"), ("one of workers",)
 
 
 class Harm(NamedTuple):
@@ -45,8 +47,8 @@ class Budget:
         self.bounds = [
             Bound(frozenset(names), frozenset(selectors), how_many(most, len(names)))
             for names, selectors, most in (
-                (managers, ("leader", NODE_OF_EVENT), words.managers),
-                (workers, (NODE_OF_EVENT,), words.workers),
+                (managers, ("leader", NODE_OF_EVENT, *ONE_OF_MANAGERS), words.managers),
+                (workers, (NODE_OF_EVENT, *ONE_OF_WORKERS), words.workers),
             )
             if most is not None
         ]

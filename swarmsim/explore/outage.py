@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from math import inf
 from typing import Any, ClassVar
 
-from .begin import NEW_PARTS, Verb
+from .begin import NEW_PARTS, Verb, Words
 from .entries import TRIES
 from .sequence import InSequence, Look
 
@@ -79,13 +79,20 @@ class Outage(InSequence):
         """`node` and `lasting`: instead of drawn ones."""
         for _ in range(TRIES if verbs else 0):
             verb = self.dice.choice(verbs)
-            entry = {"at": f"{now}ms", **self.entry(verb)}
+            entry = self.entry(verb)
             entry |= {verb.verb: node} if node else {}
             entry |= {"for": f"{lasting}ms"} if lasting else {}
-            if self.budget.allows(entry, now) and self.is_possible(entry, file):
-                self.add(entry, now)
+            if self._try(now, entry, file):
                 self.last = entry[verb.verb] if verb.aims[verb.verb] in ("nodes", "host") else self.last
                 return
+
+    def _try(self, now: int, words: Words, file: str) -> bool:
+        """Add the entry, if budget and language allow it."""
+        entry = {"at": f"{now}ms", **words}
+        fits = bool(self._allowed(list(words))) and self.budget.allows(entry, now) and self.is_possible(entry, file)
+        if fits:
+            self.add(entry, now)
+        return fits
 
     def node(self) -> Any:
         return self.last if self.last is not None and self.dice.random() < SAME_NODE else super().node()

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from copy import copy
 from functools import partial
@@ -16,25 +16,33 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..api.values import Micros
 from ..bugs import bug_said
-from ..errors import SwarmsimError
+from ..errors import ScenarioError, SwarmsimError
 from ..invariants import wrong_in
+from ..report.page import lines
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
+from .comeback import Comeback
 from .draw import PROBE, draw, file_of
 from .in_order import DIED, InOrder
 from .outage import Outage
 from .processes import processors
+from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
-from .shrink import shrink
+from .shrink import minimal
 from .time_limit import limited
 
 Words = dict[str, Any]
 
-#: How the timelines of swarms are drawn, in turn.
-TIMELINES = (InSequence, Outage, Rush, Outage, InSequence, Outage, InSequence, Outage)
+#: How timelines are drawn, seed by seed. `GROUP`: of managers alone.
+GROUP = None
+TIMELINES = (
+    Rollouts, InSequence, GROUP, Outage, Comeback, Rush, GROUP, Outage,
+    Rollouts, InSequence, GROUP, Outage, GROUP, InSequence, GROUP, Outage,
+)  # fmt: skip
+#: Of one run in so many the report is made, too: it may crash on what nobody thought of.
+REPORTED = 5
 #: So many finds of a cause are shrunk at most, to get one with so few entries.
 SHRUNK, FEW = 6, 3
 #: With this in its file, `run` and `test` judge a find as `explore` did.
@@ -58,9 +66,31 @@ def look(words: Words | None, file: str, seed: int) -> Find:
     base = None if words is None else Scenario.of_words(words, file)
     try:
         with limited():
-            return Find(seed, wrong_in(observed(drawn(seed, base), seed)))
+            scenario = drawn(seed, base)
     except Exception as error:
-        return Find(seed, (f"a bug in swarmsim: {bug_said(error)}",))
+        return _crashed(seed, error)
+    return judged(scenario, file)
+
+
+def judged(words: Words, file: str) -> Find:
+    """What is wrong with a drawn scenario. It is valid, so to refuse it is wrong, too."""
+    seed = words["seed"]
+    try:
+        with limited():
+            result = observed(Scenario.of_words(words, file), seed)
+            if seed % REPORTED == 0:
+                lines(result)
+            return Find(seed, wrong_in(result))
+    except Exception as error:
+        return _crashed(seed, error)
+
+
+def _crashed(seed: int, error: Exception) -> Find:
+    if isinstance(error, ScenarioError):
+        return Find(seed, (f"a drawn scenario was refused: {error.problems[0].text}",))
+    if isinstance(error, SwarmsimError):  # of a user's component
+        return Find(seed, (str(error).partition("\n")[0],))
+    return Find(seed, (f"a bug in swarmsim: {bug_said(error)}",))
 
 
 def observed(scenario: Scenario, seed: int) -> Result:
@@ -70,59 +100,64 @@ def observed(scenario: Scenario, seed: int) -> Result:
     return run(judged, seed)
 
 
-def drawn(seed: int, base: Scenario | None) -> Scenario:
-    """The scenario of that seed: every second is of managers alone."""
-    file = file_of(base)
+def drawn(seed: int, base: Scenario | None) -> Words:
+    """The scenario of that seed."""
+    crashed: list[Words] = []
 
     def look(words: Words) -> list[tuple[float, str, str]]:
-        trace = observed(Scenario.of_words(words, file), seed).trace
+        try:
+            trace = observed(Scenario.of_words(words, file_of(base)), seed).trace
+        except Exception:
+            crashed.append(words)
+            raise
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
-    return Scenario.of_words(
-        draw(seed, base, look, group=seed % 2 == 0, timeline=TIMELINES[seed // 2 % len(TIMELINES)]), file
-    )
+    timeline = TIMELINES[seed % len(TIMELINES)]
+    try:
+        return draw(seed, base, look, group=timeline is GROUP, timeline=timeline or InSequence)
+    except Exception:
+        if not crashed:
+            raise
+        return crashed[0]  # nothing more is needed
 
 
-def smaller(base: Scenario | None, find: Find, told: Callable[[int, int], None] | None = None) -> Words:
-    """The scenario of a find without what its fault does not need."""
+def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
+    """The scenario of a find without what its fault does not need, and what is wrong with that one."""
     file = file_of(base)
-    whole = drawn(find.seed, base)
-
-    def cause(result: Result) -> str | None:
-        return Find(find.seed, wrong_in(result)).cause or None
-
-    with suppress(Exception):  # a bug of ours, or what only the whole scenario shows
-        found = shrink(whole, find.seed, told, cause, observed)
-        if found is not None:
-            return _without_probe(found.words, found.result.ended_at, file, find)
-    return {**whole.words, **BY_INVARIANTS}
+    with limited():
+        words = drawn(find.seed, base)
+    if TimeoutError.__name__ in find.cause or DIED in find.cause:  # each try would take a minute, or end this process
+        return find, {**words, **BY_INVARIANTS}
+    words, _ = minimal(words, lambda less: judged(less, file).cause == find.cause)
+    return _without_probe(words, file, find)
 
 
 def smallest(base: Scenario | None, finds: Iterable[Find]) -> tuple[Find, Words]:
     """Of finds with one cause the first that shrinks to a few entries, or else the shortest."""
     shrunk = []
     for find in islice(finds, SHRUNK):
-        words = smaller(base, find)
-        if len(words["timeline"]) <= FEW:
-            return find, words
-        shrunk.append((find, words))
+        shrunk.append(smaller(base, find))
+        if len(shrunk[-1][1]["timeline"]) <= FEW:
+            break
     return min(shrunk, key=lambda one: len(one[1]["timeline"]))
 
 
-def _without_probe(words: Words, ended_at: Micros, file: str, find: Find) -> Words:
-    """If the fault shows without the last entry, too, the run need not go on for long."""
+def _without_probe(words: Words, file: str, find: Find) -> tuple[Find, Words]:
+    """If a standard check shows the fault without the last entry, the run need not go on for long."""
     services = {name: what for name, what in (words.get("services") or {}).items() if name != PROBE}
     timeline = [entry for entry in words["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
     shorter = {**words, "services": services, "timeline": timeline}
-    for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
-        with suppress(SwarmsimError):  # another entry names the probe
-            result = observed(Scenario.of_words(tried, file), find.seed)
-            if Find(find.seed, wrong_in(result)).cause == find.cause:
-                return {**tried, **BY_INVARIANTS}
-            failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
-            if Find(find.seed, failed).cause == find.cause:
-                return tried
-    return {**words, **BY_INVARIANTS}
+    if timeline != words["timeline"]:
+        with suppress(Exception), limited():  # another entry names the probe, or the find is a crash
+            ended_at = observed(Scenario.of_words(words, file), find.seed).ended_at
+            for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
+                result = observed(Scenario.of_words(tried, file), find.seed)
+                failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
+                for wrong, checks in ((wrong_in(result), BY_INVARIANTS), (failed, {})):
+                    if Find(find.seed, wrong).cause == find.cause:
+                        return Find(find.seed, wrong), {**tried, **checks}
+    again = judged(words, file)
+    return again if again.wrong else find, {**words, **BY_INVARIANTS}
 
 
 def search(

@@ -55,40 +55,45 @@ def shrink(
     seed: int,
     told: Callable[[int, int], None] | None = None,
     failure: Callable[[Result], object | None] = failure,
-    run: Callable[[Scenario, int], Result] | None = None,
 ) -> Shrunk | None:
     """The scenario without what its failure does not need; None if it passes.
 
-    `told`: runs, entries that are left. `failure`: what is wrong with a run, the same for the same fault. `run`: in
-    the place of `swarmsim.run`.
+    `told`: runs, entries that are left. `failure`: what is wrong with a run, the same for the same fault.
     """
-    from ..runner.run import run as plainly
+    from ..runner.run import run
+    from ..scenario.loader import Scenario
 
-    run = run or plainly
     result = run(scenario, seed)
     wanted = failure(result)
     if wanted is None:
         return None
-    words: Words = {**scenario.words, "seed": seed}
-    runs, smaller = 1, cuts(words)
-    while (found := next(smaller, None)) is not None and runs < MAX_RUNS:
-        again = _run(run, found, scenario.file, seed)
-        runs += 1
-        if again is not None and failure(again) == wanted:
-            words, result, smaller = found, again, cuts(found)
-        if told is not None:
-            told(runs, len(words.get("timeline") or []))
+
+    def fails(words: Words) -> bool:
+        nonlocal result
+        try:
+            again = run(Scenario.of_words(words, scenario.file), seed)
+        except SwarmsimError:  # what was left out is referred to
+            return False
+        if failure(again) == wanted:
+            result = again
+        return result is again
+
+    words, runs = minimal({**scenario.words, "seed": seed}, fails, told)
     return Shrunk(words, result, runs)
 
 
-def _run(run: Callable[[Scenario, int], Result], words: Words, file: str, seed: int) -> Result | None:
-    """None: what was left out is referred to, so this is no scenario."""
-    from ..scenario.loader import Scenario
-
-    try:
-        return run(Scenario.of_words(words, file), seed)
-    except SwarmsimError:
-        return None
+def minimal(
+    words: Words, fails: Callable[[Words], bool], told: Callable[[int, int], None] | None = None
+) -> tuple[Words, int]:
+    """Words that fail and of which nothing can be left out, and how many runs it took."""
+    runs, smaller = 1, cuts(words)
+    while (found := next(smaller, None)) is not None and runs < MAX_RUNS:
+        runs += 1
+        if fails(found):
+            words, smaller = found, cuts(found)
+        if told is not None:
+            told(runs, len(words.get("timeline") or []))
+    return words, runs
 
 
 # ---- what may be left out --------------------------------------------------------------------------------

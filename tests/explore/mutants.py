@@ -1,4 +1,4 @@
-"""Bugs that swarmsim once had, to be put back, and the search for one of them or for a rule that is off.
+"""Bugs to be planted, and the search for one of them or for a rule that is off.
 
     python -m tests.explore.mutants [NAME …]
 
@@ -11,25 +11,45 @@ import sys
 from collections.abc import Iterable
 from itertools import chain
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
 
 import swarmsim
 from swarmsim.ablation import NOT_SHOWN, RULES
 from swarmsim.agent.agent import Agent
-from swarmsim.checks import ConvergenceWatch
+from swarmsim.checks import ConvergenceWatch, bound
 from swarmsim.checks.raft_safety import RaftSafety
+from swarmsim.cluster import Cluster
 from swarmsim.explore.search import Find, look, smallest
-from swarmsim.gossip import network_db
+from swarmsim.gossip import network_db, push_pull
+from swarmsim.history import short
+from swarmsim.history.nodes import Nodes
+from swarmsim.manager.allocator import network
+from swarmsim.manager.allocator.network import VxlanIds
+from swarmsim.manager.dispatcher import dispatcher
+from swarmsim.manager.dispatcher.assignments import AssignmentSet
 from swarmsim.manager.dispatcher.dispatcher import Dispatcher
+from swarmsim.manager.orchestrator import job
+from swarmsim.manager.orchestrator.constraint_enforcer import ConstraintEnforcer
+from swarmsim.manager.orchestrator.event_loop import EventLoop
+from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
+from swarmsim.manager.orchestrator.restart import RestartSupervisor
+from swarmsim.manager.orchestrator.update import Updater
 from swarmsim.manager.raft_node.node import RaftNode
 from swarmsim.manager.raft_node.ready import ReadyLoop
 from swarmsim.manager.raft_node.state import MemberState
+from swarmsim.manager.scheduler import Scheduler, filters, node_info
+from swarmsim.manager.scheduler.node_info import NodeInfo
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
+from swarmsim.report.page import lines
+from swarmsim.runner import targets
 from swarmsim.runner.run import collecting_seldom
+from swarmsim.scenario import entries
+from swarmsim.sim.disk import Disk
 from swarmsim.sim.links import Link
+from swarmsim.workload import base
 from tests.slips import Slip
 
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
@@ -42,7 +62,8 @@ _SAME_LIFE = "if life == self._manager_life:\n        self._awaits_role"
 _HEARD = "id in self._heard and self.now - self._heard[id]"
 _ASKS = "self._certificate(identity.node_id, "
 
-MUTANTS: dict[str, tuple[Slip, ...]] = {
+#: Bugs that swarmsim once had.
+PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "connections-outlive-their-manager": (Slip(SwarmNode, "halt_manager", _HANGS_UP, "return"),),
     "certificate-awaited-from-a-dead-manager": (
         Slip(Supervisor, "_renewed", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
@@ -75,7 +96,60 @@ MUTANTS: dict[str, tuple[Slip, ...]] = {
     ),
     "update-demanded-on-a-paused-node": (Slip(ConvergenceWatch, "_why_not", "self._is_paused(slot.key)", "False"),),
     "assignments-lost-in-a-short-cut": (Slip(Link, "stall", "if pushed else", "if False else"),),
+    "write-lost-when-the-disk-fills": (Slip(Disk, "_settle", "self._keep(", "self.store("),),
+    "rollback-before-restart": (
+        Slip(
+            EventLoop, "on_message", "self.restarts.follow(", "self.updates.follow(change, out); self.restarts.follow("
+        ),
+    ),
+    "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if wanted in self._owners:", "if False:"),),
+    "wrong-vxlan-id-replaced": (Slip(network, "vxlan_ids_wanted", "raise Alloc", "return []; Alloc"),),
+    "lost-leave-never-repaired": (Slip(push_pull, "everything", "dict(db.left)", "{}"),),
+    "draw-among-hosts-to-come": (Slip(targets, "_group", " if name in cluster.hosts]", "]"),),
+    "join-through-a-demoted-manager": (
+        Slip(Cluster, "join", "    self.nodes[", "    self.store(remote); self.nodes["),
+    ),
+    "node-id-taken-for-a-host": (Slip(dispatcher, "_host", 'else ""', "else node.id"),),
+    "spare-server-cut-off": (Slip(Nodes, "_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),),
+    "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_node", "slot.owed and ", ""),),
+    "long-job-counts-as-late": (Slip(bound, "_run", "if not job.run_time:", "if True:"),),
+    "outage-counted-twice": (Slip(short, "outages", " if one.until <= since", ""),),
+    "update-refuses-deploy": (Slip(entries, "_verb", 'if "update" in verbs:', "if False:"),),
+    "service-without-its-network": (Slip(base, "call", "in request.spec.task.networks:", "in ():"),),
 }
+
+#: Mistakes that it never had, and that whoever writes an orchestrator may make.
+MADE_UP: dict[str, tuple[Slip, ...]] = {
+    "new-leader-forgets-reservations": (Slip(Scheduler, "_load", "by_node.get(node.id, ())", "()"),),
+    "memory-never-freed": (Slip(NodeInfo, "remove_task", "+= held.memory_bytes", "+= 0"),),
+    "host-port-not-booked": (Slip(NodeInfo, "add_task", "self.host_ports.update(host_ports(task))", "pass"),),
+    "one-replica-too-many": (Slip(filters, "check_max_replicas", "< limit", "<= limit"),),
+    "paused-node-gets-tasks": (Slip(node_info, "_is_schedulable", "== Availability.ACTIVE", "!= Availability.DRAIN"),),
+    "constraints-not-enforced": (
+        Slip(ConstraintEnforcer, "_suits", "return node_matches", "return 1 or node_matches"),
+    ),
+    "tasks-wait-for-a-dead-node": (
+        Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "node.spec.availability.name != 'DRAIN'"),
+    ),
+    "silence-goes-unnoticed": (Slip(Dispatcher, "grace", "return ", "return 1000 * "),),
+    "parallelism-ignored": (Slip(Updater, "_start_workers", "self.config.parallelism or ", ""),),
+    "update-delay-ignored": (Slip(Updater, "_work", "if self.config.delay:", "if False:"),),
+    "always-stop-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "False"),),
+    "always-start-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "True"),),
+    "failures-of-an-update-ignored": (Slip(Updater, "follow", "self._watching and", "False and"),),
+    "pause-instead-of-rollback": (
+        Slip(Updater, "_judge", "self.config.failure_action is FailureAction.PAUSE", "True"),
+    ),
+    "restart-condition-ignored": (Slip(RestartSupervisor, "refusal", "condition is RestartCondition.NONE", "False"),),
+    "one-attempt-too-few": (Slip(RestartSupervisor, "refusal", "if done <", "if done + 1 <"),),
+    "job-starts-all-at-once": (Slip(job, "how_many_new", "min(possible, missing)", "missing"),),
+    "secret-stays-behind": (Slip(AssignmentSet, "_release_one", "self._new[key] = False", "pass"),),
+    "secret-goes-with-the-first-task": (Slip(AssignmentSet, "_release_one", "if users:", "if False:"),),
+    "endpoints-hidden-for-good": (
+        Slip(network_db, "restore_node", "_changed(state, network, None, row.event, out)", "pass"),
+    ),
+}
+MUTANTS = PUT_BACK | MADE_UP
 
 
 class Found(NamedTuple):
@@ -94,10 +168,20 @@ def found(name: str, seeds: Iterable[int]) -> Found | None:
         if find is None:
             return None
         _, words = smallest(base, chain([find], (one for one in finds if one.cause == find.cause)))
-        small = swarmsim.Scenario.of_words(words, base.file)
-        assert not swarmsim.run(small).passed, f"the file of {find} does not show it"
+        assert _fails(words), f"the file of {find} does not show it"
+    small = swarmsim.Scenario.of_words(words, base.file)
     assert not look(NEUTRAL.words, NEUTRAL.file, find.seed).wrong, f"{find} is found without {name}, too"
     return Found(find, small)
+
+
+def _fails(words: dict[str, Any]) -> bool:
+    """As `swarmsim run` would: by a verdict, a refusal or a crash."""
+    try:
+        result = swarmsim.run(swarmsim.Scenario.of_words(words, NEUTRAL.file))
+        lines(result)
+    except Exception:
+        return True
+    return not result.passed
 
 
 def row(name: str) -> str:

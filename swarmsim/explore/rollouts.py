@@ -1,0 +1,159 @@
+"""The timeline of a swarm whose services ask for much: room, ports, networks, secrets, a way of being updated.
+
+Such services are drawn and added to those of the beginning. Then they are updated and scaled, and nodes change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import reduce
+
+from ..invariants import PROBE
+from ..manager.allocator.network import VXLAN_IDS_WANTED
+from ..workload.update import merged
+from .begin import Words
+from .outage import Outage
+from .sequence import Look
+
+#: So the names of all that is added begin.
+EXTRA = "extra"
+NETWORK, SECRET = f"{EXTRA}-net", f"{EXTRA}-key"
+
+
+def _under(path: str, *values: object) -> list[Words]:
+    """Each value under these keys of a Compose service."""
+    key, _, rest = path.partition(".")
+    return [{key: value} for value in (_under(rest, *values) if rest else values)]
+
+
+#: How often a service says anything of a kind, and what it may say.
+Choices = Sequence[tuple[float, Sequence[Words]]]
+
+NEEDS: Choices = (
+    (0.3, _under("deploy.resources.reservations", {"cpus": "1.5"}, {"cpus": "3"}, {"memory": "5G"})),
+    (0.25, _under("deploy.placement.constraints", ["node.role == worker"], ["node.labels.zone != a"])),
+    (0.1, _under("deploy.placement.preferences", [{"spread": "node.labels.zone"}])),
+    (0.3, _under("ports", ["80"], ["18000:80", "81"], [{"target": 80, "published": 18080, "mode": "host"}])),
+    (0.3, _under("networks", [NETWORK])),
+    (0.3, _under("secrets", [SECRET])),
+    (0.3, _under("deploy.restart_policy", {"condition": "none"}, {"condition": "on-failure"}, {"max_attempts": 1})),
+    (0.3, _under("x-sim", {"stop": "8s"}, {"start": "1s..6s"}, {"pull": "6s"})),
+    (0.1, _under("healthcheck", {"test": "true", "interval": "2s"})),
+)
+PACE: Choices = (
+    (0.4, _under("deploy.update_config.parallelism", 0, 2)),
+    (0.3, _under("deploy.update_config.delay", "3s")),
+    (0.4, _under("deploy.update_config.order", "start-first")),
+    (0.5, _under("deploy.update_config.failure_action", "rollback", "rollback", "continue")),
+    (0.2, _under("deploy.rollback_config", {"parallelism": 2}, {"order": "start-first"})),
+)
+REPLICATED: Choices = (
+    (1, _under("deploy.replicas", 2, 3, 4, 6)),
+    (0.2, _under("deploy.placement.max_replicas_per_node", 1)),
+    *PACE,
+)
+GLOBAL: Choices = ((1, _under("deploy.mode", "global")), *PACE)
+JOB: Choices = (
+    (1, _under("deploy", {"mode": "global-job"}, {"mode": "replicated-job", "replicas": 3})),
+    (1, _under("x-sim.run", "1s..10s", "1s..10s", "20m")),
+)
+MODES = (REPLICATED, REPLICATED, REPLICATED, GLOBAL, JOB)
+#: A new version may fail, or end by itself. It is given up soon: restarts without end cost much and show nothing more.
+BAD_VERSION: Choices = (
+    (1, _under("x-sim", {"fail": "start"}, {"fail": "pull"}, {"run": "2s", "exit": 1}, {"run": "2s"})),
+    (1, _under("deploy.restart_policy.max_attempts", 2)),
+)
+VXLAN_IDS = ("5000", "5000", "5000", "mine")
+#: What happens beside updates, each as often as it is named.
+OTHERS = (
+    "scale", "scale", "rollback", "remove", "kill", "kill", "drain", "pause", "label", "label", "promote", "join", "join",
+    "crash", "crash", "crash", "partition", "partition",
+)  # fmt: skip
+#: How many entries there are at most, and the milliseconds between two.
+ENTRIES, GAP = 5, (1_000, 50_000)
+#: How often the next entry befalls a service while it is updated, and how soon.
+MEANWHILE, SOON = 0.6, (100, 8_000)
+#: How often: an entry is an update; that is bad; a service comes late; the leader is hit; a port is blocked.
+UPDATES, BAD, LATE, LEADER, FIREWALL = 0.35, 0.4, 0.25, 0.3, 0.08
+PORTS = (2377, 7946, "7946/tcp", "7946/udp")
+#: How often: networks ask for VXLAN ids; managers make snapshots; the first one crashes before anything is created.
+WITH_IDS, SNAPSHOTS, AT_ONCE = 0.2, 0.3, 0.1
+#: How often the probe needs a port and addresses.
+DEMANDING = 0.5
+
+
+class Rollouts(Outage):
+    def fill(self, look: Look | None, file: str) -> None:
+        if "stack" in self.words:  # a deploy ends at its first refusal, so nothing is added to it
+            super().fill(look, file)
+            return
+        names = [f"{EXTRA}{i + 1}" for i in range(self.dice.randint(1, 2))]
+        self._add_services(names)
+        if self.dice.random() < AT_ONCE:
+            self._add_one(self._allowed(["crash"]), self.dice.randrange(3), file, self.start.managers[0], GAP[0])
+        now, name = 0, ""
+        late = [name for name in names if self._allowed(["create"]) and self.dice.random() < LATE]
+        for _ in range(self.dice.randint(1, ENTRIES)):
+            if self.words["timeline"] and "update" in self.words["timeline"][-1] and self.dice.random() < MEANWHILE:
+                now += self.time(*SOON)
+            else:
+                now, name = now + self.time(*GAP), self.dice.choice(names)
+            self.start = replace(self.start, services=[name])
+            if name in late:
+                late.remove(name)
+                self.add({"at": f"{now}ms", "create": name, **self._limit_of(name)}, now)
+            elif self._allowed(["update"]) and self.dice.random() < UPDATES:
+                # Any key of Compose may be updated: if this is refused, that is a find.
+                self.add({"at": f"{now}ms", "update": name, **self._version(name)}, now)
+            elif self.dice.random() < FIREWALL:
+                self._block_a_port(now, file)
+            else:
+                self._add_one(self._allowed(OTHERS) or self.verbs, now, file)
+        self.add_probe()
+
+    def _add_services(self, names: list[str]) -> None:
+        networks: Words = {NETWORK: {}}
+        for i in (1, 2) if self.dice.random() < WITH_IDS else ():
+            networks[f"{NETWORK}{i}"] = {"driver_opts": {VXLAN_IDS_WANTED: self.dice.choice(VXLAN_IDS)}}
+        services = {name: {"image": f"{name}:1", **self._some([*NEEDS, *self.dice.choice(MODES)])} for name in names}
+        if self.dice.random() < DEMANDING:  # it gets what the allocator takes to be free
+            services[PROBE] = {**self.words["services"][PROBE], "ports": ["80"], "networks": [NETWORK]}
+        added: Words = {"services": services, "networks": networks, "secrets": {SECRET: {"external": True}}}
+        if self.dice.random() < SNAPSHOTS and "swarm" not in self.words["cluster"]:
+            added["cluster"] = {"swarm": {"snapshot_interval": 10, "log_entries_for_slow_followers": 0}}
+        for key, more in added.items():
+            self.words[key] = {**(self.words.get(key) or {}), **more}
+
+    def _block_a_port(self, now: int, file: str) -> None:
+        """A node loses its tasks while one of Docker's protocols does not get through, and the others do."""
+        node = self.dice.choice([*self.start.managers, *self.start.workers])
+        self._try(now, {"partition": node, "port": self.dice.choice(PORTS), "for": f"{self.lasting()}ms"}, file)
+        self._try(now, {"drain": node}, file)
+
+    def _mode(self, name: str) -> str:
+        return str(self.words["services"][name]["deploy"].get("mode"))
+
+    def _limit_of(self, name: str) -> Words:
+        return {"max_concurrent": 2} if self._mode(name) == "replicated-job" else {}
+
+    def _version(self, name: str) -> Words:
+        """SwarmKit never gives a job up."""
+        image = {"image": f"{EXTRA}:{len(self.words['timeline']) + 2}"}
+        if self.dice.random() < BAD and not self._mode(name).endswith("job"):
+            return {**image, **self._some(BAD_VERSION)}
+        _, settings = self.dice.choice(NEEDS)
+        setting = self.dice.choice(settings)
+        return self.dice.choice((image, setting, {**image, **setting}))
+
+    def _some(self, choices: Choices) -> Words:
+        return reduce(merged, [self.dice.choice(said) for share, said in choices if self.dice.random() < share], {})
+
+    def node(self) -> object:
+        return "leader" if self.dice.random() < LEADER else super().node()
+
+    def lasting(self) -> int:
+        return int(min(self.time(*GAP), self.budget.longest))
+
+
+__all__ = ["Rollouts"]
