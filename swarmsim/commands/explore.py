@@ -142,8 +142,8 @@ SERVICES = {
 
 def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
     """One cause: how often, in what words, and the smallest scenario that shows it."""
-    from ..explore.search import smallest
     from ..explore.shrink import as_file
+    from ..explore.smallest import smallest
     from ..scenario.words import count_of
 
     find, found = smallest(base, finds)

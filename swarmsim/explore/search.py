@@ -9,10 +9,8 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from copy import copy
 from functools import partial
-from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -23,14 +21,13 @@ from ..report.page import lines
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from .comeback import Comeback
-from .draw import PROBE, draw, file_of
+from .draw import draw, file_of
 from .in_order import DIED, InOrder
 from .outage import Outage
 from .processes import processors
 from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
-from .shrink import minimal
 from .time_limit import limited
 
 Words = dict[str, Any]
@@ -43,10 +40,7 @@ TIMELINES = (
 )  # fmt: skip
 #: Of one run in so many the report is made, too: it may crash on what nobody thought of.
 REPORTED = 5
-#: So many finds of a cause are shrunk at most, to get one with so few entries.
-SHRUNK, FEW = 6, 3
-#: With this in its file, `run` and `test` judge a find as `explore` did.
-BY_INVARIANTS: Words = {"checks": "invariants"}
+REFUSED = "a drawn scenario was refused"
 
 
 class Find(NamedTuple):
@@ -87,7 +81,7 @@ def judged(words: Words, file: str) -> Find:
 
 def _crashed(seed: int, error: Exception) -> Find:
     if isinstance(error, ScenarioError):
-        return Find(seed, (f"a drawn scenario was refused: {error.problems[0].text}",))
+        return Find(seed, (f"{REFUSED}: {error.problems[0].text}",))
     if isinstance(error, SwarmsimError):  # of a user's component
         return Find(seed, (str(error).partition("\n")[0],))
     return Find(seed, (f"a bug in swarmsim: {bug_said(error)}",))
@@ -119,45 +113,6 @@ def drawn(seed: int, base: Scenario | None) -> Words:
         if not crashed:
             raise
         return crashed[0]  # nothing more is needed
-
-
-def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
-    """The scenario of a find without what its fault does not need, and what is wrong with that one."""
-    file = file_of(base)
-    with limited():
-        words = drawn(find.seed, base)
-    if TimeoutError.__name__ in find.cause or DIED in find.cause:  # each try would take a minute, or end this process
-        return find, {**words, **BY_INVARIANTS}
-    words, _ = minimal(words, lambda less: judged(less, file).cause == find.cause)
-    return _without_probe(words, file, find)
-
-
-def smallest(base: Scenario | None, finds: Iterable[Find]) -> tuple[Find, Words]:
-    """Of finds with one cause the first that shrinks to a few entries, or else the shortest."""
-    shrunk = []
-    for find in islice(finds, SHRUNK):
-        shrunk.append(smaller(base, find))
-        if len(shrunk[-1][1]["timeline"]) <= FEW:
-            break
-    return min(shrunk, key=lambda one: len(one[1]["timeline"]))
-
-
-def _without_probe(words: Words, file: str, find: Find) -> tuple[Find, Words]:
-    """If a standard check shows the fault without the last entry, the run need not go on for long."""
-    services = {name: what for name, what in (words.get("services") or {}).items() if name != PROBE}
-    timeline = [entry for entry in words["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
-    shorter = {**words, "services": services, "timeline": timeline}
-    if timeline != words["timeline"]:
-        with suppress(Exception), limited():  # another entry names the probe, or the find is a crash
-            ended_at = observed(Scenario.of_words(words, file), find.seed).ended_at
-            for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
-                result = observed(Scenario.of_words(tried, file), find.seed)
-                failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
-                for wrong, checks in ((wrong_in(result), BY_INVARIANTS), (failed, {})):
-                    if Find(find.seed, wrong).cause == find.cause:
-                        return Find(find.seed, wrong), {**tried, **checks}
-    again = judged(words, file)
-    return again if again.wrong else find, {**words, **BY_INVARIANTS}
 
 
 def search(
@@ -213,4 +168,4 @@ class _Log:
             out.write(json.dumps(find._asdict()) + "\n")
 
 
-__all__ = ["Find", "look", "search", "smaller", "smallest"]
+__all__ = ["Find", "drawn", "judged", "look", "observed", "search"]

@@ -16,6 +16,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping
+from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ..api.values import format_duration, parse_duration
@@ -86,14 +87,23 @@ def minimal(
     words: Words, fails: Callable[[Words], bool], told: Callable[[int, int], None] | None = None
 ) -> tuple[Words, int]:
     """Words that fail and of which nothing can be left out, and how many runs it took."""
-    runs, smaller = 1, cuts(words)
-    while (found := next(smaller, None)) is not None and runs < MAX_RUNS:
-        runs += 1
-        if fails(found):
-            words, smaller = found, cuts(found)
-        if told is not None:
-            told(runs, len(words.get("timeline") or []))
+    runs, before = 1, None
+    while before is not words:
+        before, needed = words, 0  # what was needed just now is tried again in the next round only
+        while (less := next(islice(cuts(words), needed, None), None)) is not None and runs < MAX_RUNS:
+            runs += 1
+            if fails(less):
+                needed = 0 if _entries(less) < _entries(words) else needed
+                words = less
+            else:
+                needed += 1
+            if told is not None:
+                told(runs, _entries(words))
     return words, runs
+
+
+def _entries(words: Words) -> int:
+    return len(words.get("timeline") or [])
 
 
 # ---- what may be left out --------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 serve there: a drawn command may be refused, or ask for the impossible, and nobody is at fault.
 
     observer    at every event: `conduct` of tasks and nodes, `roles`, `timers`, `elections`
+    stored      the objects, for `placement`, `allocation`, `updates`, `restarts` and `recovery`
     ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers
     known       what SwarmKit leaves to its operators
 """
@@ -12,7 +13,7 @@ from __future__ import annotations
 
 from ..checks import FAIL, PASS, Convergence, Timeline, Verdict
 from ..checks.verdict import Broken
-from ..trace.events import EntryNotFired, FaultStarted, StepSent
+from ..trace.events import EntryNotFired, FaultEnded, FaultStarted, StepSent
 from .ends import faults_of
 from .observer import Observer
 from .result import Result
@@ -22,10 +23,12 @@ NAME = "invariants"
 PROBE = "probe"
 #: So many microseconds before it the last of the other entries must have begun.
 HEALS = 30_000_000
+#: Without a probe, so long nothing must have happened.
+ALONE = 90_000_000
 
 
 def wrong_in(result: Result) -> tuple[str, ...]:
-    """What must never be; and how all has ended, if it could heal: the probe is the last that happened."""
+    """What must never be; and how all has ended, if it could heal."""
     if result.misconduct:
         return result.misconduct
     begun = [*result.trace.of(StepSent, FaultStarted)]
@@ -35,10 +38,19 @@ def wrong_in(result: Result) -> tuple[str, ...]:
     probes += [r.seq for r in begun if r.event.entry == PROBE]  # of a Raft group
     probes += [r.seq for r in result.trace.of(EntryNotFired) if r.event.entry == PROBE]  # it asks the leader: nobody is
     if not probes:
-        return ()
+        return tuple(faults_of(result)) if _is_left_alone(result) else ()
     probe = result.trace[probes[-1]]
     healed = all(r is probe or r.at <= probe.at - HEALS for r in begun)  # what waited for an event may have come late
     return tuple(faults_of(result)) if healed else ()
+
+
+def _is_left_alone(result: Result) -> bool:
+    """Has every fault ended, long before the `duration` of the run? Of those that are over at once only kills heal."""
+    happened = [*result.trace.of(StepSent, FaultStarted, FaultEnded)]
+    begun = sum(type(r.event) is FaultStarted and not r.event.tasks for r in happened)
+    ended = sum(type(r.event) is FaultEnded for r in happened)
+    last = max((r.at for r in happened), default=0)
+    return result.ended_at == result.scenario.duration and begun == ended and last <= result.ended_at - ALONE
 
 
 def verdicts_by_invariants(result: Result) -> list[Verdict]:

@@ -21,7 +21,8 @@ from swarmsim.agent.agent import Agent
 from swarmsim.checks import ConvergenceWatch, bound
 from swarmsim.checks.raft_safety import RaftSafety
 from swarmsim.cluster import Cluster
-from swarmsim.explore.search import Find, look, smallest
+from swarmsim.explore.search import Find, look
+from swarmsim.explore.smallest import smallest
 from swarmsim.gossip import network_db, push_pull
 from swarmsim.history import short
 from swarmsim.history.nodes import Nodes

@@ -1,0 +1,108 @@
+"""From a find of `search` to the file that a person would have written.
+
+`shrink` keeps the seed, so an entry may stay only because it shifts what follows by a millisecond. A find is free to
+get another seed, and to say with times and names what it said with events and selectors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from itertools import islice
+
+from ..invariants import PROBE, wrong_in
+from ..scenario.loader import Scenario
+from ..trace.events import FaultStarted, StepSent
+from .begin import Words
+from .draw import file_of
+from .in_order import DIED
+from .search import REFUSED, REPORTED, Find, drawn, judged, observed
+from .shrink import minimal
+from .time_limit import limited
+
+#: So many finds of a cause are shrunk at most, to get one with so few entries.
+SHRUNK, FEW = 6, 3
+#: Under so many other seeds it is tried whether an entry is needed.
+SEEDS = 12
+#: With this in its file, `run` and `test` judge a find as `explore` did.
+BY_INVARIANTS: Words = {"checks": "invariants"}
+
+
+def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
+    """The scenario of a find without what its fault does not need, and what is wrong with that one."""
+    file = file_of(base)
+    with limited():
+        words = drawn(find.seed, base)
+    if TimeoutError.__name__ in find.cause or DIED in find.cause:  # each try would take a minute, or end this process
+        return find, {**words, **BY_INVARIANTS}
+
+    def fails(less: Words) -> bool:
+        if find.cause.startswith(REFUSED) and {**less, "timeline": words["timeline"]} != words:
+            return False  # the refusal would hide that something is missing
+        return judged(less, file).cause == find.cause
+
+    small, _ = minimal(words, fails)
+    while len(_without_probe(small, file, find)[1]["timeline"]) > FEW:
+        less = next(filter(fails, _shorter(small, file)), None)
+        if less is None:
+            break
+        small, _ = minimal(less, fails)
+    return _without_probe(small, file, find)
+
+
+def _shorter(words: Words, file: str) -> Iterator[Words]:
+    """With one entry less, under its own seed and others of which a report is made just as well."""
+    timelines = [words["timeline"]]
+    with suppress(Exception), limited():  # the find is a crash
+        timelines.insert(0, _as_it_happened(words, file))
+    for turn in range(SEEDS):
+        for timeline in timelines:
+            for i in range(len(timeline)):
+                yield {**words, "timeline": timeline[:i] + timeline[i + 1 :], "seed": words["seed"] + turn * REPORTED}
+
+
+def _as_it_happened(words: Words, file: str) -> list[Words]:
+    """Each entry with the time at which it began and the nodes that it hit, so that none waits for another."""
+    result = observed(Scenario.of_words(words, file), words["seed"])
+    begun = {r.event.entry: r for r in result.trace.of(FaultStarted, StepSent)}
+    timeline = []
+    for said, entry in zip(words["timeline"], result.scenario.timeline, strict=True):
+        plain = dict(said)
+        if (recorded := begun.get(entry.name)) is not None:
+            plain.pop("when", None)
+            plain["at"] = f"{-(-recorded.at // 1000)}ms"
+            if entry.what.aims[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:
+                plain[entry.verb] = recorded.event.nodes[0]
+        timeline.append(plain)
+    return timeline
+
+
+def smallest(base: Scenario | None, finds: Iterable[Find]) -> tuple[Find, Words]:
+    """Of finds with one cause the first that shrinks to a few entries, or else the shortest."""
+    shrunk = []
+    for find in islice(finds, SHRUNK):
+        shrunk.append(smaller(base, find))
+        if len(shrunk[-1][1]["timeline"]) <= FEW:
+            break
+    return min(shrunk, key=lambda one: len(one[1]["timeline"]))
+
+
+def _without_probe(words: Words, file: str, find: Find) -> tuple[Find, Words]:
+    """Most faults show without the last entry, too, if the run lasts as long."""
+    services = {name: what for name, what in (words.get("services") or {}).items() if name != PROBE}
+    timeline = [entry for entry in words["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
+    shorter = {**words, "services": services, "timeline": timeline}
+    if timeline != words["timeline"]:
+        with suppress(Exception), limited():  # another entry names the probe, or the find is a crash
+            ended_at = observed(Scenario.of_words(words, file), words["seed"]).ended_at
+            for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
+                result = observed(Scenario.of_words(tried, file), words["seed"])
+                failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
+                for wrong, checks in ((wrong_in(result), BY_INVARIANTS), (failed, {})):
+                    if Find(find.seed, wrong).cause == find.cause:
+                        return Find(find.seed, wrong), {**tried, **checks}
+    again = judged(words, file)
+    return again if again.wrong else find, {**words, **BY_INVARIANTS}
+
+
+__all__ = ["smallest"]
