@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+import zlib
 from collections.abc import Iterable, Iterator
 from copy import copy
 from functools import partial
@@ -128,7 +129,7 @@ def search(
     """
     words, file = None if base is None else base.words, file_of(base)
     draw(0, base)  # a base of which nothing can be drawn is refused here
-    done = _Log(log, words) if log is not None else None
+    done = _Log(log, base) if log is not None else None
     known = done.finds if done is not None else {}
     found = InOrder(partial(look, words, file), seeds, _died, jobs or processors(), known.get, limit=limit)
     for find in found:
@@ -147,16 +148,21 @@ def _died(seed: int) -> Find:
 class _Log:
     """A line for each seed that is done, after one that says of what."""
 
-    def __init__(self, path: str, words: Words | None) -> None:
+    def __init__(self, path: str, base: Scenario | None) -> None:
         self.path = Path(path)
         self.finds: dict[int, Find] = {}
-        head = json.dumps({"explored": words}, sort_keys=True, default=str)
+        samples = [draw(seed, base, None, kind is GROUP, kind or InSequence) for seed, kind in enumerate(TIMELINES)]
+        draws = zlib.crc32(json.dumps(samples, default=str).encode())  # another version may draw otherwise
+        head = json.dumps(
+            {"explored": None if base is None else base.words, "draws": draws}, sort_keys=True, default=str
+        )
         if not self.path.exists():
             self.path.write_text(head + "\n", encoding="utf-8")
             return
         first, *lines = self.path.read_text(encoding="utf-8").splitlines() or [""]
         if first != head:
-            raise SwarmsimError(f"{path}: was written for another scenario; name another file, or delete this one")
+            text = "was written for another scenario, or by another version; name another file, or delete this one"
+            raise SwarmsimError(f"{path}: {text}")
         whole = [line for line in lines if line.endswith("}")]  # the last one may have been cut off
         for line in whole:
             kept = json.loads(line)

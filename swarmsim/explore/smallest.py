@@ -68,7 +68,7 @@ def _as_it_happened(words: Words, file: str) -> list[Words]:
     timeline = []
     for said, entry in zip(words["timeline"], result.scenario.timeline, strict=True):
         plain = dict(said)
-        if (recorded := begun.get(entry.name)) is not None:
+        if (recorded := begun.get(entry.label)) is not None:
             plain.pop("when", None)
             plain["at"] = f"{-(-recorded.at // 1000)}ms"
             if entry.what.aims[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:

@@ -54,7 +54,7 @@ class Elections:
         self._follows: dict[str, str] = {}
         self._left: dict[str, tuple[int, str]] = {}  # whom it followed until that event told it of a later term
         self._asked: dict[str, None] = {}  # who asks whether it could win
-        self._applying: dict[int, int] = {}  # the events of changes of members, and their indices
+        self._applying: dict[tuple[str, Micros], int] = {}  # who applied a change of members when, and its index
         self._hasty: dict[int, str] = {}  # who first asked for votes while it applied that change
         self._idle: dict[str, None] = {}  # leaders that have committed nothing of their own
         self._faults = 0  # under way
@@ -89,7 +89,7 @@ class Elections:
 
     def _changed(self, recorded: Recorded) -> None:
         e: MembershipChanged = recorded.event
-        self._applying[recorded.seq] = e.index
+        self._applying[e.node, recorded.at] = e.index
         self._groups[e.node] = () if e.outgoing else e.members  # of two halves nothing is said
         self._latest = max(self._latest, (e.index, (*e.members, *e.outgoing)))
         self._listen(recorded.at)
@@ -149,7 +149,7 @@ class Elections:
         self._lead_no_more(e.node, recorded.at)
         if asked:  # who asks again and is answered at once is not told to ask
             self._asked[e.node] = None
-        change = self._applying.get(recorded.cause)
+        change = self._applying.get((e.node, recorded.at))
         if change and (rival := self._hasty.setdefault(change, e.node)) != e.node:
             self.found.append(f"{rival} and {e.node} both asked for votes while they applied a change of members")
         if self._raft.pre_vote and self._alone and not asked and len(self._groups.get(e.node, ())) > 1:
