@@ -161,7 +161,11 @@ def _of_file(base: Scenario) -> Beginning:
 
 
 def _taken(words: Words) -> Words:
-    return {key: value for key, value in words.items() if key not in NOT_OF_BASE}
+    """A swarm that the file's own timeline would found is there from the start."""
+    cluster = {key: value for key, value in words["cluster"].items() if (key, value) != ("swarm", "none")}
+    if cluster.get("swarm"):
+        cluster["swarm"] = {key: value for key, value in cluster["swarm"].items() if key != "ready"}
+    return {**{key: value for key, value in words.items() if key not in NOT_OF_BASE}, "cluster": cluster}
 
 
 def _probed(words: Words, managers: list[str], workers: list[str], services: list[str]) -> Beginning:

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
 
+from ..api.values import format_duration
 from ..invariants import PROBE, wrong_in
 from ..scenario.loader import Scenario
 from ..trace.events import FaultStarted, StepSent
@@ -70,7 +71,7 @@ def _as_it_happened(words: Words, file: str) -> list[Words]:
         plain = dict(said)
         if (recorded := begun.get(entry.label)) is not None:
             plain.pop("when", None)
-            plain["at"] = f"{-(-recorded.at // 1000)}ms"
+            plain["at"] = format_duration(-(-recorded.at // 1000) * 1000)
             if entry.what.aims[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:
                 plain[entry.verb] = recorded.event.nodes[0]
         timeline.append(plain)

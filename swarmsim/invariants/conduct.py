@@ -60,10 +60,13 @@ class Successor(NamedTuple):
 
 
 class Conduct:
-    def __init__(self, troubles: Troubles, stored: Stored) -> None:
+    """`moves`: an orchestrator of the user's may move tasks that run."""
+
+    def __init__(self, troubles: Troubles, stored: Stored, moves: bool) -> None:
         self.found: list[str] = []
         self._troubles = troubles
         self._stored = stored
+        self._moves = moves
         self._services: dict[str, ServiceChanged] = {}
         self._nodes: dict[str, NodeChanged] = {}
         self._since: dict[str, Micros] = {}  # when a node came into its state
@@ -207,6 +210,8 @@ class Conduct:
         """Does a task take the place of another that had the same spec? Both are written at once."""
         new, old = self._begun.get(slot), self._ended.get(slot)
         if new is None or old is None or new.index != old.index or not new.template == old.template == service.template:
+            return
+        if self._moves and old.now <= TaskState.RUNNING:
             return
         late = self._is_late(old.node, recorded.at - QUEUED)
         if old.now is TaskState.RUNNING and not (service.constraints or late) and self._is_fit(old.node, recorded.at):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ..ablation import place_of
 from ..checks import RaftSafety, TaskTransitions
 from ..checks.verdict import listen
 from ..manager.orchestrator.restart import RestartSupervisor
@@ -29,8 +30,9 @@ class Observer:
         self.wrong_event = 0  # the seq of the first at which anything was
         troubles, stored = Troubles(), Stored(chronicle)
         spreads = not any(issubclass(own, Placement | Spread | Scheduler) for own in scenario.components)
-        by_policy = not any(issubclass(own, RestartSupervisor) for own in scenario.components)
-        of_swarm = (Conduct(troubles, stored), Roles(troubles), Timers(troubles), Recovery(stored, troubles))
+        moves = any(place_of(own) is None for own in scenario.components)
+        by_policy = not moves and not any(issubclass(own, RestartSupervisor) for own in scenario.components)
+        of_swarm = (Conduct(troubles, stored, moves), Roles(troubles), Timers(troubles), Recovery(stored, troubles))
         of_services = (Updates(stored, troubles), Restarts(stored, by_policy))
         listeners = (
             *(() if scenario.cluster.only else (*of_swarm, *of_services)),

@@ -14,7 +14,7 @@ from .stored import Stored
 
 
 class Restarts:
-    """`by_policy`: the restart supervisor is SwarmKit's."""
+    """`by_policy`: only SwarmKit's restart supervisor replaces tasks."""
 
     def __init__(self, stored: Stored, by_policy: bool) -> None:
         self.found: list[str] = []

@@ -9,8 +9,10 @@ import pytest
 import swarmsim
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.explore.budget import Budget, lasts
+from swarmsim.explore.comeback import Comeback
 from swarmsim.explore.draw import draw
 from swarmsim.explore.outage import Outage
+from swarmsim.explore.rollouts import Rollouts
 from swarmsim.explore.rush import Rush
 from swarmsim.scenario.schema import BudgetWords
 
@@ -88,3 +90,13 @@ def test_outages_and_rushes_keep_to_the_budget(timeline: type[Outage]) -> None:
     crashes = [entry for entry in entries if "scale" not in entry]
     assert crashes
     assert all(entry["crash"].startswith("w") and lasts(entry) <= 5_000 for entry in crashes)
+
+
+@pytest.mark.parametrize("timeline", [Rollouts, Comeback])
+def test_rollouts_and_comebacks_keep_to_the_budget(timeline: type[Outage]) -> None:
+    base = swarm(only=["crash", "promote"], managers=0, **{"for": "45s"})
+    entries = [entry for seed in range(20) for entry in draw(seed, base, timeline=timeline)["timeline"][:-1]]
+
+    assert all("crash" in entry or "promote" in entry for entry in entries)
+    assert {*WORKERS} <= {entry["crash"] for entry in entries if "crash" in entry} <= {*WORKERS, "one of workers"}
+    assert max(map(lasts, entries)) <= 45_000

@@ -11,7 +11,7 @@ import swarmsim
 from swarmsim import cli
 from swarmsim.commands.stack_options import StackOptions
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.search import Find, search
+from swarmsim.explore.search import Find, drawn, search
 
 #: A server forgets what it acknowledged, so any restart of a manager is a find.
 FORGETFUL = swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, without=["persist-log"])
@@ -49,6 +49,22 @@ def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
 
     with pytest.raises(SwarmsimError, match="was written for another scenario"):
         list(search(None, [1], 1, log))
+
+
+def test_a_log_of_a_version_that_drew_otherwise_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    log = str(tmp_path / "explore.jsonl")
+    found([1], 1, log)
+    monkeypatch.setattr("swarmsim.explore.phases.PHASES", 2)
+
+    with pytest.raises(SwarmsimError, match="or by another version"):
+        found([1], 1, log)
+
+
+@pytest.mark.parametrize("swarm", ["none", {"ready": False, "cert_expiry": "1h"}])
+def test_a_file_that_founds_its_swarm_is_explored_with_one(swarm: object) -> None:
+    base = swarmsim.Scenario(cluster={"managers": 1, "swarm": swarm}, timeline=[{"at": "1s", "init_swarm": "m1"}])
+
+    assert swarmsim.Scenario.of_words(drawn(3, base), base.file).cluster.swarm.ready
 
 
 def test_a_find_becomes_a_small_scenario_that_fails_by_itself(

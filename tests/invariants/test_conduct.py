@@ -112,3 +112,7 @@ def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> Non
     )
 
     assert not any(observed(scenario, seed).misconduct for seed in range(1, 5))
+
+
+def test_an_orchestrator_of_the_users_may_move_tasks_that_run() -> None:
+    assert not observed(swarmsim.load("scenarios/components/rebalancer.yaml"), 1).misconduct
