@@ -29,6 +29,7 @@ class SecretsStay:
         self._hosts: dict[str, str] = {}  # node id -> host
         self._held: dict[str, dict[str, None]] = {}  # host -> secrets
         self._needless: dict[tuple[str, str], Micros] = {}  # host, secret -> since when it is held for nothing
+        self._assigned: dict[tuple[str, str], None] = {}  # host, secret: a task has needed it there
         self._away: dict[str, None] = {}  # hosts that managers cannot tell anything
         self.handlers: Handlers = {
             SecretsUsed: self._used,
@@ -53,7 +54,7 @@ class SecretsStay:
             users = self._users.setdefault((e.node, secret), {})
             host = self._hosts.get(e.node, e.node)
             if e.action != "REMOVE" and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
-                users[e.task] = None
+                users[e.task] = self._assigned[host, secret] = None
                 self._check_gone(host, secret, recorded.at, recorded.seq)  # from now on it is needed again
             elif users.pop(e.task, True) is None and not users and secret in self._held.get(host, ()):
                 self._needless[host, secret] = recorded.at
@@ -63,7 +64,11 @@ class SecretsStay:
         before = self._held.get(e.node, {})
         self._held[e.node] = dict.fromkeys(e.secrets)
         for secret in e.secrets:
-            if secret not in before and not self._needed(e.node, secret):
+            if secret in before or self._needed(e.node, secret):
+                continue
+            if (e.node, secret) in self._assigned:  # its task was removed while both were on their way
+                self._needless[e.node, secret] = recorded.at
+            else:
                 text = f"{e.node} was sent `{secret}`, and has no task that mounts it"
                 self.violations.append(Broken(recorded.at, recorded.seq, self.name, text))
         for secret in before:

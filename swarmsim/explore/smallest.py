@@ -22,7 +22,7 @@ from .shrink import minimal
 from .time_limit import limited
 
 #: So many finds of a cause are shrunk at most, to get one with so few entries.
-SHRUNK, FEW = 6, 3
+SHRUNK, FEW = 10, 3
 #: Under so many other seeds it is tried whether an entry is needed.
 SEEDS = 12
 #: With this in its file, `run` and `test` judge a find as `explore` did.

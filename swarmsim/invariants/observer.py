@@ -33,7 +33,7 @@ class Observer:
         moves = any(place_of(own) is None for own in scenario.components)
         by_policy = not moves and not any(issubclass(own, RestartSupervisor) for own in scenario.components)
         of_swarm = (Conduct(troubles, stored, moves), Roles(troubles), Timers(troubles), Recovery(stored, troubles))
-        of_services = (Updates(stored, troubles), Restarts(stored, by_policy))
+        of_services = (*(() if moves else (Updates(stored, troubles),)), Restarts(stored, by_policy))
         listeners = (
             *(() if scenario.cluster.only else (*of_swarm, *of_services)),
             Elections(scenario.cluster),

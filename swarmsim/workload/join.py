@@ -49,7 +49,7 @@ class Join(Step):
         remote = order.via or first_up(cluster)
         if not remote:
             raise EngineError("rpc error: code = Unavailable desc = connection error: no manager is up")
-        if cluster.chronicle.swarm is None:
+        if cluster.chronicle.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
         availability = Availability[self.availability.upper()]
         token = order.book.printed.get(self.token or "", self.token or "")
