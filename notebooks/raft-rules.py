@@ -155,7 +155,7 @@ for rule in RULES_OF_RAFT:
     if not file.exists():
         continue
     off, on = swarmsim.run(swarmsim.load(file), seed=1), in_force(rule)
-    lost = broken(off) or f"not safety: {RULES[rule].fails}"
+    lost = broken(off) or f"safe in this run; at stake: {RULES[rule].fails}"
     kept = broken(on)
     assert off.passed and not kept
     print(f"{rule}: {RULES[rule].protects}\n    {lost}")

@@ -8,6 +8,7 @@ networks:
 timeline:
   - {at: 19024ms, activate: m2}
   - {at: 19s, when: {event: EntriesApplied, count: 2}, init_swarm: "node of event", force_new_cluster: true}
-  - {at: 19037ms, leave: m2}
+  - {at: 19037ms, leave: m2, refused: participating as a manager}
 seed: 101261
-checks: invariants
+expect:
+  - {leader: m2}

@@ -67,8 +67,8 @@ BAD_VERSION: Choices = (
 VXLAN_IDS = ("5000", "5000", "5000", "mine")
 #: What happens beside updates, each as often as it is named.
 OTHERS = (
-    "scale", "scale", "rollback", "remove", "kill", "kill", "drain", "pause", "label", "label", "promote", "join", "join",
-    "crash", "crash", "crash", "partition", "partition",
+    "scale", "scale", "rollback", "remove", "kill", "kill", "drain", "pause", "label", "label", "promote", "join",
+    "join", "crash", "crash", "crash", "partition", "partition",
 )  # fmt: skip
 #: How many entries there are at most, and the milliseconds between two.
 ENTRIES, GAP = 5, (1_000, 50_000)

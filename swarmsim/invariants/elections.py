@@ -89,7 +89,8 @@ class Elections:
 
     def _changed(self, recorded: Recorded) -> None:
         e: MembershipChanged = recorded.event
-        self._applying[e.node, recorded.at] = e.index
+        if self._follows.get(e.node):  # else it has just started, and applies its log again
+            self._applying[e.node, recorded.at] = e.index
         self._groups[e.node] = () if e.outgoing else e.members  # of two halves nothing is said
         self._latest = max(self._latest, (e.index, (*e.members, *e.outgoing)))
         self._listen(recorded.at)

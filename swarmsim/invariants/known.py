@@ -135,8 +135,8 @@ def _waits(text: str, result: Result) -> bool:
     node = result.cluster.nodes.get(found[1].partition("~")[0]) if found is not None else None
     if found is None or node is None:
         return False
-    if node.identity is None:  # it has given up, and the managers wrote down its request after that
-        return "which is UNKNOWN" in text
+    if node.identity is None or node.error is not None:  # it has given up before it ever registered
+        return "which is UNKNOWN" in text or (node.identity is not None and is_lost(node.host.name, result))
     ids = {n.id for n in result.cluster.store().nodes.values() if n.hostname == found[1]}
     return bool(ids - {node.identity.node_id}) or is_lost(node.host.name, result)
 

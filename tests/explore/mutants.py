@@ -8,7 +8,8 @@ prints a row for each, or for all: the figures of docs/performance.md#what-explo
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -50,7 +51,7 @@ from swarmsim.runner.run import collecting_seldom
 from swarmsim.scenario import entries
 from swarmsim.sim.disk import Disk
 from swarmsim.sim.links import Link
-from swarmsim.workload import base
+from swarmsim.workload import base as steps
 from tests.slips import Slip
 
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
@@ -116,7 +117,7 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "long-job-counts-as-late": (Slip(bound, "_run", "if not job.run_time:", "if True:"),),
     "outage-counted-twice": (Slip(short, "outages", " if one.until <= since", ""),),
     "update-refuses-deploy": (Slip(entries, "_verb", 'if "update" in verbs:', "if False:"),),
-    "service-without-its-network": (Slip(base, "call", "in request.spec.task.networks:", "in ():"),),
+    "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
 }
 
 #: Mistakes that it never had, and that whoever writes an orchestrator may make.
@@ -158,12 +159,19 @@ class Found(NamedTuple):
     small: swarmsim.Scenario
 
 
-def found(name: str, seeds: Iterable[int]) -> Found | None:
-    """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
+@contextmanager
+def planted(name: str) -> Iterator[swarmsim.Scenario]:
+    """The file to explore, while the mutant is in the code or the rule is off."""
     base = NEUTRAL if name in MUTANTS else NEUTRAL.but(without=[name])
     with pytest.MonkeyPatch.context() as patch, collecting_seldom():
         for slip in MUTANTS.get(name, ()):
             slip.plant(patch)
+        yield base
+
+
+def found(name: str, seeds: Iterable[int]) -> Found | None:
+    """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
+    with planted(name) as base:
         finds = (one for seed in seeds if (one := look(base.words, base.file, seed)).wrong)
         find = next(finds, None)
         if find is None:

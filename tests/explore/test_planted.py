@@ -5,31 +5,45 @@ To be quick each search begins at its find. `python -m tests.explore.mutants` se
 
 from __future__ import annotations
 
+import re
+from pathlib import Path
+
 import pytest
 
-from .mutants import MUTANTS, found
+from swarmsim.ablation import RULES
+from swarmsim.explore.search import look
+
+from .mutants import HARMLESS, MUTANTS, NEUTRAL, found, planted
+
+_MANUAL = (Path(__file__).parents[2] / "docs" / "performance.md").read_text(encoding="utf-8")
+FIRST = {name: int(seed.replace(",", "")) for name, seed in re.findall(r"`([a-z-]+)` (\d[\d,]*)", _MANUAL)}
+NAMES = [*(rule for rule in RULES if rule not in HARMLESS), *MUTANTS]
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_planted_bug_is_found_at_the_seed_that_the_manual_names(name: str) -> None:
+    with planted(name) as base:
+        assert look(base.words, base.file, FIRST[name]).wrong
+
+
+@pytest.mark.parametrize("seed", sorted({FIRST[name] for name in NAMES}))
+def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
+    assert not look(NEUTRAL.words, NEUTRAL.file, seed).wrong
 
 
 @pytest.mark.parametrize(
-    ("name", "first"),
+    "name",
     [
-        ("max-attempts", 17),
-        ("restart-delay", 3),
-        ("dirty-slots", 1),
-        ("unknown-grace", 7),
-        ("orphaning", 19),
-        ("debounce", 3),
-        ("higher-term", 2),
-        ("one-vote", 2),
-        ("random-timeouts", 23),
-        ("one-change", 4),
-        ("demoted-manager-starts-again", 3),
-        ("certificate-awaited-from-a-dead-manager", 547),
-        ("network-left-without-tombstones", 9),
+        pytest.param("one-change", id="of a Raft group"),
+        pytest.param("restart-delay", id="at an event"),
+        pytest.param("network-left-without-tombstones", id="at the end"),
+        pytest.param("draw-among-hosts-to-come", id="a crash"),
+        pytest.param("update-refuses-deploy", id="a refusal"),
+        pytest.param("own-address-keeps-its-weight", id="an entry that another only waits for"),
     ],
 )
-def test_a_planted_bug_is_found_and_told_in_a_few_lines(name: str, first: int) -> None:
-    one = found(name, range(first, first + 10))
+def test_a_find_is_told_in_a_few_lines(name: str) -> None:
+    one = found(name, [FIRST[name]])
 
     assert one is not None
     assert len(one.small.timeline) <= 3
@@ -37,13 +51,7 @@ def test_a_planted_bug_is_found_and_told_in_a_few_lines(name: str, first: int) -
 
 
 def test_of_two_finds_of_a_cause_the_shorter_is_written() -> None:
-    one = found("persist-vote", [34, 90])
+    one = found("log-matching", [1314, 1500])
 
     assert one is not None
-    assert (one.find.seed, one.small.seed) == (34, 90)
-
-
-@pytest.mark.parametrize("name", MUTANTS)
-def test_each_mutant_still_fits_the_code(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    for slip in MUTANTS[name]:
-        slip.plant(monkeypatch)
+    assert (one.find.seed, one.small.seed) == (1314, 1500)
