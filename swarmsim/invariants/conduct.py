@@ -176,6 +176,7 @@ class Conduct:
         known = self._nodes.get(e.node)
         waits = known is not None and known.state is NodeState.UNKNOWN and known.message != ""  # it says: a new leader
         waits = waits and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
+        waits = waits and not self._troubles.cuts  # nor does a leader know of its successor while it is cut off
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
         if e.silent < owed * self._period:
             self.found.append(f"{e.node} was given up after {e.silent / 1e6:.1f} s without a heartbeat")

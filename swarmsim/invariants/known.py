@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
+from ..api.objects import Service
 from ..api.states import NodeRole, NodeState, TaskState
 from ..api.values import Micros
+from ..manager.orchestrator.task import placement_alone_differs
 from ..node.body import SwarmNode
 from ..trace.events import (
     ContainerExited,
@@ -15,6 +17,7 @@ from ..trace.events import (
     LeaderUnknown,
     MembershipChanged,
     NewClusterForced,
+    RestartRefused,
     RoleTaken,
     ServiceChanged,
     SessionFailed,
@@ -34,29 +37,59 @@ WISHES = re.compile(
     r"|a job waits for its node|its max-concurrent is 0|No such image|its task is (FAILED|REJECTED|COMPLETE)"
     r"|the one before was (FAILED|REJECTED)|its task is PENDING: (host-mode port|insufficient resources)"
 )
+#: What it says of a service whose update is not done.
+OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)")
 
 
 def is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    of_tasks = (_waits, _fails, _runs_twice, _is_drained, _was_updated_twice, _was_reaped, _is_tried_again, _works_on)
+    of_tasks = (
+        _waits,
+        _fails,
+        _runs_twice,
+        _is_drained,
+        _was_updated_twice,
+        _was_reaped,
+        _is_tried_again,
+        _works_on,
+        _is_left_outdated,
+    )
     of_roles = (_joined_again, _has_ended, _is_needed)
     return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_roles))
 
 
 def _is_tried_again(text: str, result: Result) -> bool:
     """With start-first an old task stays if the new one fails. An update that goes on then begins anew, for ever."""
-    slot = re.search(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)", text)
+    slot = OUTDATED.search(text)
     lately = (r.event for r in result.trace.of(TaskChanged) if r.at >= result.ended_at - 3 * MOVING)
     return slot is not None and any(e.service == slot[1] and e.now >= TaskState.FAILED for e in lately)
 
 
 def _works_on(text: str, result: Result) -> bool:
-    """Is it a job whose containers never end, or that has room for only some of them at a time?"""
+    """Is it a job whose containers never end, or of which some begin only when others have ended?"""
     slot = re.search(r"(\S+)\.\S+: its task is RUNNING$", text)
     if slot is None:
         return False
     endless = any(r.event.service == slot[1] and not r.event.run_time for r in result.trace.of(ServiceChanged))
-    return endless or any(r.event.name.startswith(f"{slot[1]}.") for r in result.trace.of(TaskNotPlaced))
+    return endless or any(
+        r.event.name.startswith(f"{slot[1]}.") for r in result.trace.of(TaskNotPlaced, RestartRefused)
+    )
+
+
+def _is_left_outdated(text: str, result: Result) -> bool:
+    """New ports reach no task whose placement alone has changed (task.go `IsTaskDirty`).
+
+    And an update that begins anew when it is complete may wait for a task without a node, as any other.
+    """
+    slot, store = OUTDATED.search(text), result.cluster.store()
+    service = store.by_name(Service, slot[1]) if slot is not None else None
+    if service is None:
+        return False
+    wanted = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
+    complete = service.update_status is not None and service.update_status.completed_at is not None
+    waits = complete and any(task.state is TaskState.PENDING and task.status.err for task in wanted)
+    old_ports = [task for task in wanted if task.endpoint_spec != service.spec.endpoint]
+    return waits or any(placement_alone_differs(service.spec.task, task.spec) for task in old_ports)
 
 
 def _was_reaped(text: str, result: Result) -> bool:
@@ -71,7 +104,7 @@ def _was_updated_twice(text: str, result: Result) -> bool:
 
     That write would have made the orchestrator look at the service again (updater.go `completeUpdate`).
     """
-    slot = re.search(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)", text)
+    slot = OUTDATED.search(text)
     changes = [r.event for r in result.trace.of(ServiceChanged) if slot is not None and r.event.service == slot[1]]
     cleared = (a.update in UPDATES and b.update is None and a.template == b.template for a, b in pairwise(changes))
     return any(cleared) and changes[-1].update is None
