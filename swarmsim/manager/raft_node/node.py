@@ -117,13 +117,13 @@ class RaftNode(ReadyLoop):
             self._was_removed(out)
             return None
         rpc = message.message
+        if rpc.src in self.group.removed:  # whomever it has meant (raft.go `ProcessRaftMessage`)
+            out.send(src, MemberRemoved())
+            return None
         if rpc.dst != self.id:  # meant for a member that this host was, before it lost its disk
             out.count("raft message for another member")
             return None
         self.now = out.now
-        if rpc.src in self.group.removed:
-            out.send(src, MemberRemoved())
-            return None
         self._heard[rpc.src] = out.now
         if self._lost:
             self._lost.pop(rpc.src, None)
