@@ -12,3 +12,5 @@ timeline:
 seed: 101261
 expect:
   - {leader: m2}
+  - {convergence: waived}      # nobody demotes the former managers
+duration: 25s

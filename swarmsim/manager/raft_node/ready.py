@@ -181,7 +181,8 @@ class ReadyLoop(Experiments):
         soft = ready.soft_state
         if self.signalled and soft is not None and soft.role is not LEADER:
             self._lose_leadership(out)
-        if ready.committed_entries:
+        newer = self.raw.log.unstable_snapshot  # one that came during the write holds these entries, and later members
+        if ready.committed_entries and (newer is None or newer.index < ready.committed_entries[-1].index):
             self._apply(ready.committed_entries, out)
             self._compact(out)
         if ready.read_states:
