@@ -135,7 +135,7 @@ class Elections:
             alone = recorded.at - since
             if alone > 2.5 * self._lease + MOMENT and self._contact.is_clean(node, since - 2 * TIMEOUT):
                 self.found.append(f"{node} led on for {alone / 1e6:.0f} s without a majority")
-        for node in self._idle:
+        for node in (node for node in self._idle if node in self._latest[1]):  # else it may not know of its removal
             if self._is_calm(recorded.at) and recorded.at - self._leads[node][1] > self._timeout:
                 self.found.append(f"{node} leads, and has committed nothing in its term")
 

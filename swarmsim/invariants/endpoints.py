@@ -13,7 +13,7 @@ from ..trace.events import (
     EndpointDropped,
     EndpointLearned,
     HostCrashed,
-    NodeLeft,
+    RoleTaken,
 )
 from .result import Result
 
@@ -24,14 +24,17 @@ REPAIRED: Micros = 90_000_000
 def wrong_endpoints(result: Result) -> Iterator[str]:
     """One line for each that a node still has at the end of the run, or still lacks."""
     known: dict[str, dict[tuple[str, str], str]] = {}  # node -> task and network -> the task's name
-    for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, NodeLeft):
+    ids: dict[str, str] = {}
+    for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, RoleTaken):
         e = recorded.event
         if type(e) is EndpointLearned:
             known.setdefault(e.node, {})[e.task, e.network] = e.name
         elif type(e) is EndpointDropped:
             known.get(e.node, {}).pop((e.task, e.network), None)
-        else:
+        elif type(e) is HostCrashed:
             known.pop(e.node, None)
+        elif ids.get(e.node, e.node) != e.id:  # it has joined anew
+            ids[e.node], known[e.node] = e.id, {}
     last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice
     ended = {task for task, r in last.items() if type(r.event) is ContainerExited and r.at < result.ended_at - REPAIRED}
     for node, endpoints in known.items():
@@ -48,7 +51,7 @@ def wrong_endpoints(result: Result) -> Iterator[str]:
 
 def _takes_part(name: str, result: Result) -> bool:
     node = result.cluster.nodes[name]
-    return node.in_swarm and node.error is None
+    return node.identity is not None and node.error is None
 
 
 def _missing(result: Result, known: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]) -> Iterator[str]:

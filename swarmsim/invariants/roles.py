@@ -46,13 +46,14 @@ class Roles:
         self._leader = ""
         self._workers: dict[str, Micros] = {}  # and since when they are
         self._promoted: dict[str, None] = {}  # nodes that have no manager's certificate yet
+        self._let_down: dict[str, None] = {}  # those that may wait for a manager that took their request and died
         self._ceased: dict[str, Micros] = {}  # managers that have ended with an error, and whose nodes go on
         self._last: Micros = 0  # when anything happened that may hold a promotion up
         self.handlers: Handlers = {
             SwarmReady: self._ready,
             LeadershipGained: self._gained,
             LeadershipEnded: self._ended,
-            HostCrashed: self._ended,
+            HostCrashed: self._crashed,
             NewClusterForced: self._ended,
             RaftRestarted: self._begins,
             SessionFailed: self._parted,
@@ -81,6 +82,11 @@ class Roles:
     def _ended(self, recorded: Recorded) -> None:
         if recorded.event.node == self._leader:
             self._leader = ""
+
+    def _crashed(self, recorded: Recorded) -> None:
+        self._ended(recorded)
+        if recorded.event.node in self._members:
+            self._let_down |= self._promoted
 
     def _left(self, recorded: Recorded) -> None:
         self._ended(recorded)
@@ -141,7 +147,7 @@ class Roles:
         if self._leader and not self._troubles.cuts and recorded.at - self._last > PROMOTED:
             waited = (recorded.at - self._last) / 1e6
             for node in self._promoted:
-                if node not in self._troubles.off:
+                if node not in self._troubles.off and node not in self._let_down:
                     self.found.append(f"{node} was promoted, and is no manager after {waited:.0f} quiet seconds")
         self._last = recorded.at
 
