@@ -57,6 +57,7 @@ class Elections:
         self._applying: dict[tuple[str, Micros], int] = {}  # who applied a change of members when, and its index
         self._hasty: dict[int, str] = {}  # who first asked for votes while it applied that change
         self._idle: dict[str, None] = {}  # leaders that have committed nothing of their own
+        self._term = 0  # the latest
         self._faults = 0  # under way
         self._cuts = 0  # those of them that are more than a server that is off
         self._disturbed: Micros = -2 * TIMEOUT
@@ -135,7 +136,9 @@ class Elections:
             alone = recorded.at - since
             if alone > 2.5 * self._lease + MOMENT and self._contact.is_clean(node, since - 2 * TIMEOUT):
                 self.found.append(f"{node} led on for {alone / 1e6:.0f} s without a majority")
-        for node in (node for node in self._idle if node in self._latest[1]):  # else it may not know of its removal
+        for node in self._idle:
+            if self._leads[node][0] < self._term:
+                continue  # those of a later term may take it for no member, and tell it nothing
             if self._is_calm(recorded.at) and recorded.at - self._leads[node][1] > self._timeout:
                 self.found.append(f"{node} leads, and has committed nothing in its term")
 
@@ -146,6 +149,7 @@ class Elections:
 
     def _campaigns(self, recorded: Recorded) -> None:
         e: BecameCandidate = recorded.event
+        self._term = max(self._term, e.term)
         asked = e.node in self._asked
         self._lead_no_more(e.node, recorded.at)
         if asked:  # who asks again and is answered at once is not told to ask

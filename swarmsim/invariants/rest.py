@@ -19,6 +19,7 @@ from ..trace.events import (
     LeadershipGained,
     NewClusterForced,
     NodeRegistered,
+    ServiceChanged,
     SnapshotInstalled,
     StepAnswered,
     StepSent,
@@ -58,7 +59,8 @@ def unrest(result: Result, at: Micros) -> Iterator[str]:
         watch.feed(recorded)
     reasons = watch.reasons()
     busy = {r.event.service for r in result.trace.of(TaskChanged) if at - REST < r.at < at}
-    rolling = tuple(name + end for name in busy if watch.services[name].updating for end in ".:")
+    again = {r.event.service for r in result.trace.of(ServiceChanged) if at - REST < r.at < at}  # its update began anew
+    rolling = tuple(name + end for name in busy if watch.services[name].updating or name in again for end in ".:")
     for text in (text for text in reasons if not text.startswith(rolling)):
         service = text.partition(": ")[0]
         if not text.endswith(AT_WORK) and not any(

@@ -60,7 +60,8 @@ class Updates:
             self._gives_up(ended, ACTIONS[status.state], blamed)
         if ended is not None and status.state is UpdateState.COMPLETED:
             self._completes(ended)
-        if status.state in UPDATES:
+        goes_on = old.spec == new.spec and old.spec_version != new.spec_version  # the updater at work, at its own pace
+        if status.state in UPDATES and not goes_on:
             config = new.spec.update if status.state is UpdateState.UPDATING else new.spec.rollback
             self._updates[new.id] = Update(config or UpdateConfig(), new.spec_version, self._stored.index)
 
