@@ -18,6 +18,7 @@ class ServiceBinding:
     def __init__(self, host: str) -> None:
         self.gossip = Address(host, "gossip")
         self._joined: dict[str, None] = {}
+        self._wanted: dict[str, None] = {}
         self._active: dict[str, tuple[NetworkAttachment, ...]] = {}
 
     def attachments(self, node: Node, out: Outbox, formed: tuple[str, ...] = ()) -> None:
@@ -25,14 +26,19 @@ class ServiceBinding:
 
         `formed`: the nodes on its network in a cluster that is handed over.
         """
-        wanted = {a.network_id: None for a in node.attachments}
-        for network in wanted:
+        self._wanted = {a.network_id: None for a in node.attachments}
+        for network in self._wanted:
             if network not in self._joined:
                 self._joined[network] = None
                 out.send(self.gossip, JoinNetwork(network, formed))
-        for network in [n for n in self._joined if n not in wanted]:
-            del self._joined[network]
-            out.send(self.gossip, LeaveNetwork(network))
+        self._leave_unused(out)
+
+    def _leave_unused(self, out: Outbox) -> None:
+        """An engine removes no network on which a container runs (libnetwork `ActiveEndpointsError`)."""
+        for network in [n for n in self._joined if n not in self._wanted]:
+            if not any(one.network_id == network for networks in self._active.values() for one in networks):
+                del self._joined[network]
+                out.send(self.gossip, LeaveNetwork(network))
 
     def restore(self, task: Task) -> None:
         """The task ran before this agent started. Gossip may have outlived the one before, with the endpoints."""
@@ -56,6 +62,7 @@ class ServiceBinding:
         for attachment in self._active.pop(task.id, ()):
             if attachment.addresses:
                 out.send(self.gossip, RemoveEndpoint(task.id, attachment.network_id))
+        self._leave_unused(out)
 
 
 def _record(task: Task, attachment: NetworkAttachment, ports: tuple[PortConfig, ...]) -> EndpointRecord:
