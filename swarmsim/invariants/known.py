@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from itertools import pairwise
 
 from ..api.objects import Service
 from ..api.states import NodeRole, NodeState, TaskState
 from ..api.values import Micros
+from ..history.traffic import service_of
 from ..manager.orchestrator.task import placement_alone_differs
 from ..node.body import SwarmNode
 from ..trace.events import (
@@ -18,6 +20,7 @@ from ..trace.events import (
     MembershipChanged,
     NewClusterForced,
     RestartRefused,
+    RestartScheduled,
     RoleTaken,
     ServiceChanged,
     SessionFailed,
@@ -35,7 +38,8 @@ ON_ITS_WAY = 1_000_000
 WISHES = re.compile(
     r"no suitable node|the update is paused|the update waits, without limit|will not be tried again"
     r"|a job waits for its node|its max-concurrent is 0|No such image|its task is (FAILED|REJECTED|COMPLETE)"
-    r"|the one before was (FAILED|REJECTED)|its task is PENDING: (host-mode port|insufficient resources)"
+    r"|the one before was (FAILED|REJECTED)"
+    r"|its task is PENDING(, to start later)?: (host-mode port|insufficient resources)"
 )
 #: What it says of a service whose update is not done.
 OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)")
@@ -43,19 +47,10 @@ OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to 
 
 def is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    of_tasks = (
-        _waits,
-        _fails,
-        _runs_twice,
-        _is_drained,
-        _was_updated_twice,
-        _was_reaped,
-        _is_tried_again,
-        _works_on,
-        _is_left_outdated,
-    )
+    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up)
+    of_updates = (_is_drained, _was_updated_twice, _is_tried_again, _is_left_outdated)
     of_roles = (_joined_again, _has_ended, _is_needed)
-    return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_roles))
+    return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_updates, *of_roles))
 
 
 def _is_tried_again(text: str, result: Result) -> bool:
@@ -90,6 +85,16 @@ def _is_left_outdated(text: str, result: Result) -> bool:
     waits = complete and any(task.state is TaskState.PENDING and task.status.err for task in wanted)
     old_ports = [task for task in wanted if task.endpoint_spec != service.spec.endpoint]
     return waits or any(placement_alone_differs(service.spec.task, task.spec) for task in old_ports)
+
+
+def _is_used_up(text: str, result: Result) -> bool:
+    """A slot without attempts stays empty, whatever has ended its last task (restart.go `UpdatableTasksInSlot`)."""
+    empty = re.search(r"(\S+?)(\.\S+: no task|: \d+ of \d+ slots are filled)$", text)
+    if empty is None:
+        return False
+    restarts = Counter(r.event.name for r in result.trace.of(RestartScheduled) if service_of(r.event.name) == empty[1])
+    limits = (r.event.max_attempts for r in result.trace.of(ServiceChanged) if r.event.service == empty[1])
+    return any(0 < limit <= max(restarts.values(), default=0) for limit in limits)
 
 
 def _was_reaped(text: str, result: Result) -> bool:
