@@ -82,6 +82,7 @@ class Conduct:
         self._restarts: Counter[tuple[Slot, int | None]] = Counter()  # each version of a spec counts anew
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # of a service's version on a node
         self._period: Micros = MONITORED  # between two heartbeats, the shortest that there was
+        self._led_since: Micros = 0
         self._clocks = False  # they differ, and delays with them
         self.handlers: Handlers = {
             ServiceChanged: self._service,
@@ -110,6 +111,7 @@ class Conduct:
         Every node must register with it, and may ask managers first that are off.
         """
         self._touch(recorded.at, tuple(self._nodes))
+        self._led_since = recorded.at
         self._successors.clear()
         self._restarts.clear()
         self._failures.clear()
@@ -176,7 +178,7 @@ class Conduct:
         known = self._nodes.get(e.node)
         waits = known is not None and known.state is NodeState.UNKNOWN and known.message != ""  # it says: a new leader
         waits = waits and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
-        waits = waits and not self._troubles.cuts  # nor does a leader know of its successor while it is cut off
+        waits = waits and recorded.at - e.silent >= self._led_since  # else its predecessor counts, who is cut off
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
         if e.silent < owed * self._period:
             self.found.append(f"{e.node} was given up after {e.silent / 1e6:.1f} s without a heartbeat")
