@@ -56,6 +56,8 @@ def leave_network(state: State, network: str, out: Outbox) -> None:
     db = state.db
     if db.own.pop(network, None) is None:
         return
+    for early in db.early.values():  # of their deletion it would not hear
+        early[:] = [event for event in early if event.network != network]
     rows = db.rows[network]
     for key, row in list(rows.items()):
         if row.event.owner != state.node:
