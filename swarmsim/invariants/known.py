@@ -47,7 +47,7 @@ OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to 
 
 def is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up)
+    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up, _came_too_early)
     of_updates = (_is_drained, _was_updated_twice, _is_tried_again, _is_left_outdated)
     of_roles = (_joined_again, _has_ended, _is_needed)
     return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_updates, *of_roles))
@@ -95,6 +95,13 @@ def _is_used_up(text: str, result: Result) -> bool:
     restarts = Counter(r.event.name for r in result.trace.of(RestartScheduled) if service_of(r.event.name) == empty[1])
     limits = (r.event.max_attempts for r in result.trace.of(ServiceChanged) if r.event.service == empty[1])
     return any(0 < limit <= max(restarts.values(), default=0) for limit in limits)
+
+
+def _came_too_early(text: str, result: Result) -> bool:
+    """A task that the allocator met amid an update of its service waits five minutes (`retryInterval`)."""
+    waits = re.search(r"service (\S+) to which task \S+ belongs has pending allocations", text)
+    service = result.cluster.store().services.get(waits[1]) if waits is not None else None
+    return service is not None and service.previous_spec is not None and service.endpoint is not None
 
 
 def _was_reaped(text: str, result: Result) -> bool:
