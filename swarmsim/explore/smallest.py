@@ -42,13 +42,12 @@ def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
             return False  # the refusal would hide that something is missing
         return judged(less, file).cause == find.cause
 
-    small, _ = minimal(words, fails)
-    while len(_without_probe(small, file, find)[1]["timeline"]) > FEW:
-        less = next(filter(fails, _shorter(small, file)), None)
-        if less is None:
-            break
+    less: Words | None = words
+    while less is not None:
         small, _ = minimal(less, fails)
-    return _without_probe(small, file, find)
+        seen, written = _without_probe(small, file, find)
+        less = next(filter(fails, _shorter(small, file)), None) if len(written["timeline"]) > FEW else None
+    return seen, written
 
 
 def _shorter(words: Words, file: str) -> Iterator[Words]:

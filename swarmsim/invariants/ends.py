@@ -81,15 +81,16 @@ def faults_of(result: Result) -> list[str]:
     if rested is not None:
         found += unrest(result, rested)
     found = [text for text in found if not is_known(text, result)]
+    moving = _moving(result)
     return [
         *found,
         *_nodes(result),
-        *_tasks(result),
-        *misplaced(result, _moving(result)),
-        *_secrets(result),
-        *_leftovers(result),
+        *_tasks(result, moving),
+        *misplaced(result, moving),
+        *_secrets(result, moving),
+        *_leftovers(result, moving),
         *_unanswered(result),
-        *_history(result),
+        *_history(result, moving),
         *_stores(result, rested),
         *_copies(result.cluster),
         *wrong_endpoints(result),
@@ -119,8 +120,8 @@ def _nodes(result: Result) -> Iterator[str]:
                 yield f"{name} is up, and {state.name}: {known[id].status.message}"
 
 
-def _tasks(result: Result) -> Iterator[str]:
-    cluster, moving = result.cluster, _moving(result)
+def _tasks(result: Result, moving: set[str]) -> Iterator[str]:
+    cluster = result.cluster
     store = cluster.store()
     running = {container.task for container in cluster.containers()}
     for task in store.tasks.values():
@@ -135,9 +136,9 @@ def _tasks(result: Result) -> Iterator[str]:
             yield f"{task.service_name} on {node.hostname} shall stop, and runs"
 
 
-def _secrets(result: Result) -> Iterator[str]:
+def _secrets(result: Result, moving: set[str]) -> Iterator[str]:
     """A node has the secrets of the tasks that run there; that it has no others is the check *secrets stay*."""
-    store, moving = result.cluster.store(), _moving(result)
+    store = result.cluster.store()
     held = {r.event.node: r.event.secrets for r in result.trace.of(SecretsHeld)}
     stored = {secret.name for secret in store.secrets.values() if secret.spec.driver is None}
     for container in result.cluster.containers() if stored else ():
@@ -148,9 +149,9 @@ def _secrets(result: Result) -> Iterator[str]:
                     yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
 
 
-def _leftovers(result: Result) -> Iterator[str]:
+def _leftovers(result: Result, moving: set[str]) -> Iterator[str]:
     """Tasks that were removed and have ended, and addresses of nodes on networks where they have no task."""
-    store, moving = result.cluster.store(), _moving(result)
+    store = result.cluster.store()
     for task in store.tasks.values():
         if task.desired_state is TaskState.REMOVE and task.state > TaskState.RUNNING and task.id not in moving:
             yield f"{task.name} was removed and has ended, and is still in the store"
@@ -171,12 +172,11 @@ def _unanswered(result: Result) -> Iterator[str]:
             yield f"`{first[1].verb}` timed out, though nothing was wrong"
 
 
-def _history(result: Result) -> Iterator[str]:
+def _history(result: Result, moving: set[str]) -> Iterator[str]:
     """Tasks that ended stay in the store as long as the swarm's limit allows (orchestrator/taskreaper)."""
     store = result.cluster.store()
     if store.cluster is None or any(r.event.verb == "update_swarm" for r in result.trace.of(StepSent)):
         return  # a new limit counts for what ends from then on
-    moving = _moving(result)
     kept = Counter(
         (task.service_id, task.slot or task.node_id)
         for task in store.tasks.values()
