@@ -294,7 +294,7 @@ RULES: dict[str, Rule] = {
 }
 
 
-#: Rules whose loss no scenario shows, and why not. `tests/raft/test_ablation.py` shows each in the core alone.
+#: Rules whose loss does not show with SwarmKit's way of sending entries, and why not.
 NOT_SHOWN: dict[str, str] = {
     "commit-new-only": "a leader begins to send where the logs differ, so its first entry ends all leftovers",
 }

@@ -483,10 +483,11 @@ class RaftSpec:
     backoff: bool = False
     pre_vote: bool = False
     check_quorum: bool = True
-    batch: bool = True  # False: one entry in each message
     behind: Mapping[str, int] = field(default_factory=dict)  # how many of the last entries a member's log lacks
     spare: tuple[str, ...] = ()  # servers that are on and no members yet
     datagrams: bool = False  # each message of Raft's travels by itself, may be lost and overtake others
+    batch: bool = True  # False: one entry in each message
+    empty_probes: bool = False  # no entries for a peer until it is known where its log agrees
 
 
 YEAR: Micros = 365 * 86_400_000_000

@@ -58,6 +58,7 @@ GROUPS: tuple[tuple[float, str, Words], ...] = (
     (0.6, "swarm", {"snapshot_interval": 2, "log_entries_for_slow_followers": 0}),
     (0.4, "raft", {"batch": False}),  # so that a follower has a part of what it lacked
     (0.4, "raft", {"fsync": "20ms..200ms"}),  # and much happens during a write
+    (0.2, "raft", {"empty_probes": True}),
 )
 
 

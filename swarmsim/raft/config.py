@@ -48,6 +48,7 @@ class Config:
     disable_conf_change_validation: bool = False
     step_down_on_removal: bool = False
     snapshot_source: Callable[[], Snapshot | None] | None = None  # the newest, None: not now; default: own latest
+    empty_probes: bool = False  # not etcd's: no entries until it is known where a peer's log agrees (thesis 3.5)
 
     def __post_init__(self) -> None:
         """etcd raft.go, `Config.validate`."""

@@ -91,7 +91,9 @@ class Replication(Heartbeats):
             return self.send_snapshot(dst, record)  # compacted
         entries: list[Entry] = []
         # With a full window only empty messages go: one of them finds out if all in flight was lost.
-        if prev_index < log.last_index and not (record.state is REPLICATE and record.inflights.full()):
+        if prev_index < log.last_index and not (
+            record.inflights.full() if record.state is REPLICATE else self.config.empty_probes
+        ):
             entries = log.entries_from(prev_index + 1, self.config.max_size_per_msg)
         if not entries and not even_if_empty:
             return False

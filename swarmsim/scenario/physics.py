@@ -157,6 +157,7 @@ class RaftWords(Physics):
     pre_vote: StrictBool = False
     check_quorum: StrictBool = True
     batch: StrictBool = True
+    empty_probes: StrictBool = False
     fsync: Times | None = None  # cluster.FSYNC
     transport: Literal["streams", "datagrams"] = "streams"
     behind: Annotated[
@@ -204,6 +205,7 @@ class RaftWords(Physics):
             pre_vote=self.pre_vote,
             check_quorum=self.check_quorum,
             batch=self.batch,
+            empty_probes=self.empty_probes,
             behind=behind,
             spare=spare,
             datagrams=self.transport == "datagrams",

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import swarmsim
-from swarmsim.ablation import NOT_SHOWN, PARTS, RULES, without
+from swarmsim.ablation import PARTS, RULES, without
 from swarmsim.errors import ScenarioError
 from swarmsim.manager.dispatcher import Dispatcher
 from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
@@ -55,8 +55,7 @@ def test_scenario_is_named_after_the_rule_that_it_leaves_off(file: Path) -> None
 def test_every_rule_has_a_scenario_or_a_reason_why_not() -> None:
     shown = {file.stem for file in FILES}
 
-    assert shown | set(NOT_SHOWN) == set(RULES)
-    assert not shown & set(NOT_SHOWN)
+    assert shown == set(RULES)
 
 
 @pytest.mark.parametrize("name", [name for name in RULES if name not in RAFT_RULES])

@@ -154,6 +154,7 @@ def recover(
         election_tick_most=own.election_tick_most,
         check_quorum=own.check_quorum,
         pre_vote=own.pre_vote,
+        empty_probes=own.empty_probes,
     )
     if not own.batch:
         config = replace(config, max_size_per_msg=0, max_committed_size_per_ready=config.max_size_per_msg)
