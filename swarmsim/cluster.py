@@ -50,6 +50,7 @@ from .sim.host import Host
 from .sim.links import Latency, Way
 from .sim.network import Network as Wires
 from .sim.registry import Images, Registry
+from .sim.storage import Storage
 from .store import MemoryStore
 from .store.actions import CREATE, Action
 from .store.chronicle import Chronicle
@@ -143,6 +144,7 @@ class Cluster:
         self.network.exact = spec.probes == "exact" or must_be_exact(spec.differences)
         self.image_registry = Registry(spec.images, spec.digests)
         self.external_cas = ExternalCas()
+        self.storages: dict[str, Storage] = {}  # by the name of their CSI plugin
         self.names = [h.name for h in spec.hosts]
         self.all_names = tuple(self.names)  # one for all nodes
         self.common = Common()
@@ -194,6 +196,8 @@ class Cluster:
             self.keyrings,
         )
         node.engine.registry = self.image_registry
+        if h.csi:
+            node.engine.storage = self.storages.setdefault(h.csi[0].plugin, Storage(h.csi[0].plugin))
         node.external_cas = self.external_cas
         return node
 
@@ -458,8 +462,9 @@ class Cluster:
 
 def _description(h: HostSpec) -> NodeDescription:
     resources = Resources(round(h.cpus * 1e9), h.memory, h.generic)
+    csi = tuple(about.evolve(node_id=about.node_id or h.name) for about in h.csi)
     plugins = (*BUILT_IN, *h.plugins)
-    return NodeDescription(h.name, h.platform, resources, h.engine_labels, plugins=plugins, csi=h.csi)
+    return NodeDescription(h.name, h.platform, resources, h.engine_labels, plugins=plugins, csi=csi)
 
 
 def _address(index: int) -> str:

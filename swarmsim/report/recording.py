@@ -137,6 +137,8 @@ def _step(event: StepSent) -> Iterator[dict[str, Any]]:
         yield {"ev": "mark", "what": what, "svc": event.target, "replicas": int(event.detail.removeprefix("to "))}
     elif event.verb in ("deploy", "remove_stack"):
         yield {"ev": "mark", "what": what, "stack": event.target}
+    elif event.verb.endswith(("_network", "_volume")):
+        yield {"ev": "mark", "what": what, event.verb.partition("_")[2]: event.target}
     else:
         rerun = event.verb == "update" and event.detail == "force"
         yield {"ev": "mark", "what": "rerun" if rerun else what, "svc": event.target}

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import simpy
 
+from ..api.objects import NodeCsiInfo
 from ..api.specs import ClusterSpec
 from ..api.states import Availability
 from ..api.values import Micros
@@ -22,7 +23,7 @@ from ..cluster import FSYNC, Cluster, ClusterDescription, HostSpec
 from ..components.named import blaming, has_name
 from ..scenario.loader import Scenario, load
 from ..scenario.physics import numbers
-from ..scenario.schema import EventAwaited, HostWords
+from ..scenario.schema import CSI, EventAwaited, HostWords
 from ..trace.events import BY_GOSSIP, RunEnded
 from ..trace.recorder import Recorded, Trace
 from ..workload.request import Request
@@ -307,7 +308,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         raft=words.raft.spec(scenario.behind, scenario.spare),
     )
     like = HostWords("", "worker").under(words.defaults)
-    newcomer = replace(_host(like), labels={}, availability=Availability.ACTIVE)
+    newcomer = replace(_host(replace(like, labels={})), availability=Availability.ACTIVE)
     network = words.network
     return ClusterDescription(
         tuple(map(_host, scenario.hosts)),
@@ -338,7 +339,8 @@ def _host(h: HostWords) -> HostSpec:
         platform=h.platform,
         generic=h.generic_resources,
         engine_labels=h.engine_labels,
-        plugins=h.plugins,
+        plugins=tuple(plugin for plugin in h.plugins if plugin[0] != CSI),
+        csi=tuple(NodeCsiInfo(name, topology=dict(h.labels) or None) for kind, name in h.plugins if kind == CSI),
     )
 
 

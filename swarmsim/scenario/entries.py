@@ -271,7 +271,7 @@ def _reader(kind: str, key: str, value: Any, known: Known) -> Callable[[], Any]:
             return known.service(value)
         if kind == "stack":
             return known_stack(value, known.stacks)
-        if kind == "cluster":
+        if kind in ("cluster", "network", "volume"):
             return str(value)
         if kind == "image":
             return known.image(value)

@@ -132,14 +132,20 @@ def _generic(value: Any) -> tuple[GenericResource, ...]:
         raise ValueError(f"{said(value)} is not possible; write [gpu=2] or [gpu=a, gpu=b]") from None
 
 
+#: The kind of plugin that cluster volumes need.
+CSI = "Csi"
+
+
 def _plugins(value: Any) -> tuple[tuple[str, str], ...]:
     """What `docker plugin install` adds to what every engine brings."""
     found = []
     for text in value if isinstance(value, list | tuple) else [value]:
         kind, colon, name = text.partition(":") if isinstance(text, str) else ("", "", "")
-        if kind.lower() not in ("volume", "network", "log") or not colon or not name.strip():
-            raise ValueError(f"{said(text)} is no plugin; write volume:NAME, network:NAME or log:NAME")
+        if kind.lower() not in ("volume", "network", "log", "csi") or not colon or not name.strip():
+            raise ValueError(f"{said(text)} is no plugin; write volume:NAME, network:NAME, log:NAME or csi:NAME")
         found.append((kind.capitalize(), name.strip()))
+    if sum(kind == CSI for kind, _ in found) > 1:
+        raise ValueError("a node can have one csi plugin only; leave the others out")
     return tuple(found)
 
 

@@ -49,7 +49,7 @@ _OTHERS = [
 ]
 #: Verbs that the first release did not know: hosts and entries may have such names since then.
 _FREE = (
-    "ca", "eavesdrop",
+    "ca", "eavesdrop", "create_network", "remove_network", "create_volume", "update_volume", "remove_volume",
     "init_swarm", "join_token", "push", "registry", "request", "rotate_ca", "stop_engine", "unlock_key", "unlock_swarm",
 )  # fmt: skip
 LANGUAGE = frozenset([*VERBS, *KEYS_NOT_YET, *GROUPS, *_OTHERS]) - {*_FREE}

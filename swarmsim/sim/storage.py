@@ -34,7 +34,10 @@ TOO_LATE = "rpc error: code = DeadlineExceeded desc = context deadline exceeded"
 
 @dataclass
 class Storage:
-    """`accessible`: where a volume of that name can be reached. `broken`: calls that fail, with the error's text."""
+    """`accessible`: where a volume of that name can be reached, if not where its spec asks.
+
+    `broken`: calls that fail, with the error's text.
+    """
 
     driver: str
     latency: Times = (100_000, 100_000)
@@ -84,7 +87,9 @@ class Storage:
         if name not in self.made:
             capacity = command.volume.spec.capacity_range
             size = capacity.required_bytes if capacity is not None else 0
-            self.made[name] = VolumeInfo(f"{self.driver}/{name}", size, {}, self.accessible.get(name, ()))
+            wanted = command.volume.spec.accessibility
+            where = self.accessible.get(name, wanted.requisite if wanted is not None else ())
+            self.made[name] = VolumeInfo(f"{self.driver}/{name}", size, {}, where)
         return self.made[name]
 
 

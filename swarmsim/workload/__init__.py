@@ -13,6 +13,7 @@ from .join import Join
 from .join_token import JoinToken
 from .label import Label
 from .leave import Leave
+from .networks import CreateNetwork, RemoveNetwork
 from .push import Push
 from .remove import Remove
 from .remove_node import RemoveNodes
@@ -26,6 +27,7 @@ from .unlock_key import UnlockKey
 from .unlock_swarm import UnlockSwarm
 from .update import Update
 from .update_swarm import UpdateSwarm
+from .volumes import CreateVolume, RemoveVolume, UpdateVolume
 
 #: Every step, in the order of the reference page.
 STEPS: tuple[type[Step], ...] = (
@@ -37,6 +39,11 @@ STEPS: tuple[type[Step], ...] = (
     Deploy,
     RemoveStack,
     Push,
+    CreateNetwork,
+    RemoveNetwork,
+    CreateVolume,
+    UpdateVolume,
+    RemoveVolume,
     Drain,
     Pause,
     Activate,

@@ -15,9 +15,9 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, WithJsonSchema, mod
 
 from ..api.messages import CreateService, GetNetwork, GetNode, GetService, ListObjects, UpdateNode, UpdateService
 from ..api.objects import Service
-from ..api.specs import NodeSpec, Placement, Replicated, ServiceSpec
+from ..api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from ..api.values import Micros, parse_duration
-from ..errors import ApiError, ClientError
+from ..errors import ApiError, ClientError, said
 from ..trace.events import StepAnswered, StepSent
 
 if TYPE_CHECKING:
@@ -55,6 +55,13 @@ def text(value: Any) -> str:
     return found
 
 
+def _name(value: Any) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int) or not re.fullmatch(r"\w[\w./:@-]*", str(value)):
+        raise ValueError(f"{said(value)} is no name; write one, of letters, digits, - and _")
+    return str(value)
+
+
+Name = Annotated[str, BeforeValidator(_name), WithJsonSchema({"type": "string", "description": "a name"})]
 Text = Annotated[str, BeforeValidator(text), WithJsonSchema({"type": "string", "minLength": 1})]
 Aim = Annotated[
     Any,  # the words of a selector (docs/scenarios.md#selectors); scenario.selectors reads them
@@ -97,11 +104,14 @@ class Book:
         own = [self.services[service]] if service in self.services else []
         return own + [spec for stack in self.deploys.values() for spec in stack.services if spec.name == service]
 
+    def networks(self, name: str) -> list[NetworkSpec]:
+        """What the files say of a network, in the same order."""
+        stacks = [self.stack, *self.deploys.values()]
+        return [spec for stack in stacks if stack is not None for spec in stack.networks if spec.name == name]
+
     def encrypts(self, network: str) -> bool:
         """Do the files say so of that network (`driver_opts: {encrypted: "true"}`)?"""
-        stacks = [self.stack, *self.deploys.values()]
-        specs = (spec for stack in stacks if stack is not None for spec in stack.networks if spec.name == network)
-        return any("encrypted" in spec.driver_opts for spec in specs)
+        return any("encrypted" in spec.driver_opts for spec in self.networks(network))
 
     def note(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any]) -> None:
         self._sent.setdefault(spec.name, []).append(Written(spec, stack, patch))

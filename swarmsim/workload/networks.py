@@ -1,0 +1,38 @@
+"""`create_network`, `remove_network`: `docker network create` and `rm` (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from ..api import messages
+from ..api.specs import NetworkSpec
+from .base import Asking, Name, Order, Step, call
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+
+
+class CreateNetwork(Step):
+    """An overlay network is created, or one of the file that was removed is created again."""
+
+    verb: ClassVar[str] = "create_network"
+    aims: ClassVar[dict[str, str]] = {"create_network": "network"}
+
+    create_network: Name
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        name = order.targets[0]
+        plain = NetworkSpec(name, driver="overlay", ingress=name == "ingress")
+        yield from call(cluster, order, messages.CreateNetwork(next(iter(order.book.networks(name)), plain)))
+
+
+class RemoveNetwork(Step):
+    """A network that no service and no task uses is removed."""
+
+    verb: ClassVar[str] = "remove_network"
+    aims: ClassVar[dict[str, str]] = {"remove_network": "network"}
+
+    remove_network: Name
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        yield from call(cluster, order, messages.RemoveNetwork(order.targets[0]))

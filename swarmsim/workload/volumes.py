@@ -1,0 +1,89 @@
+"""`create_volume`, `update_volume`, `remove_volume`: `docker volume` (docs/scenarios.md#cluster-volumes)."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import StrictBool
+
+from ..api import messages
+from ..api.specs import Driver, TopologyRequirement, VolumeAccessMode, VolumeScope, VolumeSharing, VolumeSpec
+from ..api.states import Availability
+from .base import Asking, Name, Order, Step, call
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+
+AvailabilityWord = Literal["active", "pause", "drain"]
+SCOPES = {"single": VolumeScope.SINGLE_NODE, "multi": VolumeScope.MULTI_NODE}
+SHARINGS = {
+    "none": VolumeSharing.NONE,
+    "readonly": VolumeSharing.READ_ONLY,
+    "onewriter": VolumeSharing.ONE_WRITER,
+    "all": VolumeSharing.ALL,
+}
+
+
+class CreateVolume(Step):
+    """A cluster (CSI) volume is created; tasks can use it once its driver has made it."""
+
+    verb: ClassVar[str] = "create_volume"
+    aims: ClassVar[dict[str, str]] = {"create_volume": "volume"}
+
+    create_volume: Name
+    driver: Name
+    scope: Literal["single", "multi"] = "single"
+    sharing: Literal["none", "readonly", "onewriter", "all"] = "none"
+    availability: AvailabilityWord = "active"
+    group: Name = ""
+    topology: dict[str, Name] | None = None
+
+    def detail(self, order: Order) -> str:
+        return f"{self.driver}, scope {self.scope}, sharing {self.sharing}"
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        spec = VolumeSpec(
+            order.targets[0],
+            Driver(self.driver),
+            VolumeAccessMode(SCOPES[self.scope], SHARINGS[self.sharing]),
+            group=self.group,
+            accessibility=TopologyRequirement((self.topology,)) if self.topology else None,
+            availability=Availability[self.availability.upper()],
+        )
+        yield from call(cluster, order, messages.CreateVolume(spec))
+
+
+class UpdateVolume(Step):
+    """A cluster volume is open to new tasks or not; one that is drained loses its tasks."""
+
+    verb: ClassVar[str] = "update_volume"
+    aims: ClassVar[dict[str, str]] = {"update_volume": "volume"}
+    stops: ClassVar[bool] = True
+
+    update_volume: Name
+    availability: AvailabilityWord
+
+    def detail(self, order: Order) -> str:
+        return self.availability
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        volume = yield from call(cluster, order, messages.GetVolume(order.targets[0]))
+        spec = replace(volume.spec, availability=Availability[self.availability.upper()])
+        yield from call(cluster, order, messages.UpdateVolume(volume.id, volume.version, spec))
+
+
+class RemoveVolume(Step):
+    """A cluster volume is removed: one that a node still has only by force."""
+
+    verb: ClassVar[str] = "remove_volume"
+    aims: ClassVar[dict[str, str]] = {"remove_volume": "volume"}
+
+    remove_volume: Name
+    force: StrictBool = False
+
+    def detail(self, order: Order) -> str:
+        return "by force" if self.force else ""
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        yield from call(cluster, order, messages.RemoveVolume(order.targets[0], self.force))
