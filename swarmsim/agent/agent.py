@@ -354,7 +354,7 @@ class Agent(Machine):
             self.set_keys(keys, out.cause)
 
     def _tell_secrets(self, out: Outbox) -> None:
-        held = tuple(sorted(secret.name for secret in self.secrets.values()))
+        held = tuple(sorted({secret.name for secret in self.secrets.values()}))
         if held != self._held:
             self._held, cause = held, out.cause
             out.emit(SecretsHeld(self.host, held))

@@ -52,6 +52,13 @@ class NoDrivers:
         raise DriverError(f"plugin {driver} not found")
 
 
+class AllDrivers:
+    """What a simulated manager has: every plugin that a secret names, each with a value of its own for each task."""
+
+    def get(self, driver: str, request: SecretRequest) -> SecretValue:
+        return SecretValue(f"{request.secret_name} for {request.task_id}".encode(), do_not_reuse=True)
+
+
 NO_DRIVERS = NoDrivers()
 
 

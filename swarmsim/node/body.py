@@ -25,6 +25,7 @@ from ..manager.component import WATCHES
 from ..manager.controlapi import ControlApi
 from ..manager.csi import CsiManager
 from ..manager.dispatcher import Dispatcher
+from ..manager.drivers import AllDrivers
 from ..manager.key_manager import KeyManager
 from ..manager.manager import Manager
 from ..manager.membership import Member
@@ -489,7 +490,7 @@ class SwarmNode:
         if nth or kind in self.own:
             raft.watches[name] = WATCHES.get(kind, WATCHES["orchestrator"])
         makers: dict[str, Callable[[], Machine]] = {
-            "dispatcher": lambda: without(Dispatcher, differences)(node, store, raft.members, formed),
+            "dispatcher": lambda: without(Dispatcher, differences)(node, store, raft.members, formed, AllDrivers()),
             "ca": lambda: Authority(
                 node, store, lambda external, root: self.external_cas.takes(node), lambda: self.wall_clock
             ),
