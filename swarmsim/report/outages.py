@@ -130,6 +130,8 @@ def _task_part(event: TaskChanged, history: History) -> str | None:
         return "pending"
     if event.now is TaskState.REJECTED:  # it never started, and another is tried
         return "rejected tasks"
+    if event.now is TaskState.ORPHANED:  # on its dead node it held what the new one needs
+        return "pending"
     if event.now > TaskState.RUNNING:  # its managers are told
         return "stop" if event.now in (TaskState.COMPLETE, TaskState.SHUTDOWN) else "detection"
     if event.now < TaskState.RUNNING and event.desired in (TaskState.RUNNING, TaskState.COMPLETE):
