@@ -152,8 +152,6 @@ from swarmsim.raft.ablation import RULES as RULES_OF_RAFT
 
 for rule in RULES_OF_RAFT:
     file = FOLDER / f"{rule}.yaml"
-    if not file.exists():
-        continue
     off, on = swarmsim.run(swarmsim.load(file), seed=1), in_force(rule)
     lost = broken(off) or f"safe in this run; at stake: {RULES[rule].fails}"
     kept = broken(on)
@@ -163,9 +161,9 @@ for rule in RULES_OF_RAFT:
 # %% [markdown]
 # ## Your turn
 #
-# `commit-new-only` (AppendEntries, rule 5: *commitIndex = min(leaderCommit, index of last new entry)*) has no scenario
-# here. Why is it hard to write one against this implementation? What would a leader have to send, which this one
-# never does? `swarmsim.ablation.NOT_SHOWN` has our answer; the test in `tests/raft/test_ablation.py` sends it by hand.
+# `commit-new-only` (AppendEntries, rule 5: *commitIndex = min(leaderCommit, index of last new entry)*) needs
+# `empty_probes: true` in its scenario. Why does nothing go wrong without that setting? `swarmsim.ablation.NOT_SHOWN`
+# has our answer.
 #
 # And a smaller one. Change a number in this schedule so that nothing is violated, and say why:
 

@@ -35,6 +35,10 @@ def explore(
     first: Annotated[bool, typer.Option("--first", help="Stop at the first find.")] = False,
     without: Without = None,
     with_component: Component = None,
+    compare: Annotated[
+        bool | None,
+        typer.Option(help="Also find what ends otherwise than with SwarmKit as it is; default: if a quirk is off."),
+    ] = None,
     out: Annotated[str, typer.Option(metavar="DIR", help="Folder for a scenario of each cause.")] = "out",
     matrix: Annotated[
         bool, typer.Option("--matrix", help="Crash a node of each role at each step of a service's creation instead.")
@@ -46,7 +50,7 @@ def explore(
     dask: Dask = None,
 ) -> int:
     """Draw situations at random, and report those that a swarm does not recover from."""
-    from ..explore.search import search
+    from ..explore.search import comparing, search
 
     started = time.perf_counter()
     wanted = parse_seeds(seeds)
@@ -56,6 +60,7 @@ def explore(
     if matrix:
         with runs_on(dask, jobs):
             return _matrix(base or _example(), wanted, jobs, out, started)
+    base = comparing(base, compare)
     causes: dict[str, list[Find]] = {}
     done = 0
     with runs_on(dask, jobs), progress_bar() as progress:

@@ -48,6 +48,8 @@ NEW_PARTS = ("join", "leave", "promote", "demote", "remove_node")
 FAR, FAR_APART = 0.5, {"network": {"latency": "100ms"}}
 #: What a Raft group by itself does not notice: it has neither images nor certificates.
 OF_SWARMS = ("registry", "clock")
+#: How many groups have servers that are no members yet, and how many begin with one member.
+GROWS, FROM_ONE = 0.55, 0.1
 #: How a group may differ from SwarmKit's, and how often.
 GROUPS: tuple[tuple[float, str, Words], ...] = (
     (0.7, "network", {"latency": "50ms"}),
@@ -58,7 +60,7 @@ GROUPS: tuple[tuple[float, str, Words], ...] = (
     (0.6, "swarm", {"snapshot_interval": 2, "log_entries_for_slow_followers": 0}),
     (0.4, "raft", {"batch": False}),  # so that a follower has a part of what it lacked
     (0.4, "raft", {"fsync": "20ms..200ms"}),  # and much happens during a write
-    (0.2, "raft", {"empty_probes": True}),
+    (0.3, "raft", {"empty_probes": True}),
 )
 
 
@@ -130,8 +132,9 @@ def _drawn_group(dice: Random, base: Words) -> Beginning:
     for share, key, words in GROUPS:
         if dice.random() < share:
             cluster[key] = {**cluster.get(key, {}), **words}
-    if dice.random() < 0.5:
-        cluster["raft"] = {**cluster.get("raft", {}), "spare": names[3:] or names[2:]}
+    if (growth := dice.random()) < GROWS:
+        spare = names[1:] if growth < FROM_ONE else names[3:] or names[2:]
+        cluster["raft"] = {**cluster.get("raft", {}), "spare": spare}
     return _group({"cluster": cluster, **{key: base[key] for key in ("without", "components") if key in base}}, names)
 
 

@@ -16,6 +16,7 @@ from ..scenario.schema import BudgetWords
 from ..sim import rng
 from .begin import GROUP_VERBS, Words, begin, verbs
 from .budget import Budget
+from .objects import Objects
 from .phases import Phases
 from .sequence import InSequence, Look
 
@@ -36,11 +37,15 @@ def draw(
     dice = rng.stream(seed, "draw")
     bounds = BudgetWords() if base is None else base.budget
     start = begin(dice, base, group and (not bounds.only or bool(bounds.of(GROUP_VERBS))))
-    allowed = bounds.of(start.verbs)
+    allowed = bounds.of(start.verbs if start.alone else (*start.verbs, *timeline.more_verbs))
+    if not allowed and not start.alone:
+        timeline, allowed = Objects, bounds.of(Objects.more_verbs)
     if not allowed:
         text = "`budget`: none of `only` can be drawn; write only: [crash, partition]"
         raise SwarmsimError(f"{file_of(base)}: {text}")
     words: Words = {**start.words, "timeline": [], "seed": seed}
+    if base is not None and base.compares:
+        words["checks"] = "compare"
     drawing = dice, start, allowed, Budget(bounds, start.managers, start.workers), words
     if start.alone:
         Phases(*drawing).fill()

@@ -59,10 +59,12 @@ class Entries:
         self.end = max(self.end, now + lasts(entry))
         self.longest = max(self.longest, lasts(entry))
 
+    def healed_at(self) -> int:
+        """Long after all has ended."""
+        return self.end + self.start.healed + 2 * self.longest
+
     def add_probe(self) -> None:
-        """Long after all has ended, so that all can heal."""
-        at = self.end + self.start.healed + 2 * self.longest
-        self.words["timeline"].append({"at": f"{at}ms", **self.start.probe})
+        self.words["timeline"].append({"at": f"{self.healed_at()}ms", **self.start.probe})
 
     def entry(self, verb: Verb) -> Words:
         choices = _settings(verb)[verb.verb].get("enum")

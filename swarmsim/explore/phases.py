@@ -13,8 +13,10 @@ from typing import Any, ClassVar
 from pydantic import ValidationError
 
 from ..faults import Fault
+from ..faults.crash import Crash
 from ..faults.partition import Partition
 from ..scenario.selectors import NODE_OF_EVENT
+from ..workload.experiments import ChangeMembers
 from .begin import Verb, Words
 from .budget import KINDS, named
 from .entries import TRIES, Entries
@@ -25,8 +27,8 @@ PHASES, EVENTS = 8, 9
 SHORTEST = 200
 #: How much of what is asked in a phase is the same: who gets no answer asks again, or asks another server.
 AGAIN = 0.5
-#: How many networks are bad for long.
-WEATHER = 0.5
+#: How many networks are bad for long, and how many of these between all servers.
+WEATHER, EVERYWHERE = 0.6, 0.6
 #: How much of what happens in a phase is asked of a server, and how much of it goes to the one in trouble.
 ASKED, IN_TROUBLE = 0.8, 0.35
 #: How often two servers are named where there could be one: together they are less than half of a larger group.
@@ -46,18 +48,34 @@ class Phases(Entries):
         now = self.begins()
         if self.dice.random() < WEATHER:
             self._weather(now)
+        self._grow(now)
         for _ in range(self.dice.randint(1, PHASES)):
             self._phase(now)
             now += int(self.span * (0.3 + self.dice.random()))
         self.add_probe()
 
+    def _grow(self, now: int) -> None:
+        """Little can befall a server that is alone. So it gets a second one, and may crash before that has a log."""
+        first, *others = self.start.managers
+        spare = (self.words["cluster"].get("raft") or {}).get("spare")
+        if not (others and others == spare and ChangeMembers in self.verbs):
+            return
+        self.add({"at": f"{now}ms", "change_members": first, "add": others[0]}, now)
+        now += self.time(10, 5 * SHORTEST)
+        crash = {"at": f"{now}ms", "crash": first, "how": "process", "for": f"{self.lasting()}ms"}
+        if Crash in self.verbs and self.dice.random() < 0.5 and self.budget.allows(crash, now):
+            self.add(crash, now)
+
     def _weather(self, now: int) -> None:
         """What makes messages late, or lost, or come twice, during many phases."""
         links = [verb for verb in self.verbs if "peers" in verb.aims and not issubclass(verb, Partition)]
-        self.span = self.time(SHORTEST, self.start.longest)
+        self.span = self.dice.randint(SHORTEST, self.start.longest)  # often late enough to meet another situation
         weather = self._accepted(links, now, lasting=4 * self.start.longest) if links else None
-        if weather is not None:
-            self.add(weather, now)
+        if weather is None:
+            return
+        if not self.budget.bounds and self.dice.random() < EVERYWHERE:
+            weather |= {key: list(self.start.managers) for key in ("peers", *weather.keys() & KINDS.keys())}
+        self.add(weather, now)
 
     def _phase(self, now: int) -> None:
         faults = [verb for verb in self.verbs if issubclass(verb, Fault)]

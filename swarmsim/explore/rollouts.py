@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import reduce
+from itertools import count, islice
+from typing import ClassVar
 
 from ..invariants import PROBE
 from ..manager.allocator.network import VXLAN_IDS_WANTED
@@ -21,48 +23,48 @@ EXTRA = "extra"
 NETWORK, SECRET = f"{EXTRA}-net", f"{EXTRA}-key"
 
 
-def _under(path: str, *values: object) -> list[Words]:
+def under(path: str, *values: object) -> list[Words]:
     """Each value under these keys of a Compose service."""
     key, _, rest = path.partition(".")
-    return [{key: value} for value in (_under(rest, *values) if rest else values)]
+    return [{key: value} for value in (under(rest, *values) if rest else values)]
 
 
 #: How often a service says anything of a kind, and what it may say.
 Choices = Sequence[tuple[float, Sequence[Words]]]
 
 NEEDS: Choices = (
-    (0.3, _under("deploy.resources.reservations", {"cpus": "1.5"}, {"cpus": "3"}, {"memory": "5G"})),
-    (0.25, _under("deploy.placement.constraints", ["node.role == worker"], ["node.labels.zone != a"])),
-    (0.1, _under("deploy.placement.preferences", [{"spread": "node.labels.zone"}])),
-    (0.3, _under("ports", ["80"], ["18000:80", "81"], [{"target": 80, "published": 18080, "mode": "host"}])),
-    (0.3, _under("networks", [NETWORK])),
-    (0.3, _under("secrets", [SECRET])),
-    (0.3, _under("deploy.restart_policy", {"condition": "none"}, {"condition": "on-failure"}, {"max_attempts": 1})),
-    (0.3, _under("x-sim", {"stop": "8s"}, {"start": "1s..6s"}, {"pull": "6s"})),
-    (0.1, _under("healthcheck", {"test": "true", "interval": "2s"})),
+    (0.3, under("deploy.resources.reservations", {"cpus": "1.5"}, {"cpus": "3"}, {"memory": "5G"})),
+    (0.25, under("deploy.placement.constraints", ["node.role == worker"], ["node.labels.zone != a"])),
+    (0.1, under("deploy.placement.preferences", [{"spread": "node.labels.zone"}])),
+    (0.3, under("ports", ["80"], ["18000:80", "81"], [{"target": 80, "published": 18080, "mode": "host"}])),
+    (0.3, under("networks", [NETWORK])),
+    (0.3, under("secrets", [SECRET])),
+    (0.3, under("deploy.restart_policy", {"condition": "none"}, {"condition": "on-failure"}, {"max_attempts": 1})),
+    (0.3, under("x-sim", {"stop": "8s"}, {"start": "1s..6s"}, {"pull": "6s"})),
+    (0.1, under("healthcheck", {"test": "true", "interval": "2s"})),
 )
 PACE: Choices = (
-    (0.4, _under("deploy.update_config.parallelism", 0, 2)),
-    (0.3, _under("deploy.update_config.delay", "3s")),
-    (0.4, _under("deploy.update_config.order", "start-first")),
-    (0.5, _under("deploy.update_config.failure_action", "rollback", "rollback", "continue")),
-    (0.2, _under("deploy.rollback_config", {"parallelism": 2}, {"order": "start-first"})),
+    (0.4, under("deploy.update_config.parallelism", 0, 2)),
+    (0.3, under("deploy.update_config.delay", "3s")),
+    (0.4, under("deploy.update_config.order", "start-first")),
+    (0.5, under("deploy.update_config.failure_action", "rollback", "rollback", "continue")),
+    (0.2, under("deploy.rollback_config", {"parallelism": 2}, {"order": "start-first"})),
 )
 REPLICATED: Choices = (
-    (1, _under("deploy.replicas", 2, 3, 4, 6)),
-    (0.2, _under("deploy.placement.max_replicas_per_node", 1)),
+    (1, under("deploy.replicas", 2, 3, 4, 6)),
+    (0.2, under("deploy.placement.max_replicas_per_node", 1)),
     *PACE,
 )
-GLOBAL: Choices = ((1, _under("deploy.mode", "global")), *PACE)
+GLOBAL: Choices = ((1, under("deploy.mode", "global")), *PACE)
 JOB: Choices = (
-    (1, _under("deploy", {"mode": "global-job"}, {"mode": "replicated-job", "replicas": 3})),
-    (1, _under("x-sim.run", "1s..10s", "1s..10s", "20m")),
+    (1, under("deploy", {"mode": "global-job"}, {"mode": "replicated-job", "replicas": 3})),
+    (1, under("x-sim.run", "1s..10s", "1s..10s", "20m")),
 )
 MODES = (REPLICATED, REPLICATED, REPLICATED, GLOBAL, JOB)
 #: A new version may fail, or end by itself. It is given up soon: restarts without end cost much and show nothing more.
 BAD_VERSION: Choices = (
-    (1, _under("x-sim", {"fail": "start"}, {"fail": "pull"}, {"run": "2s", "exit": 1}, {"run": "2s"})),
-    (1, _under("deploy.restart_policy.max_attempts", 2)),
+    (1, under("x-sim", {"fail": "start"}, {"fail": "pull"}, {"run": "2s", "exit": 1}, {"run": "2s"})),
+    (1, under("deploy.restart_policy.max_attempts", 2)),
 )
 VXLAN_IDS = ("5000", "5000", "5000", "mine")
 #: What happens beside updates, each as often as it is named.
@@ -74,8 +76,8 @@ OTHERS = (
 ENTRIES, GAP = 5, (1_000, 50_000)
 #: How often the next entry befalls a service while it is updated, and how soon.
 MEANWHILE, SOON = 0.6, (100, 8_000)
-#: How often: an entry is an update; that is bad; a service comes late; the leader is hit; a port is blocked.
-UPDATES, BAD, LATE, LEADER, FIREWALL = 0.35, 0.4, 0.25, 0.3, 0.08
+#: How often: an entry is an update; that is bad; the leader is hit; a port is blocked.
+UPDATES, BAD, LEADER, FIREWALL = 0.35, 0.4, 0.3, 0.08
 PORTS = (2377, 7946, "7946/tcp", "7946/udp")
 #: How often: networks ask for VXLAN ids; managers make snapshots; the first one crashes before anything is created.
 WITH_IDS, SNAPSHOTS, AT_ONCE = 0.2, 0.3, 0.1
@@ -84,16 +86,16 @@ DEMANDING = 0.5
 
 
 class Rollouts(Outage):
+    late: ClassVar[float] = 0.25  # how many services are created by an entry
+
     def fill(self, look: Look | None, file: str) -> None:
         if "stack" in self.words:  # a deploy ends at its first refusal, so nothing is added to it
             super().fill(look, file)
             return
-        names = [f"{EXTRA}{i + 1}" for i in range(self.dice.randint(1, 2))]
+        names = self._new_names(self.dice.randint(1, 2))
         self._add_services(names)
-        if self.dice.random() < AT_ONCE:
-            self._add_one(self._allowed(["crash"]), self.dice.randrange(3), file, self.start.managers[0], GAP[0])
-        now, name = 0, ""
-        late = [name for name in names if self._allowed(["create"]) and self.dice.random() < LATE]
+        now, name = self._prelude(file), ""
+        late = [name for name in names if self._allowed(["create"]) and self.dice.random() < self.late]
         for _ in range(self.dice.randint(1, ENTRIES)):
             if self.words["timeline"] and "update" in self.words["timeline"][-1] and self.dice.random() < MEANWHILE:
                 now += self.time(*SOON)
@@ -110,7 +112,17 @@ class Rollouts(Outage):
                 self._block_a_port(now, file)
             else:
                 self._add_one(self._allowed(OTHERS) or self.verbs, now, file)
+        self._postlude(file)
         self.add_probe()
+
+    def _prelude(self, file: str) -> int:
+        """What happens first, and when the rest may begin."""
+        if self.dice.random() < AT_ONCE:
+            self._add_one(self._allowed(["crash"]), self.dice.randrange(3), file, self.start.managers[0], GAP[0])
+        return 0
+
+    def _postlude(self, file: str) -> None:
+        """What happens last."""
 
     def _add_services(self, names: list[str]) -> None:
         networks: Words = {NETWORK: {}}
@@ -122,6 +134,14 @@ class Rollouts(Outage):
         added: Words = {"services": services, "networks": networks, "secrets": {SECRET: {"external": True}}}
         if self.dice.random() < SNAPSHOTS and "swarm" not in self.words["cluster"]:
             added["cluster"] = {"swarm": {"snapshot_interval": 10, "log_entries_for_slow_followers": 0}}
+        self._extend(**added)
+
+    def _new_names(self, many: int) -> list[str]:
+        """For services, and not those of the file's own."""
+        names = (f"{EXTRA}{i}" for i in count(1))
+        return list(islice((name for name in names if name not in self.words["services"]), many))
+
+    def _extend(self, **added: Words) -> None:
         for key, more in added.items():
             self.words[key] = {**(self.words.get(key) or {}), **more}
 

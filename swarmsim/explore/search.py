@@ -15,15 +15,18 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ..ablation import RULES
 from ..bugs import bug_said
 from ..errors import ScenarioError, SwarmsimError
 from ..invariants import wrong_in
 from ..report.page import lines
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
+from .after_election import AfterElection
 from .comeback import Comeback
 from .draw import draw, file_of
 from .in_order import DIED, InOrder
+from .objects import Objects
 from .outage import Outage
 from .processes import processors
 from .rollouts import Rollouts
@@ -37,7 +40,7 @@ Words = dict[str, Any]
 GROUP = None
 TIMELINES = (
     Rollouts, InSequence, GROUP, Outage, Comeback, Rush, GROUP, Outage,
-    Rollouts, InSequence, GROUP, Outage, GROUP, InSequence, GROUP, Outage,
+    Rollouts, Objects, GROUP, AfterElection, GROUP, InSequence, GROUP, Outage,
 )  # fmt: skip
 #: Of one run in so many the report is made, too: it may crash on what nobody thought of.
 REPORTED = 5
@@ -54,6 +57,17 @@ class Find(NamedTuple):
     def cause(self) -> str:
         """The first of it without its numbers: finds that share it are one fault, as a rule."""
         return re.sub(r"\d[\d.]*", "#", self.wrong[0]) if self.wrong else ""
+
+
+def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:
+    """With `checks: compare` or without. By default with, if a quirk is off: its loss shows in nothing else."""
+    if base is None or not (base.without or base.components):
+        if wanted:
+            raise SwarmsimError("--compare: nothing differs from SwarmKit; add --without RULE or --with-component NAME")
+        return base
+    if wanted is None:
+        wanted = base.compares or any(RULES[rule].quirk for rule in base.without)
+    return base if wanted == base.compares else base.but(checks="compare" if wanted else None)
 
 
 def look(words: Words | None, file: str, seed: int) -> Find:
@@ -174,4 +188,4 @@ class _Log:
             out.write(json.dumps(find._asdict()) + "\n")
 
 
-__all__ = ["Find", "drawn", "judged", "look", "observed", "search"]
+__all__ = ["Find", "comparing", "drawn", "judged", "look", "observed", "search"]

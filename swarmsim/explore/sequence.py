@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from typing import ClassVar
 
 from ..errors import ScenarioError
 from ..faults.crash import Crash
 from ..scenario.loader import Scenario
 from ..scenario.selectors import NODE_OF_EVENT
-from .begin import Words
+from .begin import Verb, Words
 from .entries import TRIES, Entries
 
 #: After the how-manieth event of its kind an entry begins at most.
@@ -21,6 +22,9 @@ Look = Callable[[Words], Sequence[tuple[float, str, str]]]
 
 class InSequence(Entries):
     """A swarm's: each must be possible after the ones before it."""
+
+    #: Steps that need more than every swarm has, and that this timeline prepares.
+    more_verbs: ClassVar[tuple[Verb, ...]] = ()
 
     def fill(self, look: Look | None, file: str) -> None:
         begun = now = self.end = self.begins()

@@ -55,11 +55,10 @@ def shrink(
     scenario: Scenario,
     seed: int,
     told: Callable[[int, int], None] | None = None,
-    failure: Callable[[Result], object | None] = failure,
 ) -> Shrunk | None:
     """The scenario without what its failure does not need; None if it passes.
 
-    `told`: runs, entries that are left. `failure`: what is wrong with a run, the same for the same fault.
+    `told`: runs, entries that are left.
     """
     from ..runner.run import run
     from ..scenario.loader import Scenario

@@ -25,8 +25,6 @@ from .time_limit import limited
 SHRUNK, FEW = 10, 3
 #: Under so many other seeds it is tried whether an entry is needed.
 SEEDS = 12
-#: With this in its file, `run` and `test` judge a find as `explore` did.
-BY_INVARIANTS: Words = {"checks": "invariants"}
 
 
 def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
@@ -35,7 +33,7 @@ def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
     with limited():
         words = drawn(find.seed, base)
     if TimeoutError.__name__ in find.cause or DIED in find.cause:  # each try would take a minute, or end this process
-        return find, {**words, **BY_INVARIANTS}
+        return find, _judged_alike(words)
 
     def fails(less: Words) -> bool:
         if find.cause.startswith(REFUSED) and {**less, "timeline": words["timeline"]} != words:
@@ -98,11 +96,16 @@ def _without_probe(words: Words, file: str, find: Find) -> tuple[Find, Words]:
             for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
                 result = observed(Scenario.of_words(tried, file), words["seed"])
                 failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
-                for wrong, checks in ((wrong_in(result), BY_INVARIANTS), (failed, {})):
+                for wrong, written in ((wrong_in(result), _judged_alike(tried)), (failed, tried)):
                     if Find(find.seed, wrong).cause == find.cause:
-                        return Find(find.seed, wrong), {**tried, **checks}
+                        return Find(find.seed, wrong), written
     again = judged(words, file)
-    return again if again.wrong else find, {**words, **BY_INVARIANTS}
+    return again if again.wrong else find, _judged_alike(words)
+
+
+def _judged_alike(words: Words) -> Words:
+    """With `checks` in its file, `run` and `test` judge a find as `explore` did."""
+    return {**words, "checks": words.get("checks", "invariants")}
 
 
 __all__ = ["smallest"]

@@ -3,9 +3,9 @@
 `explore` judges drawn scenarios by it, and a file asks for it with `checks: invariants`. The standard checks cannot
 serve there: a drawn command may be refused, or ask for the impossible, and nobody is at fault.
 
-    observer    at every event: `conduct` of tasks and nodes, `roles`, `timers`, `elections`
-    stored      the objects, for `placement`, `allocation`, `updates`, `restarts` and `recovery`
-    ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers
+    observer    at every event: `conduct` of tasks and nodes, `roles`, `timers`, `refusals`, `elections`
+    stored      the objects, for `placement`, `volumes`, `allocation`, `updates`, `restarts` and `recovery`
+    ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers; `logs`
     known       what SwarmKit leaves to its operators
 """
 
@@ -28,9 +28,12 @@ ALONE = 90_000_000
 
 
 def wrong_in(result: Result) -> tuple[str, ...]:
-    """What must never be; and how all has ended, if it could heal."""
-    if result.misconduct:
-        return result.misconduct
+    """What must never be; how all has ended; and with `checks: compare`, what differs from SwarmKit."""
+    return result.misconduct or _bad_end(result) or result.differences
+
+
+def _bad_end(result: Result) -> tuple[str, ...]:
+    """If all could heal."""
     begun = [*result.trace.of(StepSent, FaultStarted)]
     short = result.scenario.stack.short  # a stack's services have its name before theirs
     created = [r for r in begun if type(r.event) is StepSent and r.event.verb == "create"]

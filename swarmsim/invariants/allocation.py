@@ -7,7 +7,10 @@ from collections.abc import Iterable
 from ..api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from ..api.specs import EndpointSpec, PortConfig, PublishMode
 from ..api.states import TaskState
+from ..checks.verdict import Handlers
 from ..manager.allocator.network import VXLAN_IDS_WANTED
+from ..trace.events import LeadershipGained
+from ..trace.recorder import Recorded
 from .stored import Stored
 
 
@@ -21,6 +24,11 @@ class Allocation:
         stored.watchers[Service].append(self._service)
         stored.watchers[Node].append(self._node)
         stored.watchers[Network].append(self._network)
+        self._last_vni = 0  # that this leader has chosen
+        self.handlers: Handlers = {LeadershipGained: self._led}
+
+    def _led(self, recorded: Recorded) -> None:
+        self._last_vni = 0
 
     def _task(self, old: Task, new: Task | None) -> None:
         if new is None or new.state > TaskState.RUNNING:
@@ -52,15 +60,19 @@ class Allocation:
             held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
         self._hold(new.id, new.name, held)
 
-    def _network(self, old: Network, new: Network | None) -> None:
-        if new is None:
+    def _network(self, old: Network | None, new: Network | None) -> None:
+        if old is not None:
             self._release(old.id)
-        elif new.vni:
+        if new is not None and new.vni:
             given = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
             self._hold(new.id, new.name, [t for subnet, vni in given for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
             wanted = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
             if wanted.lstrip("+0") not in ("", str(new.vni)):
                 self.found.append(f"{new.name} asked for VXLAN id {wanted}, and got {new.vni}")
+            if not wanted and old is not None and not old.vni:  # in turn: nodes may still use one that was freed
+                if new.vni <= self._last_vni:
+                    self.found.append(f"{new.name} was given VXLAN id {new.vni}, whose turn has passed")
+                self._last_vni = new.vni
 
     def _hold(self, id: str, name: str, things: list[str]) -> None:
         self._release(id)

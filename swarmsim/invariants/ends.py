@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
+from ..agent.agent import Agent
+from ..api.objects import Secret
 from ..api.specs import Global, Replicated
 from ..api.states import Availability, NodeRole, NodeState, TaskState
 from ..api.values import Micros
@@ -18,16 +20,17 @@ from ..trace.events import (
     ContainerExited,
     FaultStarted,
     LeadershipGained,
-    SecretsHeld,
     StepAnswered,
     StepSent,
     TaskChanged,
 )
 from .endpoints import wrong_endpoints
 from .known import MOVING, has_early_certificates, is_disowned, is_known, is_lost, is_stuck
+from .logs import wrong_replays
 from .placement import misplaced
 from .rest import behind, rested_until, unrest
 from .result import Result
+from .volumes import kept_volumes
 
 
 class End(NamedTuple):
@@ -89,6 +92,8 @@ def faults_of(result: Result) -> list[str]:
         *misplaced(result, moving),
         *_secrets(result, moving),
         *_leftovers(result, moving),
+        *kept_volumes(result.cluster.store(), moving),
+        *wrong_replays(result.cluster),
         *_unanswered(result),
         *_history(result, moving),
         *_stores(result, rested),
@@ -139,14 +144,14 @@ def _tasks(result: Result, moving: set[str]) -> Iterator[str]:
 def _secrets(result: Result, moving: set[str]) -> Iterator[str]:
     """A node has the secrets of the tasks that run there; that it has no others is the check *secrets stay*."""
     store = result.cluster.store()
-    held = {r.event.node: r.event.secrets for r in result.trace.of(SecretsHeld)}
-    stored = {secret.name for secret in store.secrets.values() if secret.spec.driver is None}
-    for container in result.cluster.containers() if stored else ():
-        task = store.tasks.get(container.task)
-        if task is not None and task.desired_state is TaskState.RUNNING and task.id not in moving:
-            for secret in task.spec.container.secrets:
-                if secret.name in stored and secret.name not in held.get(container.node, ()):
-                    yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
+    for container in result.cluster.containers() if store.secrets else ():
+        task, driver = store.tasks.get(container.task), result.cluster.hosts[container.node].drivers.get("agent")
+        if task is None or task.desired_state is not TaskState.RUNNING or task.id in moving:
+            continue
+        held = driver.machine.secrets if driver is not None and isinstance(driver.machine, Agent) else {}
+        for secret in (store.by_name(Secret, wanted.name) for wanted in task.spec.container.secrets):
+            if secret is not None and not {secret.id, f"{secret.id}.{task.id}"} & held.keys():  # a driver's: its own
+                yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
 
 
 def _leftovers(result: Result, moving: set[str]) -> Iterator[str]:
@@ -203,7 +208,7 @@ def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
     for at in (result.ended_at, *(() if rested is None else (rested,))):
         for name, text in behind(result, at):
             own = cluster.nodes[name].raft if name in members and cluster.hosts[name].up else None
-            if own is not None and leader in own.members() and not is_lost(name, result):
+            if own is not None and not is_lost(name, result):
                 yield text
 
 

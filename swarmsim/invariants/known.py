@@ -16,6 +16,7 @@ from ..trace.events import (
     ContainerExited,
     FaultStarted,
     LeadershipEnded,
+    LeadershipGained,
     LeaderUnknown,
     MembershipChanged,
     NewClusterForced,
@@ -29,6 +30,7 @@ from ..trace.events import (
 )
 from .conduct import UPDATES
 from .result import Result
+from .volumes import state_on
 
 #: A task that changed within so long is on its way: its restart delay, its image and its start take less.
 MOVING = 10_000_000
@@ -39,7 +41,7 @@ WISHES = re.compile(
     r"no suitable node|the update is paused|the update waits, without limit|will not be tried again"
     r"|a job waits for its node|its max-concurrent is 0|No such image|its task is (FAILED|REJECTED|COMPLETE)"
     r"|the one before was (FAILED|REJECTED)"
-    r"|its task is PENDING(, to start later)?: (host-mode port|insufficient resources)"
+    r"|its task is PENDING(, to start later)?: (host-mode port|insufficient resources|cannot fulfill)"
 )
 #: What it says of a service whose update is not done.
 OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to date)")
@@ -47,7 +49,7 @@ OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to 
 
 def is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up, _came_too_early)
+    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up, _came_too_early, _lacks_volume)
     of_updates = (_is_drained, _was_updated_twice, _is_tried_again, _is_left_outdated)
     of_roles = (_joined_again, _has_ended, _is_needed)
     return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_updates, *of_roles))
@@ -104,6 +106,25 @@ def _came_too_early(text: str, result: Result) -> bool:
     return service is not None and service.previous_spec is not None and service.endpoint is not None
 
 
+def _lacks_volume(text: str, result: Result) -> bool:
+    """A task waits for ever for a volume that its node cannot mount, or that was on its way out when it was placed."""
+    slot, store = re.search(r"(\S+): its task is PREPARING", text), result.cluster.store()
+    for task in (
+        t for t in store.tasks.values() if slot is not None and t.name == slot[1] and t.state is TaskState.PREPARING
+    ):
+        node = store.nodes.get(task.node_id)
+        plugins = [about.plugin for about in node.description.csi] if node and node.description else []
+        for volume in (store.volumes.get(given.id) for given in task.volumes):
+            if (
+                volume is None
+                or state_on(volume, task.node_id) is None
+                or not volume.spec.driver
+                or volume.spec.driver.name not in plugins
+            ):
+                return True
+    return False
+
+
 def _was_reaped(text: str, result: Result) -> bool:
     """With a history of one the reaper may delete a rejected task before it is restarted; global.go does not notice."""
     slot = re.search(r"(\S+): no task$", text)
@@ -130,9 +151,10 @@ def _is_drained(text: str, result: Result) -> bool:
 
 
 def _runs_twice(text: str, result: Result) -> bool:
-    """Is it a job under a manager that leads for the second time, and has two orchestrators of jobs (moby#53632)?"""
+    """Is it a job, and has a manager led for a second time, with two orchestrators of jobs (moby#53632)?"""
     jobs = {r.event.service for r in result.trace.of(ServiceChanged) if r.event.mode.endswith("job")}
-    led_before = any(r.event.node == result.cluster.leader() for r in result.trace.of(LeadershipEnded))
+    gained = {r.event.node: r.seq for r in result.trace.of(LeadershipGained)}
+    led_before = any(r.seq < gained.get(r.event.node, 0) for r in result.trace.of(LeadershipEnded))
     has_quirk = "jobs-outlive-leadership" not in result.scenario.without
     return has_quirk and led_before and any(re.search(rf"(^|: ){re.escape(job)}[.:]", text) for job in jobs)
 
@@ -235,7 +257,7 @@ def is_lost(name: str, result: Result) -> bool:
     """SwarmKit has no way back for a node that knows no manager, or whose own manager does not know who leads."""
     node, leader = result.cluster.nodes[name], result.cluster.leader()
     managers = {n.hostname for n in result.cluster.store().nodes.values() if n.role is NodeRole.MANAGER}
-    if not managers & (set(node.remotes.weights) - {name}) or _has_no_log(node):
+    if not (result.scenario.cluster.only or managers & (set(node.remotes.weights) - {name})) or _has_no_log(node):
         return True
     if node.raft is not None and name not in managers and not node.raft.raw.promotable():
         return True  # demoted before its log made it a member: it asks for no votes, so nobody tells it

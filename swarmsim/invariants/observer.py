@@ -17,12 +17,14 @@ from .conduct import Conduct
 from .elections import Elections
 from .placement import Placements
 from .recovery import Recovery
+from .refusals import Refusals
 from .restarts import Restarts
 from .roles import Roles
 from .stored import Stored
 from .timers import Timers
 from .troubles import Troubles
 from .updates import Updates
+from .volumes import Volumes
 
 
 class Observer:
@@ -30,15 +32,17 @@ class Observer:
         self.wrong_event = 0  # the seq of the first at which anything was
         troubles, stored = Troubles(), Stored(chronicle)
         spreads = not any(issubclass(own, Placement | Spread | Scheduler) for own in scenario.components)
+        counts = spreads and "unlevelled-batches" not in scenario.without
         moves = any(place_of(own) is None for own in scenario.components)
         by_policy = not moves and not any(issubclass(own, RestartSupervisor) for own in scenario.components)
         of_swarm = (Conduct(troubles, stored, moves), Roles(troubles), Timers(troubles), Recovery(stored, troubles))
         of_services = (*(() if moves else (Updates(stored, troubles),)), Restarts(stored, by_policy))
+        of_objects = (Allocation(stored), Volumes(stored), Refusals(counts))
         listeners = (
-            *(() if scenario.cluster.only else (*of_swarm, *of_services)),
+            *(() if scenario.cluster.only else (*of_swarm, *of_services, *of_objects)),
             Elections(scenario.cluster),
         )
-        self._judges = (*listeners, Allocation(stored), Placements(stored, spreads))
+        self._judges = (*listeners, Placements(stored, spreads))
         self._checks = (RaftSafety(), TaskTransitions())
         self._hears = listen([stored, *listeners, *self._checks, troubles])
         self._finds = [*(judge.found for judge in self._judges), *(check.violations for check in self._checks)]

@@ -15,11 +15,13 @@ from ..api.states import Availability, NodeState, TaskState
 from ..manager.orchestrator.task import constraints_of
 from ..manager.scheduler.node_info import reservations
 from ..manager.scheduler.placement import Placement as OwnPlacement
+from ..manager.scheduler.volumes import cluster_mounts
 from ..trace.events import ServiceChanged, TaskChanged
 from .conduct import FAILURES
 from .known import MOVING
 from .result import Result
 from .stored import Stored
+from .volumes import has_volumes
 
 ANYWHERE = Placement()
 
@@ -52,7 +54,7 @@ class Placements:
 
     def _crowded(self, task: Task, chosen: Node) -> str:
         """The first task of a batch goes where its service has the fewest (scheduler.go `nodeLess`)."""
-        if not _is_plain(task) or (task.spec.placement or ANYWHERE).preferences:
+        if not _is_plain(task) or task.volumes or (task.spec.placement or ANYWHERE).preferences:
             return ""
         has = _replicas(task, self._stored.on_node[chosen.id].values())
         for node in self._stored.nodes.values() if has else ():
@@ -66,12 +68,20 @@ class Placements:
 def misplaced(result: Result, moving: Collection[str]) -> Iterator[str]:
     """At the end of a run: tasks that should have left their node, or should have got one."""
     store = result.cluster.store()
+    newest: Counter[str] = Counter()  # spec version, by service
+    for e in (r.event for r in result.trace.of(ServiceChanged)):
+        newest[e.id] = max(newest[e.id], e.spec_version)
+    lately = (r.event for r in result.trace.of(TaskChanged) if r.at >= result.ended_at - MOVING)
+    freed = {e.node for e in lately if max(e.now, e.desired) > TaskState.RUNNING}
     for task in store.tasks.values():
         node, service = store.nodes.get(task.node_id), store.services.get(task.service_id)
         if service is None or task.desired_state is not TaskState.RUNNING or task.id in moving:
             continue
-        if task.state is TaskState.PENDING and (free := _free_for(task, result)):
+        is_tried = newest[service.id] <= (task.spec_version or 0)  # not one of an older spec (`noSuitableNode`)
+        if task.state is TaskState.PENDING and is_tried and (free := _free_for(task, result, freed)):
             yield f"{task.name} is PENDING, though it fits {free}"
+        if task.state is TaskState.PENDING and is_tried and not (task.node_id or task.status.err):
+            yield f"{task.name} is PENDING, and the scheduler does not say why"
         if node is None or task.state is not TaskState.RUNNING:
             continue
         if node.spec.availability is Availability.DRAIN:
@@ -83,19 +93,15 @@ def misplaced(result: Result, moving: Collection[str]) -> Iterator[str]:
                 yield f"{task.name} still runs on {node.hostname}, which its constraints exclude"
 
 
-def _free_for(task: Task, result: Result) -> str:
-    """A node that has had room for a while. A task of an older spec is not tried again (`noSuitableNode`)."""
+def _free_for(task: Task, result: Result, freed: Collection[str]) -> str:
+    """A node that has had room for a while. `freed`: those on which a task has just ended."""
     if not _is_plain(task) or any(issubclass(own, OwnPlacement) for own in result.scenario.components):
         return ""
-    versions = [r.event.spec_version for r in result.trace.of(ServiceChanged) if r.event.id == task.service_id]
-    if max(versions) > (task.spec_version or 0):
-        return ""
-    lately = [r.event for r in result.trace.of(TaskChanged) if r.at >= result.ended_at - MOVING]
-    freed = {e.node for e in lately if max(e.now, e.desired) > TaskState.RUNNING}
     store = result.cluster.store()
     for node in (node for node in store.nodes.values() if task.node_id in ("", node.id)):
         there = [one for one in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= one.state <= TaskState.RUNNING]
-        if not (node.id in freed or _unsuited(task, node) or _no_room(task, node, there)):
+        fits = not (node.id in freed or _unsuited(task, node) or _no_room(task, node, there))
+        if fits and has_volumes(task, node, store):
             return node.hostname
     return ""
 
@@ -104,7 +110,7 @@ def _is_plain(task: Task) -> bool:
     """Does it ask a node for no more than is looked at here?"""
     spec = task.spec
     platforms = (spec.placement or ANYWHERE).platforms
-    drivers = any(mount.volume_driver or mount.type == "cluster" for mount in spec.container.mounts)
+    drivers = any(mount.volume_driver for mount in spec.container.mounts) or len(cluster_mounts(task)) > 1
     return not (platforms or drivers or spec.log_driver or reservations(task).generic)
 
 

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import Any
 
-from ..api.objects import Network, Node, Service, Task
+from ..api.objects import Network, Node, Service, Task, Volume
 from ..api.states import TaskState
 from ..api.values import Micros
 from ..checks.verdict import Handlers
@@ -26,6 +26,7 @@ class Stored:
         self.services: dict[str, Service] = {}
         self.nodes: dict[str, Node] = {}
         self.networks: dict[str, Network] = {}
+        self.volumes: dict[str, Volume] = {}
         self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # those that hold something there
         self.written: dict[str, int] = {}  # at which Raft index, by id
         self.now: Micros = 0
@@ -52,6 +53,8 @@ class Stored:
     def _object(self, recorded: Recorded) -> None:
         if recorded.event.kind == "network":
             self._write(recorded, Network, recorded.event.id, self.networks)
+        elif recorded.event.kind == "volume":
+            self._write(recorded, Volume, recorded.event.id, self.volumes)
 
     def _write(self, recorded: Recorded, kind: type, id: str, table: dict[str, Any]) -> None:
         self.now, self.last_index, self.index = recorded.at, self.index, recorded.event.index

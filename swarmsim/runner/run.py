@@ -9,6 +9,7 @@ import gc
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from copy import copy
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
@@ -27,6 +28,7 @@ from ..scenario.schema import CSI, EventAwaited, HostWords
 from ..trace.events import BY_GOSSIP, RunEnded
 from ..trace.recorder import Recorded, Trace
 from ..workload.request import Request
+from .comparison import differences
 from .timeline import Timeline
 from .watch import Watch
 
@@ -80,6 +82,16 @@ class Result:
 
         with collecting_seldom():
             return list(judge(self.scenario, self.trace, self.history))
+
+    @cached_property
+    def differences(self) -> tuple[str, ...]:
+        """With `checks: compare`: from a second run, with all rules and none of the user's components."""
+        if not self.scenario.compares or self.scenario.cluster.only:
+            return ()
+        original = copy(self.scenario)
+        original.without, original.components = (), ()
+        original.by_invariants, original.duration = False, self.ended_at
+        return tuple(differences(self.cluster, run(original, self.seed, gossip=False).cluster))
 
     @property
     def state(self) -> str:

@@ -26,6 +26,7 @@ from ..workload import RaftStep
 from ..workload.deploy import Deploy
 from ..workload.push import Push
 from ..workload.update import Update
+from ..workload.volumes import CreateVolume
 from . import entries, selectors
 from .deploys import Wanted, check_stack_name, read_deploys, stack_name, stack_names, stacks
 from .expectations import expectations
@@ -37,6 +38,7 @@ from .problems import Problems, keyed, unknown_key, yaml_slip
 from .schema import (
     CHECK_SETS,
     COMPOSE_KEYS,
+    CSI,
     MAX_SEED,
     TEN_YEARS,
     BudgetWords,
@@ -80,7 +82,8 @@ class Scenario:
     added: tuple[type, ...] = ()  # those of them that the file does not name
     restored: tuple[str, ...] = ()  # rules that the file leaves off, and that are in force all the same
     budget: BudgetWords  # for `explore`
-    by_invariants: bool = False  # `checks: invariants`
+    by_invariants: bool = False  # `checks: invariants`, or `compare`
+    compares: bool = False
     duration: Micros | None
     seed: int
     question: str
@@ -391,7 +394,7 @@ def _build(
     budget = problems.model(BudgetWords, data["budget"], ("budget",), "`budget`") if "budget" in data else None
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
-        what = f"`checks`: {said(checks)} is unknown; write standard or invariants, and your own under `expect`"
+        what = f"`checks`: {said(checks)} is unknown; write {', '.join(CHECK_SETS)}, or your own under `expect`"
         problems.add(("checks",), what)
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):
@@ -421,6 +424,7 @@ def _build(
     elif cluster is not None:
         _not_of_a_swarm(built, problems)
     _disks_without_a_log(built, known, problems)
+    _volumes_without_a_plugin(built, hosts, problems)
     _platforms_unsaid(cluster, built, expect, stack, problems)
     _nodes_of_paths(stack, known, problems)
     large = check_size(_services(stack), hosts, built, duration or 0, problems)
@@ -433,7 +437,8 @@ def _build(
     made.ways, made.behind, made.spare = ways, behind, outside
     made.services, made.deploys = _services(stack), deploys
     made.timeline, made.expect = built, expect
-    made.by_invariants = checks == "invariants"
+    made.by_invariants = checks != "standard"
+    made.compares = checks == "compare"
     made.budget = budget or BudgetWords()
     made.duration, made.seed, made.without, made.components = duration, seed, off, components
     made.question = said_at_top.get("question", "")
@@ -646,6 +651,15 @@ def _disks_without_a_log(built: list[Entry], known: Known, problems: Problems) -
         if names and not set(names) & set(known.managers):
             text = f"`disk`: `{names[0]}` is a worker, and only a manager writes a log to its disk"
             problems.add(("timeline", entry.index, "disk"), f"{text}; write disk: {known.managers[-1]}")
+
+
+def _volumes_without_a_plugin(built: list[Entry], hosts: list[HostWords], problems: Problems) -> None:
+    """The leader asks its own plugin to make a volume, and would try for ever in silence."""
+    installed = {plugin for host in hosts if host.role == "manager" for plugin in host.plugins}
+    for entry in built if hosts else ():
+        if isinstance(entry.what, CreateVolume) and (CSI, driver := entry.what.driver) not in installed:
+            text = f'no manager has the plugin `{driver}`; write defaults: {{plugins: ["csi:{driver}"]}} under cluster:'
+            problems.add(("timeline", entry.index, "driver"), f"`driver`: {text}")
 
 
 def _platforms_unsaid(

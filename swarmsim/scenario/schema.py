@@ -572,7 +572,7 @@ MostWord = Annotated[int | Share, BeforeValidator(_most), WithJsonSchema(_MOST)]
 
 
 #: The values of `checks:` (docs/checks.md#invariants).
-CHECK_SETS = ("standard", "invariants")
+CHECK_SETS = ("standard", "invariants", "compare")
 
 
 class BudgetWords(Words):

@@ -612,6 +612,7 @@ class TaskNotPlaced(NamedTuple):
 
     `refusals` as in `TaskPlaced`; they cover all nodes, where the explanation leaves out those asked before one passed.
     `holder`: the node that would do if the old task of the slot were gone, which a start-first update keeps.
+    `asked_last`: where others of its batch were placed, the node at which the first look at all nodes ended.
     """
 
     task: str
@@ -619,6 +620,7 @@ class TaskNotPlaced(NamedTuple):
     explanation: str
     refusals: tuple[tuple[str, int, tuple[str, ...]], ...] = ()
     holder: str = ""
+    asked_last: str = ""
 
     @property
     def held(self) -> str:

@@ -17,16 +17,17 @@ from typing import Any, NamedTuple
 import pytest
 
 import swarmsim
-from swarmsim.ablation import NOT_SHOWN, RULES
+from swarmsim.ablation import RULES
 from swarmsim.agent.agent import Agent
 from swarmsim.checks import ConvergenceWatch, bound
 from swarmsim.checks.raft_safety import RaftSafety
 from swarmsim.cluster import Cluster
-from swarmsim.explore.search import Find, look
+from swarmsim.explore.search import Find, comparing, look
 from swarmsim.explore.smallest import smallest
 from swarmsim.gossip import network_db, push_pull
 from swarmsim.history import short
 from swarmsim.history.nodes import Nodes
+from swarmsim.manager import validation
 from swarmsim.manager.allocator import network
 from swarmsim.manager.allocator.network import VxlanIds
 from swarmsim.manager.dispatcher import dispatcher
@@ -38,11 +39,14 @@ from swarmsim.manager.orchestrator.event_loop import EventLoop
 from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.manager.orchestrator.update import Updater
+from swarmsim.manager.raft_node.applying import Applying
 from swarmsim.manager.raft_node.node import RaftNode
 from swarmsim.manager.raft_node.ready import ReadyLoop
 from swarmsim.manager.raft_node.state import MemberState
-from swarmsim.manager.scheduler import Scheduler, filters, node_info
+from swarmsim.manager.scheduler import Scheduler, filters, node_info, volumes
 from swarmsim.manager.scheduler.node_info import NodeInfo
+from swarmsim.manager.scheduler.spread import Spread
+from swarmsim.manager.scheduler.volumes import VolumeSet
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
 from swarmsim.report.page import lines
@@ -56,8 +60,6 @@ from tests.slips import Slip
 
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
 RUNS = 2_000
-#: Nothing goes wrong without these rules.
-HARMLESS = (*NOT_SHOWN, "jobs-outlive-leadership", "unlevelled-batches")
 
 _HANGS_UP = "self.host.network.reset_connections(self.host.name, out.cause)"
 _SAME_LIFE = "if life == self._manager_life:\n        self._awaits_role"
@@ -118,6 +120,24 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "outage-counted-twice": (Slip(short, "outages", " if one.until <= since", ""),),
     "update-refuses-deploy": (Slip(entries, "_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
+    "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_free", "self._next = vni + 1", "pass"),),
+    "secret-driver-asked-once": (
+        Slip(AssignmentSet, "_use", "driver is None", "driver is None or key in self._users"),
+    ),
+    "changes-beyond-the-log": (Slip(Applying, "changes_between", "last > self.raw.log.last_index", "False"),),
+    "constraint-refused-as-invalid": (Slip(validation, "check_task_spec", '"Unknown"', '"InvalidArgument"'),),
+    "too-few-unsuitable-nodes": (Slip(Spread, "explain", "if self._passed", "if True"),),
+    "volume-never-freed": (Slip(Scheduler, "_apply", "if not changes", "if not decisions"),),
+    "global-task-books-no-volume": (
+        Slip(Scheduler, "_book", "self.volumes.reserve_of", "task.slot and self.volumes.reserve_of"),
+    ),
+    "availability-of-a-volume-not-seen": (Slip(VolumeSet, "add_or_update", "known.volume = volume", "pass"),),
+    "node-without-topology-fits-nowhere": (Slip(volumes, "is_in_topology", "return True", "return not accessible"),),
+    "unknown-leader-gets-no-answer": (Slip(ReadyLoop, "_send_to_unknown", "    peers = ", "    return; peers = "),),
+    "entry-applied-again-is-blamed": (Slip(RaftSafety, "_apply", " and index > self._handed_over", ""),),
+    "registration-crosses-an-expiry": (
+        Slip(Dispatcher, "_registered", "if NodeState.DOWN in", "if False and NodeState.DOWN in"),
+    ),
 }
 
 #: Mistakes that it never had, and that whoever writes an orchestrator may make.
@@ -162,7 +182,8 @@ class Found(NamedTuple):
 @contextmanager
 def planted(name: str) -> Iterator[swarmsim.Scenario]:
     """The file to explore, while the mutant is in the code or the rule is off."""
-    base = NEUTRAL if name in MUTANTS else NEUTRAL.but(without=[name])
+    base = NEUTRAL if name in MUTANTS else comparing(NEUTRAL.but(without=[name]))
+    assert base is not None
     with pytest.MonkeyPatch.context() as patch, collecting_seldom():
         for slip in MUTANTS.get(name, ()):
             slip.plant(patch)
@@ -204,5 +225,5 @@ def row(name: str) -> str:
 
 
 if __name__ == "__main__":
-    for wanted in sys.argv[1:] or [*(rule for rule in RULES if rule not in HARMLESS), *MUTANTS]:
+    for wanted in sys.argv[1:] or [*RULES, *MUTANTS]:
         print(row(wanted), flush=True)

@@ -13,11 +13,11 @@ import pytest
 from swarmsim.ablation import RULES
 from swarmsim.explore.search import look
 
-from .mutants import HARMLESS, MUTANTS, NEUTRAL, found, planted
+from .mutants import MUTANTS, NEUTRAL, found, planted
 
 _MANUAL = (Path(__file__).parents[2] / "docs" / "performance.md").read_text(encoding="utf-8")
 FIRST = {name: int(seed.replace(",", "")) for name, seed in re.findall(r"`([a-z-]+)` (\d[\d,]*)", _MANUAL)}
-NAMES = [*(rule for rule in RULES if rule not in HARMLESS), *MUTANTS]
+NAMES = [*RULES, *MUTANTS]
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -110,7 +110,7 @@ def test_by_invariants_a_refused_command_is_no_failure_and_expectations_still_co
 
 @pytest.mark.parametrize("checks", ["all", ["invariants"], {"leader": "any"}])
 def test_unknown_checks_are_refused_with_what_to_write(checks: object) -> None:
-    with pytest.raises(SwarmsimError, match="write standard or invariants"):
+    with pytest.raises(SwarmsimError, match="write standard, invariants, compare"):
         swarmsim.Scenario(cluster={"managers": 1}, checks=checks)
 
 
@@ -143,3 +143,17 @@ def test_a_breach_that_ends_a_run_is_told_in_words() -> None:
     wrong = next(find.wrong for find in search(FORGETFUL, SEEDS, 1) if find.wrong)
 
     assert re.match(r"raft safety: committed is durable: m\d had applied index \d+ .* s \(event \d+\)$", wrong[0])
+
+
+@pytest.mark.parametrize("seed", [8, 9])
+def test_drawn_services_leave_those_of_the_file_alone(seed: int) -> None:
+    own = {"image": "mine:1"}
+
+    assert drawn(seed, FORGETFUL.but(services={"extra1": own}))["services"]["extra1"] == own
+
+
+def test_a_budget_may_allow_nothing_but_steps_for_networks() -> None:
+    timeline = drawn(1, FORGETFUL.but(budget={"only": ["remove_network"]}))["timeline"]
+
+    assert timeline
+    assert all("remove_network" in entry for entry in timeline)

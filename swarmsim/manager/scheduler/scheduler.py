@@ -315,9 +315,10 @@ class Scheduler(Machine):
         decisions = [self._chosen(choice, refused, refusals) for choice in placer.choices]
         if unplaced:
             reason = placer.explain()
+            last = placer.asked_last() if isinstance(placer, Spread) else ""
             self.nodes.follow_volumes()
             tree.refresh(out.now)
-            decisions += self._no_suitable_node(unplaced, reason, tree.refusals()[1], out.now)
+            decisions += self._no_suitable_node(unplaced, reason, tree.refusals()[1], last, out.now)
         return decisions
 
     def _placer(self, group: list[Task], tree: Tree, rng: Random) -> Spread | OneByOne:
@@ -331,7 +332,9 @@ class Scheduler(Machine):
         event = TaskPlaced(new.id, name, host, tied, service_tasks, refused, why, ranks, refusals)
         return Decision(old, new, event, self._cause_of(old))
 
-    def _no_suitable_node(self, unplaced: list[Task], reason: str, refusals: Refusals, now: Micros) -> list[Decision]:
+    def _no_suitable_node(
+        self, unplaced: list[Task], reason: str, refusals: Refusals, last: str, now: Micros
+    ) -> list[Decision]:
         """Write the explanation and queue again, unless the service is gone or newer (`noSuitableNode`)."""
         text = f"no suitable node ({reason})" if reason else "no suitable node"
         decisions = []
@@ -346,7 +349,7 @@ class Scheduler(Machine):
                 # Said before: nothing is written, so that a new time would not be seen either.
                 said = task.status.err == text
                 new = task if said else task.evolve(status=task.status.evolve(timestamp=now, err=text))
-                event = TaskNotPlaced(task.id, task.name, text, refusals)
+                event = TaskNotPlaced(task.id, task.name, text, refusals, asked_last=last)
                 self.unassigned[task.id] = new
             self.tasks[task.id] = new
             decisions.append(Decision(task, new, event, self._cause_of(task)))

@@ -195,6 +195,13 @@ class Spread:
             return explanation(self._counts)
         return explanation([a + b for a, b in zip(self._refused_at_first(), self._counts, strict=True)])
 
+    def asked_last(self) -> str:
+        """The node with which the tree was complete; it matters to `explain` only once a task is placed."""
+        if not self.choices:
+            return ""
+        places = self._tree.nodes.places
+        return self._tree.suitable.candidates[places[bisect_left(places, self._start) - 1]].info.node.hostname
+
     def _refused_at_first(self) -> Counts:
         """Refusals since a node last passed while the tree was grown: each leaf asks a node only if it has room or the
         node is better than its worst (nodeset.go `tree`).

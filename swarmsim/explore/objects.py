@@ -1,0 +1,91 @@
+"""The timeline of a swarm whose services depend on other objects: cluster volumes, networks, secrets of a driver.
+
+The objects come, change and go; and operators make mistakes, which the managers must refuse.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any, ClassVar
+
+from ..invariants import PROBE
+from ..workload import STEPS
+from .begin import Verb, Words
+from .rollouts import ENTRIES, EXTRA, GAP, NETWORK, SECRET, Choices, Rollouts, under
+from .sequence import Look
+
+DRIVER, GROUP = f"{EXTRA}-storage", f"{EXTRA}-disks"
+NAMES = {"volume": (f"{EXTRA}-data", f"{EXTRA}-data2"), "network": (NETWORK, f"{NETWORK}2")}
+MOUNT = {"type": "cluster", "source": NAMES["volume"][0], "target": "/data"}
+NEEDS: Choices = (
+    (1, under("deploy", {"replicas": 1}, {"replicas": 3}, {"replicas": 7}, {"mode": "global"})),
+    (0.7, under("volumes", [MOUNT], [{**MOUNT, "read_only": True}], [{**MOUNT, "source": f"group:{GROUP}"}])),
+    (0.4, under("secrets", [SECRET])),
+    (0.2, under("networks", [NETWORK])),
+    (0.3, under("deploy.placement.constraints", ["node.labels.zone == a"])),
+    (0.3, under("deploy.resources.reservations.cpus", "3")),
+)
+MISTAKES = (
+    *under("deploy.placement.constraints", ["node.role = worker"], ["node role == worker"]),
+    *under("deploy.resources.limits", {"memory": "1M"}, {"cpus": "0.0001"}),
+)
+OTHERS = ("scale", "scale", "remove", "kill", "drain", "crash", "crash", "partition")
+#: How often an entry is a mistake, and how often another one is about an object.
+MISTAKEN, OF_OBJECTS = 0.1, 0.6
+
+
+class Objects(Rollouts):
+    more_verbs: ClassVar[tuple[Verb, ...]] = tuple(step for step in STEPS if step.aims[step.verb] in NAMES)
+
+    def fill(self, look: Look | None, file: str) -> None:
+        self._install_plugin()
+        now = self.time(1, GAP[0])
+        if "stack" not in self.words:
+            self._add_service()
+        self._add_one(self._allowed(["create_volume"]), now, file, NAMES["volume"][0])
+        kind = self.dice.choice(("volume", "volume", "network"))
+        steps = [verb for verb in self.verbs if verb.aims[verb.verb] == kind]
+        for _ in range(self.dice.randint(1, ENTRIES)):
+            now += self.time(*GAP)
+            if self.dice.random() < MISTAKEN:
+                self._try(now, {"update": self._aim("service"), **self.dice.choice(MISTAKES)}, file)
+            else:
+                verbs = steps if self.dice.random() < OF_OBJECTS else self._allowed(OTHERS)
+                self._add_one(verbs or self.verbs, now, file)
+        # No probe: its tasks would make the scheduler look at all volumes again, and so mend what it forgot.
+        self.words["services"] = {name: one for name, one in self.words["services"].items() if name != PROBE}
+        self.words["duration"] = f"{self.healed_at() // 60_000 + 2}m"
+
+    def _install_plugin(self) -> None:
+        """One node is in zone a, one in b, and the others tell no topology. What a file says of its nodes stays."""
+        cluster, hosts = self.words["cluster"], [*self.start.managers, *self.start.workers]
+        zones = zip(self.dice.sample(hosts, min(2, len(hosts))), "ab", strict=False)
+        self.words["cluster"] = {
+            **cluster,
+            "defaults": {"plugins": [f"csi:{DRIVER}"], **(cluster.get("defaults") or {})},
+            "nodes": cluster.get("nodes") or {host: {"labels": {"zone": zone}} for host, zone in zones},
+        }
+
+    def _add_service(self) -> None:
+        (name,) = self._new_names(1)
+        self.start = replace(self.start, services=[name])
+        self._extend(
+            services={name: {"image": f"{name}:1", **self._some(NEEDS)}},
+            volumes={MOUNT["source"]: {"external": True}},
+            networks={NETWORK: {}},
+            secrets={SECRET: {"driver": f"{EXTRA}-vault"}},
+        )
+
+    def entry(self, verb: Verb) -> Words:
+        return super().entry(verb) | ({"driver": DRIVER, "group": GROUP} if "driver" in verb.model_fields else {})
+
+    def needs(self, verb: Verb, setting: str) -> bool:
+        often = setting in ("scope", "sharing") or (setting == "topology" and self.dice.random() < 0.3)
+        return often or super().needs(verb, setting)
+
+    def _aim(self, kind: str) -> Any:
+        """Mostly the object that the service names."""
+        return self.dice.choices(NAMES[kind], (3, 1))[0] if kind in NAMES else super()._aim(kind)
+
+
+__all__ = ["Objects"]

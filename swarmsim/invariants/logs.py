@@ -1,0 +1,33 @@
+"""What a manager's log owes to a watch that resumes: the changes that led to its store, and an error beyond them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..cluster import Cluster
+from ..errors import ApiError
+from ..store.actions import REMOVE
+
+
+def wrong_replays(cluster: Cluster) -> Iterator[str]:
+    """No command of Docker's resumes a watch, so the leader is asked here, when the run is over."""
+    leader, store = cluster.leader() or "", cluster.store()
+    raft = cluster.nodes[leader].raft
+    if raft is None or cluster.spec.only or store.index < raft.raw.log.first_index:
+        return
+    past = raft.changes_between(raft.raw.log.first_index - 1, store.index)
+    latest = {(type(action.new), action.new.id): action for _, actions in past for action in actions}
+    for (kind, id), action in latest.items():
+        stored = store.get(kind, id)
+        if (None if action.kind is REMOVE else action.new.spec) != (stored and stored.spec):
+            yield f"log and store of {leader} differ about a {kind.__name__.lower()}"
+    end = raft.raw.log.last_index
+    for after, last in ((store.index, end + 1), (end + 1, store.index)):
+        try:
+            raft.changes_between(after, last)
+        except ApiError:
+            continue
+        yield f"{leader} tells of changes beyond the end of its log"
+
+
+__all__ = ["wrong_replays"]
