@@ -83,13 +83,14 @@ class Conduct:
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # of a service's version on a node
         self._period: Micros = MONITORED  # between two heartbeats, the shortest that there was
         self._led_since: Micros = 0
+        self._leader = self._led_before = ""
         self._clocks = False  # they differ, and delays with them
         self.handlers: Handlers = {
             ServiceChanged: self._service,
             NodeChanged: self._node,
             TaskChanged: self._task,
             TaskPlaced: self._placed,
-            SwarmReady: self._cluster,
+            SwarmReady: self._ready,
             ClusterChanged: self._cluster,
             HeartbeatExpired: self._expired,
             LeadershipGained: self._led,
@@ -112,6 +113,7 @@ class Conduct:
         """
         self._touch(recorded.at, tuple(self._nodes))
         self._led_since = recorded.at
+        self._led_before, self._leader = self._leader, recorded.event.node
         self._successors.clear()
         self._restarts.clear()
         self._failures.clear()
@@ -165,6 +167,10 @@ class Conduct:
                 self.found.append(f"{e.node} was marked DOWN, though nothing was wrong with it")
         self._nodes[e.id] = e
 
+    def _ready(self, recorded: Recorded) -> None:
+        self._leader = recorded.event.leader
+        self._cluster(recorded)
+
     def _cluster(self, recorded: Recorded) -> None:
         self._period = min(self._period, recorded.event.heartbeat_period)
 
@@ -179,6 +185,7 @@ class Conduct:
         waits = known is not None and known.state is NodeState.UNKNOWN and known.message != ""  # it says: a new leader
         waits = waits and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
         waits = waits and recorded.at - e.silent >= self._led_since  # else its predecessor counts, who is cut off
+        waits = waits and (e.node != self._led_before or e.node in self._troubles.off)  # and may give itself up
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
         if e.silent < owed * self._period:
             self.found.append(f"{e.node} was given up after {e.silent / 1e6:.1f} s without a heartbeat")

@@ -107,8 +107,10 @@ def _leaderless(cluster: Cluster) -> Iterator[str]:
     """Those who were away when another joined, or were removed before it knew, may be no help to it in SwarmKit."""
     there = [name for name in cluster.nodes if cluster.hosts[name].up and name not in cluster.chronicle.former]
     rafts = {name: raft for name in there if (raft := cluster.nodes[name].raft) is not None}
+    ends = {name: (raft.raw.log.last_term, raft.raw.log.last_index) for name, raft in rafts.items()}
     for name, raft in rafts.items():
         running = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
+        running = [m for m in running if ends[m] <= ends[name]]  # who has more gives it no vote
         if name in running and 2 * len(running) > len(raft.members()):
             yield f"nobody leads, though {len(running)} of {len(raft.members())} members run"
             return
@@ -173,7 +175,9 @@ def _unanswered(result: Result) -> Iterator[str]:
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
     if [*map(type, first)] == [StepSent, StepAnswered] and not (network.loss or result.scenario.ways):
-        if re.search("Timeout was reached|DeadlineExceeded", first[1].error):
+        if re.search("Timeout was reached|DeadlineExceeded", first[1].error) and not {*first[0].nodes} & {
+            *result.scenario.spare
+        }:
             yield f"`{first[1].verb}` timed out, though nothing was wrong"
 
 

@@ -66,7 +66,7 @@ _SAME_LIFE = "if life == self._manager_life:\n        self._awaits_role"
 _HEARD = "id in self._heard and self.now - self._heard[id]"
 _ASKS = "self._certificate(identity.node_id, "
 
-#: Bugs that swarmsim once had.
+#: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
 PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "connections-outlive-their-manager": (Slip(SwarmNode, "halt_manager", _HANGS_UP, "return"),),
     "certificate-awaited-from-a-dead-manager": (

@@ -51,7 +51,7 @@ def test_a_find_is_told_in_a_few_lines(name: str) -> None:
 
 
 def test_of_two_finds_of_a_cause_the_shorter_is_written() -> None:
-    one = found("log-matching", [1314, 1500])
+    one = found("entry-applied-again-is-blamed", [1178, 1356])
 
     assert one is not None
-    assert (one.find.seed, one.small.seed) == (1314, 1500)
+    assert (one.find.seed, one.small.seed) == (1178, 1356)
