@@ -107,7 +107,7 @@ def _leaderless(cluster: Cluster) -> Iterator[str]:
     """Those who were away when another joined, or were removed before it knew, may be no help to it in SwarmKit."""
     there = [name for name in cluster.nodes if cluster.hosts[name].up and name not in cluster.chronicle.former]
     rafts = {name: raft for name in there if (raft := cluster.nodes[name].raft) is not None}
-    ends = {name: (raft.raw.log.last_term, raft.raw.log.last_index) for name, raft in rafts.items()}
+    ends = {name: (raft.raw.log.last_term(), raft.raw.log.last_index) for name, raft in rafts.items()}
     for name, raft in rafts.items():
         running = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
         running = [m for m in running if ends[m] <= ends[name]]  # who has more gives it no vote
@@ -209,6 +209,10 @@ def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
     leader = cluster.leader()
     raft = cluster.nodes[leader].raft if leader else None
     members = raft.members() if raft is not None else ()
+    if raft is not None and any(
+        node.raft is not None and node.raft.term > raft.term for node in cluster.nodes.values()
+    ):
+        members = tuple(name for name in members if name != leader)  # it may have been replaced without a word
     for at in (result.ended_at, *(() if rested is None else (rested,))):
         for name, text in behind(result, at):
             own = cluster.nodes[name].raft if name in members and cluster.hosts[name].up else None

@@ -11,6 +11,7 @@ import swarmsim
 from swarmsim.api.states import TaskState
 from swarmsim.explore.both_ways import judge
 from swarmsim.explore.draw import draw, verbs
+from swarmsim.explore.objects import Objects
 from swarmsim.faults import FAULTS
 from swarmsim.invariants.ends import end_of, faults_of
 from swarmsim.scenario.loader import Scenario
@@ -23,13 +24,15 @@ def test_a_drawn_scenario_ends_alike_and_well_both_ways(number: int) -> None:
 
 
 def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
-    left_out = {verb.verb for verb in (*FAULTS, *STEPS)} - {verb.verb for verb in verbs()}
-    drawn = {key for number in range(240) for entry in draw(number)["timeline"] for key in entry}
+    known = {verb.verb for verb in (*verbs(), *Objects.more_verbs)}
+    left_out = {verb.verb for verb in (*FAULTS, *STEPS)} - known
+    scenarios = [*map(draw, range(240)), *(draw(number, timeline=Objects) for number in range(20))]
+    drawn = {key for words in scenarios for entry in words["timeline"] for key in entry}
 
     raft_only = {"propose", "change_members", "read", "campaign"}
     harmless = {"eavesdrop", "push", "ca"}
     assert left_out == {"corrupt", "wipe", "deploy", "remove_stack"} | harmless | raft_only
-    assert {verb.verb for verb in verbs()} <= drawn
+    assert known <= drawn
 
 
 def test_a_number_always_gives_the_same_scenario() -> None:

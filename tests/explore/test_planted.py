@@ -34,7 +34,7 @@ def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
 @pytest.mark.parametrize(
     "name",
     [
-        pytest.param("one-change", id="of a Raft group"),
+        pytest.param("cut-conflicts-only", id="of a Raft group"),
         pytest.param("restart-delay", id="at an event"),
         pytest.param("network-left-without-tombstones", id="at the end"),
         pytest.param("draw-among-hosts-to-come", id="a crash"),

@@ -28,6 +28,9 @@ WORDS: dict[str, dict[str, Any]] = {
     "update_swarm": {"update_swarm": "default", "task_history_limit": 2},
     "unlock_key": {"unlock_key": "show"},
     "rotate_ca": {"rotate_ca": "default"},
+    "create_volume": {"create_volume": "data", "driver": "ebs"},
+    "update_volume": {"update_volume": "data", "availability": "drain"},
+    **{verb: {verb: "data"} for verb in ("remove_volume", "create_network", "remove_network")},
     **{verb: {verb: "m1"} for verb in ("drain", "pause", "activate", "promote", "demote", "remove_node")},
 }
 #: Those that are said to the engine itself or to no engine, or read files first.
@@ -41,7 +44,8 @@ def test_every_command_to_managers_is_tried_here() -> None:
 @pytest.mark.parametrize("verb", WORDS)
 def test_a_worker_refuses_every_swarm_command(verb: str) -> None:
     entry = {"at": "3s", "via": "w1", "refused": "Worker nodes", "name": "asked", **WORDS[verb]}
-    scenario = swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, services=SERVICES, timeline=[entry])
+    cluster = {"managers": 1, "workers": 1, "defaults": {"plugins": ["csi:ebs"]}}
+    scenario = swarmsim.Scenario(cluster=cluster, services=SERVICES, timeline=[entry])
 
     result = swarmsim.run(scenario, seed=1)
 
