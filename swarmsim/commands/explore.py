@@ -154,11 +154,15 @@ def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
     find, found = smallest(base, finds)
     say(f"{count_of(len(finds), 'time')}: {find.wrong[0]}")
     path = str(Path(out) / f"explore-{find.seed}.yaml")
-    comments = [f"Question: {QUESTION}", f"Found:    {find.wrong[0]}"]
+    comments = [
+        f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
+        f"Found:    {find.wrong[0]}",
+    ]
     write(path, [as_file(found, comments)])
     say(f"  swarmsim run {shlex.quote(path)}")
 
 
 QUESTION = "does the swarm recover from this?"
+COMPARED = "does this end well, and as it does with SwarmKit?"
 
 __all__ = ["explore"]

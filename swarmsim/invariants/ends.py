@@ -111,7 +111,8 @@ def _leaderless(cluster: Cluster) -> Iterator[str]:
     for name, raft in rafts.items():
         running = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
         running = [m for m in running if ends[m] <= ends[name]]  # who has more gives it no vote
-        if name in running and 2 * len(running) > len(raft.members()):
+        halves = [[*map(raft.group.host, ids)] for ids in (raft.raw.conf.voters, raft.raw.conf.voters_outgoing) if ids]
+        if name in running and all(2 * sum(m in running for m in half) > len(half) for half in halves):
             yield f"nobody leads, though {len(running)} of {len(raft.members())} members run"
             return
 
@@ -216,7 +217,7 @@ def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
     for at in (result.ended_at, *(() if rested is None else (rested,))):
         for name, text in behind(result, at):
             own = cluster.nodes[name].raft if name in members and cluster.hosts[name].up else None
-            if own is not None and not is_lost(name, result):
+            if own is not None and leader in own.members() and not is_lost(name, result):
                 yield text
 
 

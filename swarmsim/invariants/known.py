@@ -263,8 +263,6 @@ def is_lost(name: str, result: Result) -> bool:
         return True  # demoted before its log made it a member: it asks for no votes, so nobody tells it
     if node.raft is None or not node.raft.group.members or leader in node.raft.members():
         return False
-    if result.scenario.cluster.only and leader in node.raft.group.removed.values():
-        return True  # it missed that a removed member came back under its old id, and will not hear it
     return any(r.event.node == name for r in result.trace.of(LeaderUnknown))  # who joined after its log ends
 
 
