@@ -9,7 +9,7 @@ from ..api.specs import EndpointSpec, PortConfig, PublishMode
 from ..api.states import TaskState
 from ..checks.verdict import Handlers
 from ..manager.allocator.network import VXLAN_IDS_WANTED
-from ..trace.events import LeadershipGained
+from ..trace.events import LeadershipGained, StepAnswered, StepSent
 from ..trace.recorder import Recorded
 from .stored import Stored
 
@@ -25,7 +25,12 @@ class Allocation:
         stored.watchers[Node].append(self._node)
         stored.watchers[Network].append(self._network)
         self._last_vni = 0  # that this leader has chosen
-        self.handlers: Handlers = {LeadershipGained: self._led}
+        self._commands = 0  # under way
+        self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed
+        self.handlers: Handlers = {LeadershipGained: self._led, StepSent: self._command, StepAnswered: self._command}
+
+    def _command(self, recorded: Recorded) -> None:
+        self._commands += 1 if isinstance(recorded.event, StepSent) else -1
 
     def _led(self, recorded: Recorded) -> None:
         self._last_vni = 0
@@ -50,7 +55,7 @@ class Allocation:
             self._release(old.id)
             return
         known = {name for network in self._stored.networks.values() for name in (network.id, network.name)}
-        missing = [one.target for one in new.spec.task.networks if one.target not in known]
+        missing = [one.target for one in new.spec.task.networks if one.target not in known | self._looked_up]
         self.found += [f"{new.name} was accepted, though there is no network {name}" for name in missing]
         held = []
         if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being given up
@@ -63,6 +68,8 @@ class Allocation:
     def _network(self, old: Network | None, new: Network | None) -> None:
         if old is not None:
             self._release(old.id)
+            if new is None and self._commands > 1:  # one of them removes it
+                self._looked_up |= {old.id, old.name}
         if new is not None and new.vni:
             given = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
             self._hold(new.id, new.name, [t for subnet, vni in given for t in (f"subnet {subnet}", f"VXLAN id {vni}")])

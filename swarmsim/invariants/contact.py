@@ -7,6 +7,8 @@ from ..trace.events import FaultStarted
 from ..trace.recorder import Recorded
 
 CUT = "partition"
+#: What one of these has held up stays so when it is over.
+DELAYS = ("slow", "delay", "disk")
 
 
 class Contact:
@@ -37,6 +39,10 @@ class Contact:
         """Has it only been cut off since then? What else holds messages up may let them arrive much later."""
         faults = [fault for fault in self.since(moment) if node in (*fault.nodes, *fault.peers)]
         return all(fault.kind == CUT or (fault.off and node not in fault.nodes) for fault in faults)
+
+    def has_delayed(self, moment: Micros) -> bool:
+        """May something that was held up since then still be on its way?"""
+        return any(fault.kind in DELAYS for fault in self.since(moment))
 
     def hears(self, node: str, peer: str) -> bool:
         """Does what `peer` sends arrive?"""

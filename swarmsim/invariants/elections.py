@@ -76,7 +76,7 @@ class Elections:
             NodeLeft: self._ends,
             ManagerStopped: self._ends,
             EntriesApplied: self._applies,
-            StepSent: self._looks,
+            StepSent: self._step,
             FaultStarted: self._fault,
             FaultEnded: self._fault_ended,
         }
@@ -97,8 +97,14 @@ class Elections:
         self._listen(recorded.at)
 
     def _is_calm(self, at: Micros) -> bool:
-        """Has nothing been wrong for two election timeouts?"""
-        return not self._faults and at - self._disturbed > 2 * self._timeout
+        """Has nothing been wrong for two election timeouts, and has all arrived that was held up?"""
+        healed = not self._faults and at - self._disturbed > 2 * self._timeout
+        return healed and not self._contact.has_delayed(at - TIMEOUT)
+
+    def _step(self, recorded: Recorded) -> None:
+        self._looks(recorded)
+        for node in recorded.event.nodes:  # it has done with applying, and may be told to ask for votes
+            self._applying.pop((node, recorded.at), None)
 
     # -- faults --
     def _fault(self, recorded: Recorded) -> None:

@@ -16,6 +16,7 @@ from ..api.values import Micros
 from ..checks.convergence import Convergence
 from ..cluster import Cluster
 from ..history.short import outages
+from ..raft.quorum import VoteResult, joint_vote
 from ..trace.events import (
     ContainerExited,
     FaultStarted,
@@ -111,8 +112,9 @@ def _leaderless(cluster: Cluster) -> Iterator[str]:
     for name, raft in rafts.items():
         running = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
         running = [m for m in running if ends[m] <= ends[name]]  # who has more gives it no vote
-        halves = [[*map(raft.group.host, ids)] for ids in (raft.raw.conf.voters, raft.raw.conf.voters_outgoing) if ids]
-        if name in running and all(2 * sum(m in running for m in half) > len(half) for half in halves):
+        conf = raft.raw.conf
+        votes = {id: raft.group.host(id) in running for id in (*conf.voters, *conf.voters_outgoing)}
+        if name in running and joint_vote(conf.voters, conf.voters_outgoing, votes) is VoteResult.WON:
             yield f"nobody leads, though {len(running)} of {len(raft.members())} members run"
             return
 
@@ -175,11 +177,12 @@ def _unanswered(result: Result) -> Iterator[str]:
     """The first command, to a swarm that nothing has befallen, may be refused; it must not run into a time limit."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
-    if [*map(type, first)] == [StepSent, StepAnswered] and not (network.loss or result.scenario.ways):
-        if re.search("Timeout was reached|DeadlineExceeded", first[1].error) and not {*first[0].nodes} & {
-            *result.scenario.spare
-        }:
-            yield f"`{first[1].verb}` timed out, though nothing was wrong"
+    if [*map(type, first)] != [StepSent, StepAnswered] or network.loss or result.scenario.ways:
+        return
+    sent, answer = first
+    is_spare = any(name in result.scenario.spare for name in sent.nodes)
+    if re.search("Timeout was reached|DeadlineExceeded", answer.error) and not is_spare:
+        yield f"`{answer.verb}` timed out, though nothing was wrong"
 
 
 def _history(result: Result, moving: set[str]) -> Iterator[str]:
@@ -210,9 +213,8 @@ def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
     leader = cluster.leader()
     raft = cluster.nodes[leader].raft if leader else None
     members = raft.members() if raft is not None else ()
-    if raft is not None and any(
-        node.raft is not None and node.raft.term > raft.term for node in cluster.nodes.values()
-    ):
+    terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
+    if raft is not None and raft.term < max(terms):
         members = tuple(name for name in members if name != leader)  # it may have been replaced without a word
     for at in (result.ended_at, *(() if rested is None else (rested,))):
         for name, text in behind(result, at):

@@ -6,12 +6,13 @@ import re
 from collections import Counter
 from itertools import pairwise
 
-from ..api.objects import Service
+from ..api.objects import Service, Task
 from ..api.states import NodeRole, NodeState, TaskState
 from ..api.values import Micros
 from ..history.traffic import service_of
 from ..manager.orchestrator.task import placement_alone_differs
 from ..node.body import SwarmNode
+from ..store import MemoryStore
 from ..trace.events import (
     ContainerExited,
     FaultStarted,
@@ -20,6 +21,7 @@ from ..trace.events import (
     LeaderUnknown,
     MembershipChanged,
     NewClusterForced,
+    ObjectChanged,
     RestartRefused,
     RestartScheduled,
     RoleTaken,
@@ -49,10 +51,12 @@ OUTDATED = re.compile(r"(\S+)\.\S+: (\d+ tasks are wanted|its task is not up to 
 
 def is_known(text: str, result: Result) -> bool:
     """Is it what SwarmKit does, and leaves to its operators?"""
-    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up, _came_too_early, _lacks_volume)
+    of_tasks = (_waits, _fails, _runs_twice, _was_reaped, _works_on, _is_used_up)
+    of_objects = (_came_too_early, _lacks_network, _lacks_volume)
     of_updates = (_is_drained, _was_updated_twice, _is_tried_again, _is_left_outdated)
     of_roles = (_joined_again, _has_ended, _is_needed)
-    return bool(WISHES.search(text)) or any(known(text, result) for known in (*of_tasks, *of_updates, *of_roles))
+    cases = (*of_tasks, *of_objects, *of_updates, *of_roles)
+    return bool(WISHES.search(text)) or any(known(text, result) for known in cases)
 
 
 def _is_tried_again(text: str, result: Result) -> bool:
@@ -94,9 +98,23 @@ def _is_used_up(text: str, result: Result) -> bool:
     empty = re.search(r"(\S+?)(\.\S+: no task|: \d+ of \d+ slots are filled)$", text)
     if empty is None:
         return False
-    restarts = Counter(r.event.name for r in result.trace.of(RestartScheduled) if service_of(r.event.name) == empty[1])
     limits = (r.event.max_attempts for r in result.trace.of(ServiceChanged) if r.event.service == empty[1])
-    return any(0 < limit <= max(restarts.values(), default=0) for limit in limits)
+    restarts = _most_restarts(empty[1], result)
+    return any(0 < limit <= restarts for limit in limits)
+
+
+def _most_restarts(service: str, result: Result) -> int:
+    """In one slot. A new leader takes all tasks of a spec but the first for restarts (init.go `CheckTasks`)."""
+    restarts: Counter[str] = Counter()
+    created: Counter[tuple[str, int | None]] = Counter()
+    for e in (r.event for r in result.trace.of(TaskChanged, RestartScheduled, LeadershipGained)):
+        if isinstance(e, LeadershipGained):
+            restarts |= Counter({slot: count - 1 for (slot, _), count in created.items()})
+        elif isinstance(e, RestartScheduled):
+            restarts[e.name] += 1
+        elif e.action == "CREATE":
+            created[e.name, e.spec_version] += 1
+    return max((count for slot, count in restarts.items() if service_of(slot) == service), default=0)
 
 
 def _came_too_early(text: str, result: Result) -> bool:
@@ -106,23 +124,32 @@ def _came_too_early(text: str, result: Result) -> bool:
     return service is not None and service.previous_spec is not None and service.endpoint is not None
 
 
+def _lacks_network(text: str, result: Result) -> bool:
+    """The engine may find a network just before it is removed; SwarmKit then takes the service without it."""
+    slot = re.search(r"(\S+)\.\S+: its task is NEW", text) or OUTDATED.search(text)
+    service = result.cluster.store().by_name(Service, slot[1]) if slot is not None else None
+    if service is None:
+        return False
+    earlier = (r.event for r in result.trace.of(ObjectChanged) if r.event.index < service.version)
+    last = {e.name: e.action for e in earlier if e.kind == "network"}
+    return any(last.get(one.target) == "REMOVE" for one in service.spec.task.networks)
+
+
 def _lacks_volume(text: str, result: Result) -> bool:
     """A task waits for ever for a volume that its node cannot mount, or that was on its way out when it was placed."""
     slot, store = re.search(r"(\S+): its task is PREPARING", text), result.cluster.store()
-    for task in (
-        t for t in store.tasks.values() if slot is not None and t.name == slot[1] and t.state is TaskState.PREPARING
-    ):
-        node = store.nodes.get(task.node_id)
-        plugins = [about.plugin for about in node.description.csi] if node and node.description else []
-        for volume in (store.volumes.get(given.id) for given in task.volumes):
-            if (
-                volume is None
-                or state_on(volume, task.node_id) is None
-                or not volume.spec.driver
-                or volume.spec.driver.name not in plugins
-            ):
-                return True
-    return False
+    if slot is None:
+        return False
+    waiting = (task for task in store.tasks.values() if task.name == slot[1] and task.state is TaskState.PREPARING)
+    return not all(_can_mount(task, given.id, store) for task in waiting for given in task.volumes)
+
+
+def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
+    node, volume = store.nodes.get(task.node_id), store.volumes.get(volume_id)
+    if node is None or node.description is None or volume is None or volume.spec.driver is None:
+        return False
+    has_plugin = any(about.plugin == volume.spec.driver.name for about in node.description.csi)
+    return has_plugin and state_on(volume, node.id) is not None
 
 
 def _was_reaped(text: str, result: Result) -> bool:

@@ -28,7 +28,7 @@ ACTIONS = {UpdateState.PAUSED: FailureAction.PAUSE, UpdateState.ROLLBACK_STARTED
 class Update:
     config: UpdateConfig
     version: int  # of the spec
-    index: int  # at which it began
+    index: int  # at which that was written: from then on news of a node replaces its global task at once
     started: dict[str, float] = field(default_factory=dict)  # its tasks, and when they ran or ended
     busy: list[str] = field(default_factory=list)  # those of them that may keep it from another slot
     replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
@@ -43,6 +43,7 @@ class Updates:
         self._stored = stored
         self._troubles = troubles
         self._updates: dict[str, Update] = {}  # by service
+        self._asked: dict[str, int] = {}  # at which index the spec of each service was written
         self._wanted: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # at which index the last task was
         self.handlers: Handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
@@ -52,6 +53,8 @@ class Updates:
     def _service(self, old: Service | None, new: Service | None) -> None:
         if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
             return
+        if old.spec_version != new.spec_version:
+            self._asked[new.id] = self._stored.index
         ended, status = self._updates.pop(new.id, None), new.update_status
         if status is None:
             return
@@ -63,7 +66,7 @@ class Updates:
         goes_on = old.spec == new.spec and old.spec_version != new.spec_version  # the updater at work, at its own pace
         if status.state in UPDATES and not goes_on:
             config = new.spec.update if status.state is UpdateState.UPDATING else new.spec.rollback
-            self._updates[new.id] = Update(config or UpdateConfig(), new.spec_version, self._stored.index)
+            self._updates[new.id] = Update(config or UpdateConfig(), new.spec_version, self._asked.get(new.id, 0))
 
     def _completes(self, update: Update) -> None:
         tasks = self._stored.tasks
@@ -141,7 +144,7 @@ class Updates:
         return ran < monitor and not (tolerant or self._troubles.cuts)
 
     def _runs_well(self, task: Task, update: Update) -> bool:
-        """On a node to which nothing has happened during the update?"""
+        """On a node to which nothing has happened since the update was asked for?"""
         node = self._stored.nodes.get(task.node_id)
         if task.state is not TaskState.RUNNING or node is None or self._stored.written[node.id] > update.index:
             return False
