@@ -47,7 +47,7 @@ class AfterElection(Rollouts):
             self._try(self.end + ELECTED, deaf, file)
 
     def _at_most(self, lasting: int) -> str:
-        return f"{int(min(lasting, self.budget.longest))}ms"
+        return f"{self.budget.at_most(lasting)}ms"
 
 
 __all__ = ["AfterElection"]

@@ -17,6 +17,7 @@ from ..invariants import PROBE
 from ..scenario.loader import Scenario
 from ..trace.events import HARMLESS
 from ..workload import STEPS, RaftStep, Step
+from ..workload.volumes import CreateVolume
 
 Words = dict[str, Any]
 Verb = type[Fault] | type[Step]
@@ -74,6 +75,7 @@ class Beginning:
     verbs: tuple[Verb, ...]
     probe: Words  # the last entry, without its time
     services: list[str] = field(default_factory=list)
+    volumes: dict[str, Words] = field(default_factory=dict)  # those of a file, and the entries that create them
     alone: bool = False  # there is no swarm, so that no entry depends on the ones before it
     most: int = 5  # entries
     after_an_event: float = 0.6  # how many of them begin right after one
@@ -161,7 +163,12 @@ def _names(letter: str, count: int) -> list[str]:
 def _of_file(base: Scenario) -> Beginning:
     if PROBE in map(base.stack.short, base.services):
         raise SwarmsimError(f"{base.file}: a service `{PROBE}` is created at the end of all; rename yours")
-    return _probed(_taken(base.words), list(base.managers), list(base.workers), list(base.services))
+    start = _probed(_taken(base.words), list(base.managers), list(base.workers), list(base.services))
+    for step in (entry.what for entry in base.timeline):
+        if isinstance(step, CreateVolume):  # only a timeline can say what they are, and no task starts without them
+            settings = step.model_dump(exclude_defaults=True, exclude={"via", "availability"})
+            start.volumes.setdefault(step.create_volume, {"at": "0ms", **settings})
+    return start
 
 
 def _taken(words: Words) -> Words:

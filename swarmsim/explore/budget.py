@@ -63,6 +63,10 @@ class Budget:
         concerned = [bound for bound in self.bounds if new.nodes & (bound.names | bound.words)]
         return all(bound.holds(together) for bound in concerned)
 
+    def at_most(self, lasting: int) -> int:
+        """So many milliseconds, or as many as a fault may last."""
+        return int(min(lasting, self.longest))
+
     def spend(self, entry: Words, now: int) -> None:
         self.harms.append(self._harm(entry, now))
 

@@ -30,7 +30,7 @@ def draw(
 ) -> Words:
     """The scenario of that number: the same on every machine.
 
-    `base`: whose cluster, services and rules are taken instead of drawn ones; its timeline and expectations are not.
+    `base`: whose cluster, services, cluster volumes and rules are taken instead of drawn ones.
     `look`: runs what is drawn so far of a swarm; then some entries begin right after an event that happened there.
     `group`: of a Raft group by itself, not of a swarm. `timeline`: how that of a swarm is drawn.
     """
@@ -43,7 +43,7 @@ def draw(
     if not allowed:
         text = "`budget`: none of `only` can be drawn; write only: [crash, partition]"
         raise SwarmsimError(f"{file_of(base)}: {text}")
-    words: Words = {**start.words, "timeline": [], "seed": seed}
+    words: Words = {**start.words, "timeline": [*start.volumes.values()], "seed": seed}
     if base is not None and base.compares:
         words["checks"] = "compare"
     drawing = dice, start, allowed, Budget(bounds, start.managers, start.workers), words

@@ -32,12 +32,16 @@ MISTAKES = (
 OTHERS = ("scale", "scale", "remove", "kill", "drain", "crash", "crash", "partition")
 #: How often an entry is a mistake, and how often another one is about an object.
 MISTAKEN, OF_OBJECTS = 0.1, 0.6
+#: How often a volume is one of the file's, if that has any.
+OF_THE_FILE = 0.7
 
 
 class Objects(Rollouts):
     more_verbs: ClassVar[tuple[Verb, ...]] = tuple(step for step in STEPS if step.aims[step.verb] in NAMES)
 
     def fill(self, look: Look | None, file: str) -> None:
+        # No probe: its tasks would make the scheduler look at all volumes again, and so mend what it forgot.
+        self.words["services"] = {name: one for name, one in self.words["services"].items() if name != PROBE}
         self._install_plugin()
         now = self.time(1, GAP[0])
         if "stack" not in self.words:
@@ -52,8 +56,6 @@ class Objects(Rollouts):
             else:
                 verbs = steps if self.dice.random() < OF_OBJECTS else self._allowed(OTHERS)
                 self._add_one(verbs or self.verbs, now, file)
-        # No probe: its tasks would make the scheduler look at all volumes again, and so mend what it forgot.
-        self.words["services"] = {name: one for name, one in self.words["services"].items() if name != PROBE}
         self.words["duration"] = f"{self.healed_at() // 60_000 + 2}m"
 
     def _install_plugin(self) -> None:
@@ -68,7 +70,7 @@ class Objects(Rollouts):
 
     def _add_service(self) -> None:
         (name,) = self._new_names(1)
-        self.start = replace(self.start, services=[name])
+        self.start = replace(self.start, services=[name, *self.start.services] if self.start.volumes else [name])
         self._extend(
             services={name: {"image": f"{name}:1", **self._some(NEEDS)}},
             volumes={MOUNT["source"]: {"external": True}},
@@ -84,7 +86,9 @@ class Objects(Rollouts):
         return often or super().needs(verb, setting)
 
     def _aim(self, kind: str) -> Any:
-        """Mostly the object that the service names."""
+        """Mostly an object that a service names."""
+        if kind == "volume" and self.start.volumes and self.dice.random() < OF_THE_FILE:
+            return self.dice.choice(list(self.start.volumes))
         return self.dice.choices(NAMES[kind], (3, 1))[0] if kind in NAMES else super()._aim(kind)
 
 

@@ -61,7 +61,7 @@ class Outage(InSequence):
         gaps = [self.time(*self.dice.choice(GAPS)) for _ in range(self.dice.randint(1, EVENTS))]
         restart = 2 * ELECTED if self.dice.random() < RESTARTS else 0
         lasting = restart + sum(gaps) + self.time(*AFTERWARDS)
-        self._add_one(self._allowed(AWAY), now, file, node, int(min(lasting, self.budget.longest)))
+        self._add_one(self._allowed(AWAY), now, file, node, self.budget.at_most(lasting))
         if restart:
             self._add_one(self._allowed(["crash"]), now + ELECTED, file, "leader", self.time(*GAPS[0]))
             now += restart

@@ -173,7 +173,7 @@ class Rollouts(Outage):
         return "leader" if self.dice.random() < LEADER else super().node()
 
     def lasting(self) -> int:
-        return int(min(self.time(*GAP), self.budget.longest))
+        return self.budget.at_most(self.time(*GAP))
 
 
 __all__ = ["Rollouts"]

@@ -11,7 +11,9 @@ import swarmsim
 from swarmsim import cli
 from swarmsim.commands.stack_options import StackOptions
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.search import Find, drawn, search
+from swarmsim.explore.objects import Objects
+from swarmsim.explore.search import TIMELINES, Find, drawn, search
+from swarmsim.trace.events import ContainerStarted
 
 #: A server forgets what it acknowledged, so any restart of a manager is a find.
 FORGETFUL = swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, without=["persist-log"])
@@ -157,3 +159,28 @@ def test_a_budget_may_allow_nothing_but_steps_for_networks() -> None:
 
     assert timeline
     assert all("remove_network" in entry for entry in timeline)
+
+
+ON_A_VOLUME = Path(__file__).parents[2] / "scenarios" / "situations" / "cluster-volume.yaml"
+OF_OBJECTS = range(TIMELINES.index(Objects), 200, len(TIMELINES))
+
+
+@pytest.mark.parametrize("seed", [1, 3, 8, 9])
+def test_a_service_of_the_file_runs_on_its_cluster_volume(seed: int) -> None:
+    result = swarmsim.run(swarmsim.Scenario.of_words(drawn(seed, swarmsim.load(ON_A_VOLUME)), "drawn"))
+
+    assert "db" in {r.event.service for r in result.trace.of(ContainerStarted)}
+
+
+def test_cluster_volumes_of_the_file_are_changed_and_removed() -> None:
+    base = swarmsim.load(ON_A_VOLUME)
+    entries = [entry for seed in OF_OBJECTS for entry in drawn(seed, base)["timeline"]]
+
+    assert {key for entry in entries for key in entry if entry[key] == "data"} >= {"update_volume", "remove_volume"}
+
+
+def test_a_stack_without_services_gets_no_command_for_one(tmp_path: Path) -> None:
+    (tmp_path / "stack.yml").write_text("services: {}\nnetworks: {net: {}}\n")
+    (tmp_path / "base.yaml").write_text("cluster: {managers: 1}\nstack: stack.yml\n")
+
+    assert not [find for find in search(swarmsim.load(tmp_path / "base.yaml"), OF_OBJECTS, 1) if find.wrong]
