@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
 from ..agent.agent import Agent
 from ..api.objects import Secret
-from ..api.specs import Global, Replicated
 from ..api.states import Availability, NodeRole, NodeState, TaskState
 from ..api.values import Micros
 from ..checks.convergence import Convergence
@@ -20,17 +18,18 @@ from ..raft.quorum import VoteResult, joint_vote
 from ..trace.events import (
     ContainerExited,
     FaultStarted,
-    LeadershipGained,
     StepAnswered,
     StepSent,
     TaskChanged,
 )
 from .endpoints import wrong_endpoints
 from .known import MOVING, has_early_certificates, is_disowned, is_known, is_lost, is_stuck
+from .leaks import leaks
 from .logs import wrong_replays
 from .placement import misplaced
 from .rest import behind, rested_until, unrest
 from .result import Result
+from .updates import unfinished
 from .volumes import kept_volumes
 
 
@@ -92,11 +91,11 @@ def faults_of(result: Result) -> list[str]:
         *_tasks(result, moving),
         *misplaced(result, moving),
         *_secrets(result, moving),
-        *_leftovers(result, moving),
+        *leaks(result, moving),
         *kept_volumes(result.cluster.store(), moving),
         *wrong_replays(result.cluster),
         *_unanswered(result),
-        *_history(result, moving),
+        *unfinished(result),
         *_stores(result, rested),
         *_copies(result.cluster),
         *wrong_endpoints(result),
@@ -159,20 +158,6 @@ def _secrets(result: Result, moving: set[str]) -> Iterator[str]:
                 yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
 
 
-def _leftovers(result: Result, moving: set[str]) -> Iterator[str]:
-    """Tasks that were removed and have ended, and addresses of nodes on networks where they have no task."""
-    store = result.cluster.store()
-    for task in store.tasks.values():
-        if task.desired_state is TaskState.REMOVE and task.state > TaskState.RUNNING and task.id not in moving:
-            yield f"{task.name} was removed and has ended, and is still in the store"
-    for node in store.nodes.values():
-        tasks = [t for t in store.tasks_on_node(node.id) if t.state <= TaskState.RUNNING or t.id in moving]
-        used = {one.network_id for task in tasks for one in task.networks}
-        for network in (store.networks.get(one.network_id) for one in node.attachments):
-            if network is not None and not network.spec.ingress and network.id not in used:
-                yield f"{node.hostname} keeps its address on {network.name}, where it has no task"
-
-
 def _unanswered(result: Result) -> Iterator[str]:
     """The first command, to a swarm that nothing has befallen, may be refused; it must not run into a time limit."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
@@ -183,28 +168,6 @@ def _unanswered(result: Result) -> Iterator[str]:
     is_spare = any(name in result.scenario.spare for name in sent.nodes)
     if re.search("Timeout was reached|DeadlineExceeded", answer.error) and not is_spare:
         yield f"`{answer.verb}` timed out, though nothing was wrong"
-
-
-def _history(result: Result, moving: set[str]) -> Iterator[str]:
-    """Tasks that ended stay in the store as long as the swarm's limit allows (orchestrator/taskreaper)."""
-    store = result.cluster.store()
-    if store.cluster is None or any(r.event.verb == "update_swarm" for r in result.trace.of(StepSent)):
-        return  # a new limit counts for what ends from then on
-    kept = Counter(
-        (task.service_id, task.slot or task.node_id)
-        for task in store.tasks.values()
-        if task.service_id in store.services and task.state > TaskState.RUNNING and task.id not in moving
-    )
-    # The reaper looks at a slot when a task is created there; not for a new leader, nor for a new limit.
-    led_since = max((r.at for r in result.trace.of(LeadershipGained)), default=0)
-    for (name, slot), count in kept.items():
-        service = store.services[name]
-        if all(task.created_at < max(led_since, service.updated_at) for task in store.tasks_in_slot((name, slot))):
-            continue
-        attempts = service.spec.task.restart.max_attempts if service.spec.task.restart else 0
-        limit = attempts + 1 if attempts else store.cluster.spec.task_history_limit
-        if isinstance(service.spec.mode, Replicated | Global) and 0 <= limit < count:
-            yield f"{service.spec.name}.{slot} has {count} ended tasks in the store, and {limit} are kept"
 
 
 def _stores(result: Result, rested: Micros | None) -> Iterator[str]:

@@ -6,22 +6,30 @@ One is judged from the write that starts it, as long as its spec and the leader 
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from math import inf
 
-from ..api.objects import Service, Task
+from ..api.objects import Node, Service, Task
 from ..api.specs import FailureAction, UpdateConfig, UpdateOrder
 from ..api.states import Availability, NodeState, TaskState, UpdateState
 from ..api.values import Micros
 from ..checks.verdict import Handlers
 from ..store.chronicle import DEFAULT_MONITOR
 from ..store.memory_store import SlotKey, slot_key
-from ..trace.events import LeadershipGained
+from ..trace.events import LeadershipGained, TaskChanged
 from .conduct import UPDATES, WAITS
+from .known import MOVING
+from .result import Result
 from .stored import Stored
 from .troubles import Troubles
 
 ACTIONS = {UpdateState.PAUSED: FailureAction.PAUSE, UpdateState.ROLLBACK_STARTED: FailureAction.ROLLBACK}
+#: An update does not end as a rollback does, nor the other way round.
+WRONG_ENDS = {
+    UpdateState.UPDATING: (UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED),
+    UpdateState.ROLLBACK_STARTED: (UpdateState.PAUSED, UpdateState.COMPLETED),
+}
 
 
 @dataclass
@@ -58,6 +66,8 @@ class Updates:
         ended, status = self._updates.pop(new.id, None), new.update_status
         if status is None:
             return
+        if (was := old.update_status) is not None and status.state in WRONG_ENDS.get(was.state, ()):
+            self.found.append(f"the update of {new.name} went from {was.state.name} to {status.state.name}")
         blamed = status.message.rpartition(" ")[2]
         if ended is not None and status.state in ACTIONS and blamed in ended.started:
             self._gives_up(ended, ACTIONS[status.state], blamed)
@@ -139,16 +149,38 @@ class Updates:
                 self.found.append(f"the old {task.name} was stopped before the new one ran, in spite of start-first")
 
     def _must_stop(self, config: UpdateConfig, ran: Micros) -> bool:
-        monitor = DEFAULT_MONITOR if config.monitor is None else config.monitor
         tolerant = config.failure_action is FailureAction.CONTINUE or config.max_failure_ratio > 0
-        return ran < monitor and not (tolerant or self._troubles.cuts)
+        return ran < _monitor(config) and not (tolerant or self._troubles.cuts)
 
     def _runs_well(self, task: Task, update: Update) -> bool:
         """On a node to which nothing has happened since the update was asked for?"""
-        node = self._stored.nodes.get(task.node_id)
-        if task.state is not TaskState.RUNNING or node is None or self._stored.written[node.id] > update.index:
-            return False
-        return node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE
+        runs = task.state is TaskState.RUNNING and _is_in_use(self._stored.nodes.get(task.node_id))
+        return runs and self._stored.written[task.node_id] <= update.index
 
 
-__all__ = ["Updates"]
+def unfinished(result: Result) -> Iterator[str]:
+    """At the end of a run: updates that have had nothing to do for long, and do not say so."""
+    store = result.cluster.store()
+    for service in store.services.values():
+        status, config = service.update_status, service.spec.update or UpdateConfig()
+        if status is None or status.state is not UpdateState.UPDATING or service.previous_spec is None:
+            continue  # without a previous spec a rollback fails, and SwarmKit leaves the status as it is
+        changes = [r for r in result.trace.of(TaskChanged) if r.event.service == service.name]
+        states = {r.event.task: r.event.now for r in changes}  # an updater waits even for a task that was deleted
+        wanted = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
+        if not any(_is_in_use(store.nodes.get(t.node_id)) for t in wanted) or min(states.values()) < TaskState.RUNNING:
+            continue
+        last = max(service.updated_at, *(r.at for r in (changes[-1], *result.trace.of(LeadershipGained))))
+        if result.ended_at - last > _monitor(config) + (len(states) + 1) * config.delay + MOVING:
+            yield f"the update of {service.name} waits for no task, and never ends"
+
+
+def _monitor(config: UpdateConfig) -> Micros:
+    return DEFAULT_MONITOR if config.monitor is None else config.monitor
+
+
+def _is_in_use(node: Node | None) -> bool:
+    return node is not None and node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE
+
+
+__all__ = ["Updates", "unfinished"]

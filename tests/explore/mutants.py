@@ -34,6 +34,7 @@ from swarmsim.manager.dispatcher import dispatcher
 from swarmsim.manager.dispatcher.assignments import AssignmentSet
 from swarmsim.manager.dispatcher.dispatcher import Dispatcher
 from swarmsim.manager.orchestrator import job
+from swarmsim.manager.orchestrator import update as updater
 from swarmsim.manager.orchestrator.constraint_enforcer import ConstraintEnforcer
 from swarmsim.manager.orchestrator.event_loop import EventLoop
 from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
@@ -161,6 +162,15 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
     "failures-of-an-update-ignored": (Slip(Updater, "follow", "self._watching and", "False and"),),
     "pause-instead-of-rollback": (
         Slip(Updater, "_judge", "self.config.failure_action is FailureAction.PAUSE", "True"),
+    ),
+    "update-never-ends-after-an-election": (Slip(Updater, "run", "status.state in IN_PROGRESS", "False"),),
+    "rollback-ends-as-an-update": (
+        Slip(updater, "_completed", "UpdateState.ROLLBACK_COMPLETED", "UpdateState.COMPLETED"),
+    ),
+    "address-never-freed": (Slip(network.AddressPools, "free", "self._around(address).free(address)", "pass"),),
+    "port-never-freed": (Slip(network.NetworkAllocator, "free_service", "self.ports.free(service_id)", "False"),),
+    "subnet-never-freed": (
+        Slip(network.NetworkAllocator, "deallocate", "self.networks.pop(network_id, None)", "pass"),
     ),
     "restart-condition-ignored": (Slip(RestartSupervisor, "refusal", "condition is RestartCondition.NONE", "False"),),
     "one-attempt-too-few": (Slip(RestartSupervisor, "refusal", "if done <", "if done + 1 <"),),

@@ -27,31 +27,31 @@ class PortSpace:
     """The numbers of one protocol. Dynamic ports are handed out serially: the next free after the last."""
 
     def __init__(self) -> None:
-        self._owners: dict[int, str] = {}
+        self.owners: dict[int, str] = {}
         self._next = DYNAMIC_PORT_START
 
     def owner(self, port: int) -> str | None:
-        return self._owners.get(port)
+        return self.owners.get(port)
 
     def take(self, port: int, owner: str) -> None:
         if not 1 <= port <= MAX_PORT:
             raise AllocationError("requested port is out of range")
-        if port in self._owners:
+        if port in self.owners:
             raise AllocationError("requested bit is already allocated")
-        self._owners[port] = owner
+        self.owners[port] = owner
 
     def take_any(self, owner: str) -> int:
         size = DYNAMIC_PORT_END - DYNAMIC_PORT_START + 1
         for step in range(size):
             port = DYNAMIC_PORT_START + (self._next - DYNAMIC_PORT_START + step) % size
-            if port not in self._owners:
-                self._owners[port] = owner
+            if port not in self.owners:
+                self.owners[port] = owner
                 self._next = port + 1
                 return port
         raise AllocationError("no bit available")
 
     def free(self, port: int) -> None:
-        del self._owners[port]
+        del self.owners[port]
 
 
 class PortAllocator:
@@ -95,6 +95,9 @@ class PortAllocator:
 
     def held(self, service_id: str) -> tuple[Taken, ...]:
         return tuple(self._held.get(service_id, ()))
+
+    def owners(self) -> dict[Taken, str]:
+        return {(protocol, n): id for protocol, space in self._spaces.items() for n, id in space.owners.items()}
 
     def put_back(self, service_id: str, before: Iterable[Taken]) -> None:
         """The service keeps what it held before; what it has got since is free."""
