@@ -60,9 +60,9 @@ class Successor(NamedTuple):
 
 
 class Conduct:
-    """`moves`: an orchestrator of the user's may move tasks that run."""
+    """`moves`: an orchestrator of the user's may move tasks that run. `ranks`: SwarmKit chooses their nodes."""
 
-    def __init__(self, troubles: Troubles, stored: Stored, moves: bool) -> None:
+    def __init__(self, troubles: Troubles, stored: Stored, moves: bool, ranks: bool) -> None:
         self.found: list[str] = []
         self._troubles = troubles
         self._stored = stored
@@ -89,7 +89,7 @@ class Conduct:
             ServiceChanged: self._service,
             NodeChanged: self._node,
             TaskChanged: self._task,
-            TaskPlaced: self._placed,
+            **({TaskPlaced: self._placed} if ranks else {}),
             SwarmReady: self._ready,
             ClusterChanged: self._cluster,
             HeartbeatExpired: self._expired,

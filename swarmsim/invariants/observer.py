@@ -35,7 +35,9 @@ class Observer:
         counts = spreads and "unlevelled-batches" not in scenario.without
         moves = any(place_of(own) is None for own in scenario.components)
         by_policy = not moves and not any(issubclass(own, RestartSupervisor) for own in scenario.components)
-        of_swarm = (Conduct(troubles, stored, moves), Roles(troubles), Timers(troubles), Recovery(stored, troubles))
+        ranks = not any(issubclass(own, Placement) for own in scenario.components)
+        conduct = Conduct(troubles, stored, moves, ranks)
+        of_swarm = (conduct, Roles(troubles), Timers(troubles), Recovery(stored, troubles))
         of_services = (*(() if moves else (Updates(stored, troubles),)), Restarts(stored, by_policy))
         of_objects = (Allocation(stored), Volumes(stored), Refusals(counts))
         listeners = (
