@@ -68,7 +68,7 @@ def explore(
             done += 1
             progress(done, len(wanted))
             if find.wrong:
-                causes.setdefault(find.cause, []).append(find)
+                causes.setdefault(find.kind, []).append(find)
                 if first:
                     break
     for finds in sorted(causes.values(), key=len, reverse=True):

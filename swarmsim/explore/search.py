@@ -55,8 +55,13 @@ class Find(NamedTuple):
 
     @property
     def cause(self) -> str:
-        """The first of it without its numbers: finds that share it are one fault, as a rule."""
+        """The first of it without its numbers: what must stay the same while it is shrunk."""
         return re.sub(r"\d[\d.]*", "#", self.wrong[0]) if self.wrong else ""
+
+    @property
+    def kind(self) -> str:
+        """And without the names of tasks and nodes: finds that share it are one fault, as a rule."""
+        return re.sub(r"[\w-]+\.[mwn]?\d+|\b[mwn]\d+|\d+", "#", self.wrong[0]) if self.wrong else ""
 
 
 def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:

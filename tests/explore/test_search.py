@@ -45,6 +45,13 @@ def test_an_interrupted_search_goes_on_and_ends_with_the_same_list(finds: list[F
     assert len(log.read_text().splitlines()) == 1 + len(SEEDS)
 
 
+def test_finds_that_differ_in_task_and_node_only_are_of_one_kind() -> None:
+    texts = ("web.1 went to m1 after 2 s", "shop_db2.w3 went to w12 after 0.5 s", "web.1 left m1 after 2 s")
+    one, alike, other = (Find(1, (text,)).kind for text in texts)
+
+    assert one == alike != other
+
+
 def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
     log = str(tmp_path / "explore.jsonl")
     found([1], 1, log)
