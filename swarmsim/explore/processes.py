@@ -81,7 +81,7 @@ def _end(pool: Executor) -> None:
 
 
 def _begin(prepare: Callable[[], object] | None) -> None:
-    from ..runner.run import COLLECT_AFTER
+    from ..runner.collector import COLLECT_AFTER
 
     gc.freeze()  # what is imported stays: the collector need not look at it
     gc.set_threshold(*COLLECT_AFTER)  # between runs, too

@@ -5,14 +5,10 @@ File and seed decide everything. A run ends at its `duration`, or when all is de
 
 from __future__ import annotations
 
-import gc
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
-from copy import copy
-from dataclasses import dataclass, replace
-from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
 
 import simpy
 
@@ -21,139 +17,20 @@ from ..api.specs import ClusterSpec
 from ..api.states import Availability
 from ..api.values import Micros
 from ..cluster import FSYNC, Cluster, ClusterDescription, HostSpec
-from ..components.named import blaming, has_name
+from ..components.named import blaming
 from ..scenario.loader import Scenario, load
 from ..scenario.physics import numbers
 from ..scenario.schema import CSI, EventAwaited, HostWords
 from ..trace.events import BY_GOSSIP, RunEnded
 from ..trace.recorder import Recorded, Trace
 from ..workload.request import Request
-from .comparison import differences
+from .collector import collecting_seldom
+from .result import Result
 from .timeline import Timeline
 from .watch import Watch
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
-    from ..history import History
-    from ..web import Page
-
-
-@dataclass
-class Result:
-    """What a run gave: the trace, and what the checks say of it."""
-
-    scenario: Scenario
-    seed: int
-    trace: Trace
-    ended_at: Micros
-    why_ended: str
-    cluster: Cluster
-    took: float = 0.0  # seconds of real time
-    misconduct: tuple[str, ...] = ()  # the invariants whose violation ended the run
-    wrong_event: int = 0  # and the seq of the event that violated them
-
-    @cached_property
-    def sim_events(self) -> int:
-        """How many SimPy events the run took: its cost, exact on every machine."""
-        return self.cluster.env.scheduled()
-
-    @cached_property
-    def history(self) -> History:
-        """What was so when, read from the trace once for all who ask."""
-        from ..history import History
-
-        with collecting_seldom():
-            return History(self.trace)
-
-    @cached_property
-    def verdicts(self) -> list[Any]:
-        """One for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
-        if not self.scenario.by_invariants:
-            return self.standard_verdicts
-        from ..invariants import verdicts_by_invariants
-
-        return verdicts_by_invariants(self)
-
-    @cached_property
-    def standard_verdicts(self) -> list[Any]:
-        """As without `checks: invariants`."""
-        from ..checks import judge
-
-        with collecting_seldom():
-            return list(judge(self.scenario, self.trace, self.history))
-
-    @cached_property
-    def differences(self) -> tuple[str, ...]:
-        """With `checks: compare`: from a second run, with all rules and none of the user's components."""
-        if not self.scenario.compares or self.scenario.cluster.only:
-            return ()
-        original = copy(self.scenario)
-        original.without, original.components = (), ()
-        original.by_invariants, original.duration = False, self.ended_at
-        return tuple(differences(self.cluster, run(original, self.seed, gossip=False).cluster))
-
-    @property
-    def state(self) -> str:
-        """FAIL if any verdict is, else UNKNOWN if any is, else PASS (docs/running.md#exit-codes)."""
-        states = {str(v.state) for v in self.verdicts}
-        return next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
-
-    @property
-    def passed(self) -> bool:
-        return self.state == "PASS"
-
-    @property
-    def exit_code(self) -> int:
-        return 0 if self.passed else 1
-
-    @property
-    def digest(self) -> str:
-        with collecting_seldom():
-            return self.trace.digest()
-
-    @property
-    def again(self) -> str:
-        """The command that does it again; for a scenario made in Python, the call."""
-        import shlex
-
-        file, added = self.scenario.file, self.scenario.added
-        if file == "Scenario" or not all(map(has_name, added)):
-            more = f", components=[{', '.join(kind.__name__ for kind in added)}]" if added else ""
-            return f"swarmsim.run({'scenario' if file == 'Scenario' else repr(file)}, seed={self.seed}{more})"
-
-        options = f" {self.scenario.options}" if self.scenario.options else ""
-        return f"swarmsim run {shlex.quote(self.scenario.called or self.scenario.file)}{options} --seed {self.seed}"
-
-    def to_dataframe(self) -> Any:
-        """The trace as a pandas DataFrame, a row for each event (needs `pip install swarmsim-docker[pandas]`)."""
-        import pandas
-
-        from ..trace.recorder import plain
-
-        rows = [
-            {"seq": r.seq, "at": r.at / 1e6, "cause": r.cause, "event": type(r.event).__name__}
-            | {name: plain(value) for name, value in r.event._asdict().items()}
-            for r in self.trace
-        ]
-        return pandas.DataFrame(rows)
-
-    def plot(self, path: str | Path | None = None) -> Any:
-        """The figure of the run, saved to `path` where one is given."""
-        from .. import plots
-
-        with collecting_seldom():
-            return plots.save_run_figure(self, path)
-
-    def html(self) -> Page:
-        """The run as a page to click through, in one file; a notebook shows it."""
-        from ..web import page
-
-        with collecting_seldom():
-            return page(self)
-
-    def __repr__(self) -> str:
-        return f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]})"
+    pass
 
 
 #: The faults under which gossip moves nothing else.
@@ -163,9 +40,6 @@ APART = (
 
 #: Why a run ended that `until` has ended.
 ENOUGH = "enough was seen"
-
-#: Objects made before the youngest are looked through, and how often that happens before older ones are (module gc).
-COLLECT_AFTER = (500_000, 10, 10)
 
 
 def run(
@@ -194,19 +68,6 @@ def run(
         scenario = scenario.using(components)
     with collecting_seldom(), blaming(scenario.components):
         return _run(scenario, scenario.seed if seed is None else seed, verbose, until, hear, gossip)
-
-
-@contextmanager
-def collecting_seldom() -> Iterator[None]:
-    """A run makes many objects that live to its end, and few cycles: looking for them at Python's pace takes a third
-    of a large run, and a sixth of a small one. What a run leaves is found all the same, some ten small runs later.
-    """
-    before = gc.get_threshold()
-    gc.set_threshold(*COLLECT_AFTER)
-    try:
-        yield
-    finally:
-        gc.set_threshold(*before)
 
 
 def _run(
@@ -247,7 +108,7 @@ def _run(
     timeline.close(ended_at)
     trace.record(RunEnded(why), ended_at, 0)
     misconduct, wrong = ((), 0) if observer is None else (observer.found(), observer.wrong_event)
-    return Result(scenario, seed, trace, ended_at, why, cluster, time.perf_counter() - began, misconduct, wrong)
+    return Result(scenario, seed, trace, ended_at, why, cluster, time.perf_counter() - began, misconduct, wrong, run)
 
 
 def needs_gossip(scenario: Scenario) -> bool:

@@ -1,0 +1,142 @@
+"""A finished run: its trace, its verdicts, and the reports that can be made of it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from copy import copy
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+from ..api.values import Micros
+from ..cluster import Cluster
+from ..components.named import has_name
+from ..scenario.loader import Scenario
+from ..trace.recorder import Trace
+from .collector import collecting_seldom
+from .comparison import differences
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from ..history import History
+    from ..web import Page
+
+
+@dataclass
+class Result:
+    """What a run gave: the trace, and what the checks say of it."""
+
+    scenario: Scenario
+    seed: int
+    trace: Trace
+    ended_at: Micros
+    why_ended: str
+    cluster: Cluster
+    took: float = 0.0  # seconds of real time
+    misconduct: tuple[str, ...] = ()  # the invariants whose violation ended the run
+    wrong_event: int = 0  # and the seq of the event that violated them
+    runner: Callable[..., Result] | None = None  # `run`, for a second run with unmodified SwarmKit
+
+    @cached_property
+    def sim_events(self) -> int:
+        """How many SimPy events the run took: its cost, exact on every machine."""
+        return self.cluster.env.scheduled()
+
+    @cached_property
+    def history(self) -> History:
+        """What was so when, read from the trace once for all who ask."""
+        from ..history import History
+
+        with collecting_seldom():
+            return History(self.trace)
+
+    @cached_property
+    def verdicts(self) -> list[Any]:
+        """One for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
+        if not self.scenario.by_invariants:
+            return self.standard_verdicts
+        from ..invariants import verdicts_by_invariants
+
+        return verdicts_by_invariants(self)
+
+    @cached_property
+    def standard_verdicts(self) -> list[Any]:
+        """As without `checks: invariants`."""
+        from ..checks import judge
+
+        with collecting_seldom():
+            return list(judge(self.scenario, self.trace, self.history))
+
+    @cached_property
+    def differences(self) -> tuple[str, ...]:
+        """With `checks: compare`: from a second run, with all rules and none of the user's components."""
+        if not self.scenario.compares or self.scenario.cluster.only:
+            return ()
+        assert self.runner is not None, "only `run` compares"
+        original = copy(self.scenario)
+        original.without, original.components = (), ()
+        original.by_invariants, original.duration = False, self.ended_at
+        return tuple(differences(self.cluster, self.runner(original, self.seed, gossip=False).cluster))
+
+    @property
+    def state(self) -> str:
+        """FAIL if any verdict is, else UNKNOWN if any is, else PASS (docs/running.md#exit-codes)."""
+        states = {str(v.state) for v in self.verdicts}
+        return next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
+
+    @property
+    def passed(self) -> bool:
+        return self.state == "PASS"
+
+    @property
+    def exit_code(self) -> int:
+        return 0 if self.passed else 1
+
+    @property
+    def digest(self) -> str:
+        with collecting_seldom():
+            return self.trace.digest()
+
+    @property
+    def again(self) -> str:
+        """The command that does it again; for a scenario made in Python, the call."""
+        import shlex
+
+        file, added = self.scenario.file, self.scenario.added
+        if file == "Scenario" or not all(map(has_name, added)):
+            more = f", components=[{', '.join(kind.__name__ for kind in added)}]" if added else ""
+            return f"swarmsim.run({'scenario' if file == 'Scenario' else repr(file)}, seed={self.seed}{more})"
+
+        options = f" {self.scenario.options}" if self.scenario.options else ""
+        return f"swarmsim run {shlex.quote(self.scenario.called or self.scenario.file)}{options} --seed {self.seed}"
+
+    def to_dataframe(self) -> Any:
+        """The trace as a pandas DataFrame, a row for each event (needs `pip install swarmsim-docker[pandas]`)."""
+        import pandas
+
+        from ..trace.recorder import plain
+
+        rows = [
+            {"seq": r.seq, "at": r.at / 1e6, "cause": r.cause, "event": type(r.event).__name__}
+            | {name: plain(value) for name, value in r.event._asdict().items()}
+            for r in self.trace
+        ]
+        return pandas.DataFrame(rows)
+
+    def plot(self, path: str | Path | None = None) -> Any:
+        """The figure of the run, saved to `path` where one is given."""
+        from .. import plots
+
+        with collecting_seldom():
+            return plots.save_run_figure(self, path)
+
+    def html(self) -> Page:
+        """The run as a page to click through, in one file; a notebook shows it."""
+        from ..web import page
+
+        with collecting_seldom():
+            return page(self)
+
+    def __repr__(self) -> str:
+        return f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]})"
