@@ -1,4 +1,4 @@
-"""Scenario files as tests of pytest: `pytest scenarios --swarmsim-seeds 1..5` (docs/running.md#with-pytest).
+"""Scenario files as tests of pytest: `pytest scenarios --swarmsim-seeds 1..5` (docs/ci.md#with-pytest).
 
 Installed with the package. It touches no file of a project that does not ask for it: scenarios are collected from
 folders when seeds are given, by the option or by `swarmsim_seeds` in the configuration. A file that is named is a test

@@ -1,4 +1,4 @@
-"""`swarmsim explore`: which situation does a swarm not recover from? (docs/running.md#explore)"""
+"""`swarmsim explore`: which situation does a swarm not recover from? (docs/fuzzing.md#explore)"""
 
 from __future__ import annotations
 

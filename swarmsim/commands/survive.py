@@ -1,4 +1,4 @@
-"""`swarmsim survive`: which failures does a stack survive? (docs/running.md#will-my-stack-survive)"""
+"""`swarmsim survive`: which failures does a stack survive? (docs/survive.md#will-my-stack-survive)"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`swarmsim test`: scenarios and stack files under many seeds, for CI (docs/running.md#what-test-prints)."""
+"""`swarmsim test`: scenarios and stack files under many seeds, for CI (docs/ci.md#what-test-prints)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`budget:` of a scenario: within which bounds `explore` draws (docs/running.md#explore)."""
+"""`budget:` of a scenario: within which bounds `explore` draws (docs/fuzzing.md#explore)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Many drawn scenarios, to find one that does not end well (docs/running.md#explore).
+"""Many drawn scenarios, to find one that does not end well (docs/fuzzing.md#explore).
 
 The scenario of a seed is the same everywhere (`draw`), and finds come in the order of the seeds, so the list does not
 depend on how many processes there are, nor on whether the search was interrupted and went on.

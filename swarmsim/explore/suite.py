@@ -1,4 +1,4 @@
-"""Many runs: files and folders under several seeds, in parallel, told file by file (docs/running.md#what-test-prints).
+"""Many runs: files and folders under several seeds, in parallel, told file by file (docs/ci.md#what-test-prints).
 
 A worker process runs one file under one seed and sends back an `Outcome`, small and plain. With `twice`, each file's
 first seed is repeated in a fresh interpreter under another PYTHONHASHSEED: equal digests, or exit code 4.

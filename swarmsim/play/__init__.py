@@ -1,4 +1,4 @@
-"""A swarm to break by hand, in a browser: `swarmsim play [FILE]` (docs/running.md#play).
+"""A swarm to break by hand, in a browser: `swarmsim play [FILE]` (docs/viewer.md#play).
 
 A run is its scenario, its seed and its entries. So whoever acts at a moment adds an entry to the timeline, and the run
 is made again; whoever goes back and acts there drops what was done by hand later. What was played is a scenario file

@@ -576,7 +576,7 @@ CHECK_SETS = ("standard", "invariants", "compare")
 
 
 class BudgetWords(Words):
-    """`budget:` within which `explore` draws faults (docs/running.md#explore). None: all there is."""
+    """`budget:` within which `explore` draws faults (docs/fuzzing.md#explore). None: all there is."""
 
     managers: MostWord | None = None
     workers: MostWord | None = None
