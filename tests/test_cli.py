@@ -168,7 +168,7 @@ def test_ctrl_c_is_exit_130(folder: Path, capsys: pytest.CaptureFixture[str], mo
         (["explode"], "No such command 'explode'"),
         (["run", "small.yaml", "--trace", "small.yaml/x"], "small.yaml/x: cannot be written"),
         (["run", "small.yaml", "--trace", "."], ".: cannot be written: it is a folder"),
-        (["run", "small.yaml", "--out", "stack.yml"], "stack.yml/small.svg: cannot be written"),
+        (["run", "small.yaml", "--out", "stack.yml"], "stack.yml/small-1.svg: cannot be written"),
         (["test", "small.yaml", "--junit", "stack.yml/x"], "stack.yml/x: cannot be written"),
         (["test", "small.yaml", "--jobs", "0"], "Invalid value for '--jobs'"),
     ],
@@ -257,7 +257,7 @@ def test_the_verdicts_are_there_before_the_figure_is_drawn(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen = []
-    monkeypatch.setattr("swarmsim.plots.save_run_figure", lambda result, path: seen.append(capsys.readouterr().out))
+    monkeypatch.setattr("swarmsim.commands.run._draw", lambda result, path: seen.append(capsys.readouterr().out))
 
     assert cli.main(["run", "small.yaml"]) == 0
 

@@ -1,10 +1,11 @@
-"""Commands of the command line that have a file of their own, and what several of them share.
+"""The commands of the command line, one per file and named after it, and what several of them share.
 
+    option_groups.py    declares a set of options once, for several commands
     stack_options.py    the options for what a stack file lacks: the cluster, variables, later versions
-    survive.py          `swarmsim survive`
-    explore.py          `swarmsim explore`
-    test.py             `swarmsim test`
-    where.py            `--dask`: where the runs of a command go on
+    run_options.py      the options that change a run: `--crash`, `--without`, `--with-component` and so on
+    output.py           prints text and writes files; every output file goes through it
+    progress.py         progress on a terminal
+    where.py            `--jobs` and `--dask`
 
-`swarmsim.cli` has the others, and puts all of them together. Nothing heavy is imported here before a command runs.
+`swarmsim.cli` registers the commands. Nothing heavy is imported here before a command runs.
 """

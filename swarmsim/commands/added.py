@@ -13,17 +13,15 @@ from ..errors import SwarmsimError
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
-Request = Annotated[
-    list[str] | None,
-    typer.Option(metavar="SERVICE@RATE", help="Add a client that sends requests, such as web@50/s."),
-]
-Without = Annotated[
-    list[str] | None, typer.Option(metavar="RULE", help="Disable a rule; `swarmsim list rules` shows them all.")
-]
-Component = Annotated[
-    list[str] | None,
-    typer.Option(metavar="MODULE:CLASS", help="Use a class of yours in the place of SwarmKit's, such as mine:BinPack."),
-]
+REQUEST = typer.Option(metavar="SERVICE@RATE", help="Add a client that sends requests, such as web@50/s.")
+WITHOUT = typer.Option(metavar="RULE", help="Disable a rule; `swarmsim list rules` shows them all.")
+COMPONENT = typer.Option(
+    metavar="MODULE:CLASS", help="Use a class of yours in the place of SwarmKit's, such as mine:BinPack."
+)
+
+Request = Annotated[list[str] | None, REQUEST]
+Without = Annotated[list[str] | None, WITHOUT]
+Component = Annotated[list[str] | None, COMPONENT]
 
 
 class Added(NamedTuple):

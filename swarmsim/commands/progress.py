@@ -32,6 +32,24 @@ def progress_bar() -> Iterator[Callable[[int, int], None]]:
 
 
 @contextmanager
+def progress_line() -> Iterator[Callable[[str], None]]:
+    """Yields a function that shows a line of text in the place of the previous one, on a terminal only."""
+    is_shown = False
+
+    def show(text: str) -> None:
+        nonlocal is_shown
+        if sys.stderr.isatty():
+            is_shown = True
+            print(f"\r\033[K{text}", end="", file=sys.stderr, flush=True)
+
+    try:
+        yield show
+    finally:
+        if is_shown:
+            show("")
+
+
+@contextmanager
 def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | None]:
     """Gives who hears the events of one run; `duration` in microseconds, None: not known."""
     if not sys.stderr.isatty():
@@ -43,21 +61,19 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
         nonlocal at
         at = recorded.at
 
-    def show() -> None:
+    def tick(show: Callable[[str], None]) -> None:
         of = "" if duration is None else f" of {duration / 1e6:.0f} s"
         while not over.wait(AFTER):
-            took = time.perf_counter() - started
-            print(f"\r\033[K{at / 1e6:.1f} s{of} simulated in {took:.0f} s", end="", file=sys.stderr, flush=True)
+            show(f"{at / 1e6:.1f} s{of} simulated in {time.perf_counter() - started:.0f} s")
 
-    thread = threading.Thread(target=show, daemon=True)
-    thread.start()
-    try:
-        yield hear
-    finally:
-        over.set()
-        thread.join()
-        if time.perf_counter() - started > AFTER:
-            print("\r\033[K", end="", file=sys.stderr, flush=True)
+    with progress_line() as show:
+        thread = threading.Thread(target=tick, args=(show,), daemon=True)
+        thread.start()
+        try:
+            yield hear
+        finally:
+            over.set()
+            thread.join()
 
 
-__all__ = ["progress_bar", "run_progress"]
+__all__ = ["progress_bar", "progress_line", "run_progress"]

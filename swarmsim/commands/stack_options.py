@@ -1,7 +1,7 @@
-"""Options for what a stack file lacks: `run`, `survive` and `validate` take the same ones (docs/running.md).
+"""Options for what a stack file lacks. Every command that takes a stack file takes all of them (docs/stacks.md).
 
-The types (`Managers`, `Labels` …) are those of the commands' parameters. `StackOptions` holds what was given, turns it
-into the words of a scenario, and back into the options that repeat the run.
+`StackOptions` declares them (see `option_groups.py`), loads a stack file with them, and prints them again for the
+command that repeats the run.
 """
 
 from __future__ import annotations
@@ -18,24 +18,9 @@ from ..errors import SwarmsimError
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
-Managers = Annotated[
-    str | None,
-    typer.Option(metavar="N|NAMES", help="Managers for a stack file: a number, or names such as m1,m2,m3."),
-]
-Workers = Annotated[
-    str | None, typer.Option(metavar="N|NAMES", help="Workers for a stack file: a number, or names such as nas,w2.")
-]
-Labels = Annotated[
-    list[str] | None,
-    typer.Option(metavar="NODES:KEY=VALUE", help="Label nodes for a stack file, such as w1..w2:zone=a."),
-]
-Node = Annotated[
-    list[str] | None,
-    typer.Option(metavar="NODES:KEY=VALUE", help="Describe nodes for a stack file, such as w1:memory=32GiB."),
-]
 Nodes = Annotated[
     str | None,
-    typer.Option(metavar="FILE", help="The real nodes: `docker node inspect` of them all, or a `cluster:`."),
+    typer.Option(metavar="FILE", help="The real nodes: the output of `docker node inspect`, or a `cluster:` section."),
 ]
 Env = Annotated[
     list[str] | None,
@@ -45,30 +30,53 @@ EnvFile = Annotated[
     list[str] | None, typer.Option(metavar="FILE", help="Set variables of a stack file from a file such as .env.")
 ]
 StandIn = Annotated[bool, typer.Option("--stand-in", help="Treat missing env, secret and config files as empty.")]
-Over = Annotated[
-    list[str] | None, typer.Option("-c", "--over", metavar="FILE", help="Merge another stack file over the first.")
-]
-Stack = Annotated[
-    str, typer.Option(metavar="NAME", help="Name of the stack; default: the stack file's name without its ending.")
-]
 
 
 @dataclass(frozen=True)
 class StackOptions:
-    """What was given for a stack file; a field that is empty was not."""
+    """The options given for a stack file. An empty field was not given."""
 
-    managers: str | None = None
-    workers: str | None = None
-    label: tuple[str, ...] = ()
-    node: tuple[str, ...] = ()
-    nodes: str | None = None
-    env: tuple[str, ...] = ()
-    env_file: tuple[str, ...] = ()
-    stand_in: bool = False
-    over: tuple[str, ...] = ()
-    stack: str = ""
-    deploy: tuple[str, ...] = ()
-    prune: bool = False
+    managers: Annotated[
+        str | None,
+        typer.Option(metavar="N|NAMES", help="Managers for a stack file: a number, or names such as m1,m2,m3."),
+    ] = None
+    workers: Annotated[
+        str | None, typer.Option(metavar="N|NAMES", help="Workers for a stack file: a number, or names such as nas,w2.")
+    ] = None
+    label: Annotated[
+        tuple[str, ...],
+        typer.Option(metavar="NODES:KEY=VALUE", help="Label nodes for a stack file, such as w1..w2:zone=a."),
+    ] = ()
+    node: Annotated[
+        tuple[str, ...],
+        typer.Option(metavar="NODES:KEY=VALUE", help="Describe nodes for a stack file, such as w1:memory=32GiB."),
+    ] = ()
+    nodes: Annotated[
+        str | None,
+        typer.Option(metavar="FILE", help="The real nodes: output of `docker node inspect`, or a `cluster:` section."),
+    ] = None
+    env: Annotated[
+        tuple[str, ...],
+        typer.Option(metavar="NAME=VALUE", help="Set a variable of a stack file; the shell's are never used."),
+    ] = ()
+    env_file: Annotated[
+        tuple[str, ...], typer.Option(metavar="FILE", help="Set variables of a stack file from a file such as .env.")
+    ] = ()
+    stand_in: Annotated[
+        bool, typer.Option("--stand-in", help="Treat missing env, secret and config files as empty.")
+    ] = False
+    over: Annotated[
+        tuple[str, ...], typer.Option("-c", "--over", metavar="FILE", help="Merge another stack file over the first.")
+    ] = ()
+    stack: Annotated[
+        str, typer.Option(metavar="NAME", help="Name of the stack; default: the file's name without its extension.")
+    ] = ""
+    deploy: Annotated[
+        tuple[str, ...], typer.Option(metavar="FILE@AT", help="Redeploy the stack, such as shop.v2.yml@30s.")
+    ] = ()
+    prune: Annotated[
+        bool, typer.Option("--prune", help="On redeploy, remove services that are no longer in the file.")
+    ] = False
 
     @classmethod
     def of(cls, **given: Any) -> StackOptions:

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from ..errors import SwarmsimError
-from . import stack_options as options
 from .added import Added, Request
+from .option_groups import with_option_groups
 from .output import room_for, say, write
 from .progress import progress_bar
 from .seeds import parse_seeds
@@ -26,8 +26,10 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
+@with_option_groups
 def survive(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A stack file; - reads the standard input.")],
+    given: StackOptions,
     within: Annotated[
         str | None,
         typer.Option(metavar="TIME", help="How long a service may be short, such as 30s; default: any time."),
@@ -37,16 +39,6 @@ def survive(
         list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
     ] = None,
     request: Request = None,
-    managers: options.Managers = None,
-    workers: options.Workers = None,
-    label: options.Labels = None,
-    node: options.Node = None,
-    nodes: options.Nodes = None,
-    env: options.Env = None,
-    env_file: options.EnvFile = None,
-    stand_in: options.StandIn = False,
-    over: options.Over = None,
-    stack: options.Stack = "",
     junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
     json_: Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the results as JSON.")] = None,
     jobs: Jobs = None,
@@ -61,18 +53,14 @@ def survive(
 
     started = time.perf_counter()
     called, file = file, found(file)
-    room_for(junit, json_)
     wanted = parse_seeds(seeds)
     limit = parse_time("--within", within)
     if not is_stack(file):
         raise SwarmsimError(f"{file}: no stack file; `survive` tries its own failures, and `run` those of a scenario")
-    given = StackOptions.of(
-        managers=managers, workers=workers, label=label, node=node, nodes=nodes, env=env, env_file=env_file,
-        stand_in=stand_in, over=over, stack=stack,
-    )  # fmt: skip
     more = Added([], request or [], [])
     again = [*more.options(), *given.again()]
     scenario = given.load(file, more.entries())
+    room_for(junit, json_)
     tried = chosen(scenario, failure) if failure else failures(scenario)
     first = run_patiently(scenario, wanted[0])
     say("\n".join(_head(scenario, first, len(tried), wanted)))

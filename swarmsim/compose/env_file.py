@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from ..errors import Problem, ScenarioError
+from ..files import note_input
 
 #: More than this neither the client nor the manager would take.
 MAX_BYTES = 1 << 20
@@ -19,6 +20,7 @@ WRITE_INSTEAD = "write the path of a file that exists, or stack: {stand_in: true
 
 def read_side_file(path: Path) -> bytes:
     """The bytes of a file that a stack names; raises `ValueError` in Docker's words."""
+    note_input(path)
     try:
         if path.is_dir():
             raise ValueError(f"read {path}: is a directory")

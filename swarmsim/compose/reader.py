@@ -42,6 +42,7 @@ from ruamel.yaml.events import (
 from ruamel.yaml.scanner import Scanner
 
 from ..errors import Problem, ScenarioError
+from ..files import note_input
 from .slips import explained
 
 KeyPath = tuple[Any, ...]
@@ -551,6 +552,7 @@ def read_text(file: str) -> str:
     def fail(text: str, line: int = 0) -> NoReturn:
         raise ScenarioError([Problem(file, line, text)])
 
+    note_input(file)
     try:
         path = Path(file)
         if file == STANDARD_INPUT:

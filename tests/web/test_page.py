@@ -192,5 +192,5 @@ def test_a_trace_is_not_overwritten_by_its_page(tmp_path: Path, capsys: pytest.C
     code = cli.main(["replay", str(trace), "--html", str(trace)])
 
     assert code == 2
-    assert "is the trace itself; write --html and another name" in capsys.readouterr().err
+    assert "is an input of this command and is not overwritten" in capsys.readouterr().err
     assert trace.read_text().startswith("{")

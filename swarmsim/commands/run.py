@@ -1,0 +1,113 @@
+"""`swarmsim run`: one run of a scenario or a stack file (docs/running.md)."""
+
+from __future__ import annotations
+
+import io
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from ..errors import SwarmsimError
+from .option_groups import with_option_groups
+from .output import file_name, room_for, say, write
+from .progress import run_progress
+from .run_options import RunOptions
+from .seeds import Seed
+from .stack_options import StackOptions
+
+if TYPE_CHECKING:
+    from ..runner.result import Result
+
+
+@with_option_groups
+def run(
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
+    changes: RunOptions,
+    given: StackOptions,
+    seed: Seed = None,
+    out: Annotated[str, typer.Option(metavar="DIR", help="Folder for the figure; '' for none.")] = "out",
+    record: Annotated[
+        str | None, typer.Option(metavar="FILE", help="Write the store's changes, as in recordings of a real cluster.")
+    ] = None,
+    trace: Annotated[str | None, typer.Option(metavar="FILE", help="Write every event as a JSON line.")] = None,
+    html: Annotated[
+        str | None, typer.Option(metavar="FILE", help="Write the run as a page to click through in a browser.")
+    ] = None,
+    quiet: Annotated[
+        bool, typer.Option("--quiet", "-q", help="Print only verdicts that are not PASS, and the last lines.")
+    ] = False,
+    why: Annotated[
+        list[str] | None,
+        typer.Option(metavar="WHAT", help="First explain a task's placement (web.3, or an id), or a node's state."),
+    ] = None,
+) -> int:
+    """Run a scenario or a stack file, and report what happened."""
+    scenario = changes.load(file, given)
+    seed = scenario.seed if seed is None else seed
+    out = "" if quiet and out == "out" else out
+    figure = str(Path(out) / f"{file_name(scenario.name)}-{seed}.svg") if out else None
+    room_for(trace, record, html, figure)
+    from ..runner.run import run as run_scenario
+
+    with run_progress(scenario.duration) as hear:
+        result = run_scenario(scenario, seed, hear=hear)
+    if trace is not None:
+        write(trace, (line + "\n" for line in result.trace.lines()))
+    if record is not None:
+        from ..report import recording
+
+        write(record, (line + "\n" for line in recording.lines(result.trace, scenario.name)))
+    if html is not None:
+        write(html, [result.html()])
+    _say_why(result, why or [])
+    _report(result, figure, quiet)
+    return result.exit_code
+
+
+def _say_why(result: Result, subjects: list[str]) -> None:
+    from ..report.causes import causes
+    from ..report.why import full_name, why
+
+    names = {life.last.name: None for life in result.history.tasks.by_id.values()}
+    for given in subjects:
+        if given in result.history.nodes.by_name:
+            say("\n".join((*causes(result.history, result.verdicts, given), "")))
+            continue
+        task = full_name(result.history, result.scenario.stack.name, given)
+        if task not in names and not any(id.startswith(task) for id in result.history.tasks.by_id):
+            from ..scenario.words import did_you_mean, listed
+
+            close = did_you_mean(task, names)
+            instead = (
+                f"did you mean `{close}`?" if close else f"there are {listed(list(names))}" if names else "none ran"
+            )
+            raise SwarmsimError(f"--why: there is no task `{given}` in this run; {instead}")
+        say(f"{why(result.trace, task)}\n")
+
+
+def _report(result: Result, figure: str | None, quiet: bool) -> None:
+    """Drawing takes longer than the run: whoever waits for the verdicts has them before it."""
+    from ..report import page as report
+
+    try:
+        report.print_run(result, quiet=quiet, figure=figure)
+        sys.stdout.flush()
+    finally:  # also where nobody reads the output to its end
+        if figure:
+            _draw(result, figure)
+
+
+def _draw(result: Result, path: str) -> None:
+    from matplotlib import artist
+
+    # For the help of each of its classes matplotlib lists all properties: half the time of its import.
+    listed, artist.kwdoc = artist.kwdoc, lambda artist: ""
+    try:
+        from .. import plots
+    finally:
+        artist.kwdoc = listed
+    picture = io.BytesIO()
+    plots.save_run_figure(result).savefig(picture, format="svg")
+    write(path, [picture.getvalue()])

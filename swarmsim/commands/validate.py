@@ -1,0 +1,50 @@
+"""`swarmsim validate`: check files without running them."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from ..errors import SwarmsimError
+from .option_groups import with_option_groups
+from .output import say
+from .stack_options import StackOptions
+
+if TYPE_CHECKING:
+    from ..scenario.loader import Scenario
+
+
+@with_option_groups
+def validate(
+    files: Annotated[list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders of them.")],
+    given: StackOptions,
+) -> int:
+    """Check files without running them, and report all mistakes."""
+    from ..explore import suite
+
+    scenarios, stacks = suite.collect(files)
+    if not scenarios and not stacks:
+        raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
+    bad = 0
+    for file in [*scenarios, *stacks]:
+        try:
+            scenario = given.read(file)
+        except SwarmsimError as error:
+            say(error, file=sys.stderr)
+            bad += 1
+            continue
+        for warning in scenario.warnings:
+            say(f"{file}: warning: {warning}")
+        say(f"{file}: OK, {_said(scenario)}" + (" (a stack file)" if file in stacks else ""))
+    return suite.MISTAKE if bad else 0
+
+
+def _said(scenario: Scenario) -> str:
+    from ..scenario.words import count_of
+
+    nodes = f"{count_of(len(scenario.managers), 'manager')}, {count_of(len(scenario.workers), 'worker')}"
+    many = len(scenario.timeline)
+    entries = f"{many} entr{'y' if many == 1 else 'ies'}, {count_of(len(scenario.expect), 'expectation')}"
+    return f"{nodes}, {count_of(len(scenario.services), 'service')}, {entries}"
