@@ -28,7 +28,7 @@ from ..scenario.moments import STEADY, Moment
 from ..scenario.schema import Entry
 from ..scenario.selectors import NODE_OF_EVENT
 from ..sim import rng
-from ..sim.clock import Clock
+from ..sim.clock import Clock, trigger
 from ..trace.events import DrawMade, EntryNotFired
 from ..workload.base import Book, Order, Step
 from ..workload.create import Create, CreateObject
@@ -45,13 +45,6 @@ Life = Generator[simpy.Event, Any, None]
 # Priorities within a microsecond; SimPy's are 0 and 1. An anchor that came wakes those who wait for it at once.
 ANCHOR, END, BEGIN = -3_000_000, -2_000_000, -1_000_000
 LATE = 9  # after all else of the microsecond
-
-
-def trigger(env: Clock, event: simpy.Event, priority: int, delay: Micros = 0, value: Any = None) -> None:
-    """Let `event` happen at that priority; `Event.succeed` knows only SimPy's own."""
-    event._ok = True
-    event._value = value
-    env.schedule(event, priority, delay)  # type: ignore[arg-type]
 
 
 class Fate:

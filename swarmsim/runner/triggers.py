@@ -14,8 +14,9 @@ from ..api.values import Micros
 from ..checks import Binding, holds_now
 from ..history import History
 from ..scenario.schema import Entry, EventAwaited, Expectation
+from ..sim.clock import trigger
 from ..trace.recorder import Recorded, plain
-from .timeline import LATE, trigger
+from .timeline import LATE
 
 if TYPE_CHECKING:
     from ..cluster import Cluster

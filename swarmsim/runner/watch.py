@@ -13,9 +13,10 @@ import simpy
 
 from ..api.states import NodeState, UpdateState
 from ..api.values import Micros, format_duration
+from ..sim.clock import trigger
 from ..trace.events import NodeChanged, ServiceChanged, SteadyReached
 from ..trace.recorder import Recorded
-from .timeline import LATE, Timeline, trigger
+from .timeline import LATE, Timeline
 
 if TYPE_CHECKING:
     from ..checks import Bound, ConvergenceWatch

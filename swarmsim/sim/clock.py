@@ -4,17 +4,19 @@ SimPy keeps integers as long as all delays are; this class only says so to the t
 
 Most events of a run are packets that arrive and timers that ring. They are `Happening`s: they tell what happened
 themselves, and cost one small object where a SimPy timeout with its value costs several.
+
+This is the only file that uses SimPy's private attributes, which is why `pyproject.toml` limits SimPy's version.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from heapq import heappush
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 import simpy
-from simpy.events import NORMAL
+from simpy.events import NORMAL, PENDING
 
 from ..api.values import Micros
 
@@ -25,6 +27,7 @@ class Happening:
     __slots__ = ("callbacks",)
     callbacks: list[Callable[[Any], None]] | None
     _ok = True
+    _value = None
 
 
 class Clock(simpy.Environment):
@@ -49,3 +52,72 @@ class Clock(simpy.Environment):
         return number
 
     _asked = 0
+
+
+def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
+    """Trigger an event and run its callbacks now, inside the current event, instead of scheduling another."""
+    event._ok = True
+    event._value = value
+    event.cause = cause  # type: ignore[attr-defined]
+    callbacks, event.callbacks = event.callbacks, None  # type: ignore[assignment]
+    for callback in callbacks:
+        callback(event)
+
+
+def trigger(env: Clock, event: simpy.Event, priority: int, delay: Micros = 0, value: Any = None) -> None:
+    """Schedule `event` with that priority. `Event.succeed` always uses SimPy's normal priority."""
+    event._ok = True
+    event._value = value
+    env.schedule(event, priority, delay)  # type: ignore[arg-type]
+
+
+class Wakeup(simpy.Event):
+    """An event that one process can wait for again and again. It never enters SimPy's queue."""
+
+    _ok = True
+
+    def wake(self) -> None:
+        """Resume the process within the current event, if it is waiting."""
+        if self.callbacks:
+            self.callbacks.pop()(self)
+
+
+_START = Happening()
+_resume = simpy.Process._resume
+
+
+class ImmediateProcess(simpy.Process):
+    """A named SimPy process that starts, and is interrupted, within the current event.
+
+    A plain process does both through an event of its own, so other events of the same microsecond could come between a
+    packet's arrival and its handling. Because this one can be resumed while another process is active, it restores
+    `env.active_process` afterwards. An exception that escapes from it is raised at once, with its own traceback.
+    """
+
+    def __init__(self, env: Clock, generator: Generator[simpy.Event, Any, None], name: str) -> None:
+        self.env = env
+        self.callbacks = []
+        generator.__name__ = name  # type: ignore[attr-defined]  # what `Process.name` and `repr` show
+        self._generator = generator
+
+    def start(self) -> None:
+        """Run the generator up to its first `yield`."""
+        self._resume(_START)  # type: ignore[arg-type]
+
+    def interrupt(self, cause: Any = None) -> None:
+        """Raise `simpy.Interrupt` in the generator, which must then end. Does nothing while the generator runs."""
+        if not self._generator.gi_running:  # type: ignore[attr-defined]
+            interruption = simpy.Event(self.env)
+            interruption._ok, interruption._value = False, simpy.Interrupt(cause)
+            self._resume(interruption)
+
+    def _resume(self, event: simpy.Event) -> None:
+        if self._value is not PENDING:
+            return  # it was interrupted while it waited for this event
+        env = self.env
+        outer = env._active_proc
+        _resume(self, event)
+        env._active_proc = outer
+        if self._value is not PENDING and not self._ok:
+            self._defused = True
+            raise self._value  # type: ignore[misc]

@@ -113,8 +113,8 @@ class Disk:
         timeout.callbacks.append(self._synced)
         timeout.callbacks.append(partial(_returned, event))
 
-    def _synced(self, event: simpy.Event) -> None:
-        pending = event._value
+    def _synced(self, event: Any) -> None:
+        pending = event.value
         if any(other is pending for other in self._unsynced):
             self._settle(pending)
         # Else a later fsync took it along, or a crash came first and decided what became of it.

@@ -1,8 +1,11 @@
 """Drivers: the one place where machines meet SimPy.
 
-A driver owns one machine: it hands it its stimuli and performs its effects. A stimulus that reaches an idle machine is
-served inside the delivery's own event. A handler that must wait is resumed by a callback of what it waits for, and the
-inbox stays closed until the main one has ended. Handlers begun with `start` are carried beside it.
+A driver owns one machine and runs it as a SimPy process named after its address, such as `m1/scheduler`. The process
+(`Driver._run`) takes a stimulus from the inbox, calls the machine's handler, and waits for each effect that the handler
+yields. The inbox stays closed until that handler has ended. A handler begun with `out.start` gets a process of its own,
+such as `w1/agent/_run`, and the inbox stays open. A crash interrupts all of them.
+
+An idle process is woken within the event that delivers the stimulus (see `clock.ImmediateProcess`).
 """
 
 from __future__ import annotations
@@ -32,7 +35,7 @@ from ..machine import (
     Transport,
 )
 from . import rng
-from .clock import Happening
+from .clock import Happening, ImmediateProcess, Wakeup, fire
 from .network import CALL, MESSAGE, Packet, port_of
 
 if TYPE_CHECKING:
@@ -45,27 +48,18 @@ class Failure(NamedTuple):
     error: Exception
 
 
-def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
-    """Trigger an event and run its callbacks now, inside the current event, instead of scheduling another."""
-    event._ok = True
-    event._value = value
-    event.cause = cause  # type: ignore[attr-defined]
-    callbacks, event.callbacks = event.callbacks, None  # type: ignore[assignment]
-    for callback in callbacks:
-        callback(event)
-
-
 Performer = Callable[["Driver", Any], simpy.Event]
+Steps = Generator[simpy.Event, Any, None]
 Timer = tuple[Micros, int, str | None, Micros]  # when, cause, awaits, set at
 
 
 class Driver:
-    """Owns one machine: its inbox, its timers, its waiting handlers."""
+    """Owns one machine: its SimPy process, its inbox and its timers."""
 
     __slots__ = (
-        "_beside", "_calls", "_heap", "_main", "_order", "_pending", "_ringing", "_rung", "_scheduled", "_timers",
-        "address", "busy", "env", "host", "inbox", "machine", "name", "on_call", "on_message", "out", "paused",
-        "stopped",
+        "_beside", "_calls", "_heap", "_order", "_pending", "_ringing", "_rung", "_scheduled", "_timers",
+        "_wakeup", "address", "busy", "env", "host", "inbox", "machine", "name", "on_call", "on_message", "out",
+        "paused", "process", "stopped",
     )  # fmt: skip
 
     def __init__(self, host: Host, name: str, machine: Machine) -> None:
@@ -81,8 +75,8 @@ class Driver:
         self.busy = False
         self.stopped = False
         self.paused: list[tuple[simpy.Event, Any]] | None = None  # who waits for its process to go on, with what
-        self._main: _Waiting | None = None
-        self._beside: dict[_Beside, None] = {}
+        self._wakeup = Wakeup(self.env)  # what the process waits for while it has nothing to handle
+        self._beside: dict[Generator[Any, Any, Any], ImmediateProcess] = {}  # handlers begun with `out.start`
         self._calls: dict[int, tuple[simpy.Event, str]] = {}
         self._timers: dict[Any, Timer] = {}
         self._rung: dict[Any, Timer] = {}  # rang while the inbox was closed
@@ -91,33 +85,71 @@ class Driver:
         self._order = count()
         self._pending: list[Micros] = []  # SimPy timeouts under way, the next one last
         self._ringing: list[Callable[[Any], None]] = [self._ring]  # the callbacks of all timers
+        self.process = ImmediateProcess(self.env, self._run(), f"{host.name}/{name}")
+        self.process.start()
+
+    # -- the SimPy processes --
+    def _run(self) -> Steps:
+        """The machine's process: handle one stimulus after the other, until the machine is stopped."""
+        env, inbox, out = self.env, self.inbox, self.out
+        while not self.stopped:
+            if not inbox:
+                try:
+                    yield self._wakeup
+                except simpy.Interrupt:
+                    return
+            stimulus, args, out.cause = inbox.popleft()
+            out.now = env.now
+            try:
+                handler = stimulus(*args, out)
+            except Panic as panic:
+                self.host.panic(panic, out.cause)
+                continue
+            if handler is not None:
+                self.busy = True
+                yield from self._wait_for_effects(handler, beside=False)
+                self.busy = self.stopped
+
+    def _wait_for_effects(self, handler: Generator[Any, Any, Any], beside: bool) -> Steps:
+        """Run a handler to its end: perform each effect that it yields, and resume it with the result."""
+        out = self.out
+        event = self.advance(handler, None)
+        cause = out.cause
+        while event is not None and not self.stopped:
+            try:
+                result = yield event
+            except simpy.Interrupt:
+                break
+            outer, out.cause = out.cause, getattr(event, "cause", 0) or cause
+            event = self.advance(handler, result)
+            cause = out.cause
+            if beside:
+                out.cause = outer  # its chain of causes is its own
+        handler.close()
+        self._beside.pop(handler, None)
+
+    def beside(self, handler: Generator[Any, Any, Any]) -> None:
+        """Run `handler` in a process of its own."""
+        cause = self.out.cause
+        name = f"{self.process.name}/{handler.__name__}"  # type: ignore[attr-defined]
+        process = ImmediateProcess(self.env, self._wait_for_effects(handler, beside=True), name)
+        process.start()
+        if process.is_alive:
+            self._beside[handler] = process
+        self.out.cause = cause
 
     # -- stimuli --
     def serve(self, stimulus: Callable[..., Handler], args: tuple[Any, ...], cause: int) -> None:
-        """Hand a stimulus to the machine, now or when its main handler has ended."""
-        if self.busy:
-            self.inbox.append((stimulus, args, cause))
-            return
-        out = self.out
-        out.now = self.env.now
-        out.cause = cause
-        try:
-            handler = stimulus(*args, out)
-        except Panic as panic:
-            self.host.panic(panic, out.cause)
-            return
-        if handler is not None:
-            event = self.advance(handler, None)
-            if event is not None:
-                self.busy = True
-                self._main = _Waiting(self, handler, out.cause)
-                self._main.wait(event)
+        """Put a stimulus into the inbox, and wake the process if it is idle."""
+        self.inbox.append((stimulus, args, cause))
+        if not self.busy:
+            self._wakeup.wake()
 
     def open(self) -> None:
-        """No handler closes the inbox any more: serve what arrived meanwhile."""
-        self.busy = self.stopped  # by its own handler
-        while self.inbox and not self.busy:
-            self.serve(*self.inbox.popleft())
+        """Open the inbox of an idle machine that was frozen, and serve what arrived meanwhile."""
+        self.busy = self.stopped
+        if self.inbox and not self.busy:
+            self._wakeup.wake()
 
     def advance(self, handler: Generator[Any, Any, Any], value: Any) -> simpy.Event | None:
         """Resume a handler until it waits again: the event it waits for, or None at its end."""
@@ -142,15 +174,6 @@ class Driver:
         except Panic as panic:  # of a machine that the performer belongs to
             self.host.panic(panic, self.out.cause)
             return None
-
-    def beside(self, handler: Generator[Any, Any, Any]) -> None:
-        cause = self.out.cause
-        event = self.advance(handler, None)
-        if event is not None:
-            waiting = _Beside(self, handler, self.out.cause)
-            self._beside[waiting] = None
-            waiting.wait(event)
-        self.out.cause = cause
 
     def lost(self, node: str, cause: int) -> None:
         """Calls to `node` fail at once; then the machine is told."""
@@ -263,74 +286,15 @@ class Driver:
             going_on.succeed(value)
 
     def stop(self) -> None:
-        """No more stimuli, no more effects; what waits is closed where it stands."""
+        """End the machine's processes. Handlers that wait are closed."""
         self.stopped = True
         self.busy = True  # nothing is served any more
         self.inbox.clear()
         self._timers.clear()
         self._rung.clear()
         self._calls.clear()
-        if self._main is not None:
-            _close(self._main.handler)
-        for waiting in self._beside:
-            _close(waiting.handler)
-        self._beside.clear()
-
-
-def _close(handler: Generator[Any, Any, Any]) -> None:
-    # A handler may halt its own machine; it is running, so it ends by itself.
-    if not handler.gi_running:  # type: ignore[attr-defined]
-        handler.close()
-
-
-class _Waiting:
-    """The main handler while it waits, resumed by callbacks of what it waits for."""
-
-    __slots__ = ("cause", "driver", "handler")
-
-    def __init__(self, driver: Driver, handler: Generator[Any, Any, Any], cause: int) -> None:
-        self.driver = driver
-        self.handler = handler
-        self.cause = cause
-
-    def wait(self, event: simpy.Event | None) -> None:
-        """Until the handler waits for something that is still to come, or has ended."""
-        while event is not None:
-            if not event.processed:
-                event.callbacks.append(self._resume)
-                return
-            event = self._go_on(event)  # it has fired already
-        self._end()
-
-    def _resume(self, event: simpy.Event) -> None:
-        if not self.driver.stopped:
-            self.wait(self._go_on(event))
-
-    def _go_on(self, event: simpy.Event) -> simpy.Event | None:
-        out = self.driver.out
-        out.cause = getattr(event, "cause", 0) or self.cause
-        following = self.driver.advance(self.handler, event._value)
-        self.cause = out.cause
-        return following
-
-    def _end(self) -> None:
-        self.driver._main = None
-        self.driver.open()
-
-
-class _Beside(_Waiting):
-    """A handler that waits beside the others: the inbox stays open, and its cause is its own."""
-
-    __slots__ = ()
-
-    def _go_on(self, event: simpy.Event) -> simpy.Event | None:
-        before = self.driver.out.cause
-        following = super()._go_on(event)
-        self.driver.out.cause = before
-        return following
-
-    def _end(self) -> None:
-        self.driver._beside.pop(self, None)
+        for process in (self.process, *self._beside.values()):
+            process.interrupt()  # a handler that stops its own machine runs on to its next `yield`
 
 
 class DriverOutbox(Outbox):
@@ -444,4 +408,4 @@ def _request(driver: Driver, effect: Request) -> simpy.Event:
 #: Which every host performs; others are registered by the node's body.
 EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, Request: _request}
 
-__all__ = ["EFFECTS", "Driver", "Failure", "Performer", "fire", "performer"]
+__all__ = ["EFFECTS", "Driver", "Failure", "Performer", "performer"]

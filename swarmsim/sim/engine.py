@@ -40,7 +40,8 @@ from ..trace.events import (
     TagFollowed,
 )
 from . import rng
-from .driver import Driver, Failure, fire
+from .clock import fire
+from .driver import Driver, Failure
 from .host import Host
 from .registry import PATIENCE, Registry, kept_as
 from .storage import COMMANDS, Storage, driver_of
@@ -201,9 +202,9 @@ class Engine:
         timeout.callbacks.append(self._pulled)
         return pull
 
-    def _pulled(self, event: simpy.Event) -> None:
+    def _pulled(self, event: Any) -> None:
         pull: Pull
-        image, pull, cause = event._value
+        image, pull, cause = event.value
         if self._pulling.get(image) is not pull:
             return  # it was given up, or the host went off meanwhile: it begins again
         del self._pulling[image]
@@ -241,9 +242,9 @@ class Engine:
         timeout.callbacks.append(self._started)
         return done
 
-    def _started(self, event: simpy.Event) -> None:
+    def _started(self, event: Any) -> None:
         container: Container
-        container, done, life, cause = event._value
+        container, done, life, cause = event.value
         if life != self._life or self.containers.get(container.task) is not container:
             return
         if container.stopping:  # it was told to stop before it ran
@@ -295,9 +296,9 @@ class Engine:
             timeout = simpy.Timeout(self.env, verdict.after, (container, self._life, verdict.health, cause))
             timeout.callbacks.append(self._judged)
 
-    def _judged(self, event: simpy.Event) -> None:
+    def _judged(self, event: Any) -> None:
         container: Container
-        container, life, health, cause = event._value
+        container, life, health, cause = event.value
         if container.running and life == self._life:  # it is the engine that probes
             container.health = health
             self._tell_watchers(container, self._tell_health(container, cause))
@@ -324,8 +325,8 @@ class Engine:
         container.watchers.append(done)
         return done
 
-    def _ran_out(self, event: simpy.Event) -> None:
-        container, code, cause = event._value
+    def _ran_out(self, event: Any) -> None:
+        container, code, cause = event.value
         if container.running:
             self._end(container, code, "exited", cause)
 
@@ -374,10 +375,10 @@ class Engine:
         """Let `done` happen with the exit code when the container ends."""
         if container.ended is None:
             container.ended = simpy.Event(self.env)
-        container.ended.callbacks.append(lambda e: fire(done, e._value, e.cause))
+        container.ended.callbacks.append(lambda e: fire(done, e.value, e.cause))
 
-    def _stopped(self, event: simpy.Event) -> None:
-        container, code, life, cause = event._value
+    def _stopped(self, event: Any) -> None:
+        container, code, life, cause = event.value
         if container.running and life in (None, self._life):
             self._end(container, code, "stopped", cause)
 

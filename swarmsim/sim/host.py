@@ -22,7 +22,7 @@ from ..machine import (
 from ..trace.events import HostCrashed, HostStarted, ProcessPanicked, WriteTorn
 from ..trace.recorder import Trace, Unheard
 from . import rng
-from .clock import Clock
+from .clock import Clock, trigger
 from .disk import Disk
 from .driver import EFFECTS, Driver, Failure, Performer
 from .network import ANSWER, CALL, MESSAGE, Network, Packet
@@ -235,8 +235,7 @@ class Host:
         seq = self.trace.record(ProcessPanicked(self.name, str(panic), again), self.env.now, cause)
         dying = simpy.Event(self.env)
         dying.callbacks.append(lambda _: self._die(seq, again))
-        dying._ok, dying._value = True, None
-        self.env.schedule(dying, URGENT)  # what is on the stack ends first; nothing else happens before
+        trigger(self.env, dying, URGENT)  # what is on the stack ends first; nothing else happens before
 
     def _start_limit_hit(self) -> bool:
         recent = [at for at in self._starts if self.env.now + RESTART_SEC - at < START_LIMIT_INTERVAL]

@@ -419,7 +419,7 @@ class Network:
         return graph(self)
 
 
-def _lost(event: simpy.Event) -> None:
-    host, node, cause = event._value
+def _lost(event: Any) -> None:
+    host, node, cause = event.value
     if host.up:
         host.lost(node, cause)

@@ -26,7 +26,8 @@ from ..api.csi import (
 from ..api.objects import VolumeInfo
 from ..api.specs import Times, Topology
 from . import rng
-from .driver import Driver, Failure, fire
+from .clock import fire
+from .driver import Driver, Failure
 
 COMMANDS = (MakeVolume, DestroyVolume, ControllerPublish, ControllerUnpublish, NodePublish, NodeUnpublish)
 TOO_LATE = "rpc error: code = DeadlineExceeded desc = context deadline exceeded"

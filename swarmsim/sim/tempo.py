@@ -109,7 +109,7 @@ class Tempo:
         timeout.callbacks.append(self._its_turn)
 
     def _its_turn(self, event: Any) -> None:
-        packet, life = event._value
+        packet, life = event.value
         if life != self._lives:
             return
         if self._stopped:
