@@ -5,7 +5,7 @@
     for v in verdicts: print(v.state, v.name, v.seen, v.line, v.details)
 
     watch = ConvergenceWatch()                    # as a run goes on
-    watch.feed(recorded); watch.converged; watch.reasons()
+    watch.feed(recorded); watch.converged; watch.problems()
     bound = Bound()                               # likewise: `handlers`, then .total, .parts(), .quiet, .last
 
 A check is a *listener*: `handlers` maps a class of events to a method, so the trace is walked once for all of them and
@@ -13,6 +13,7 @@ each event costs a dictionary look-up; `verdict(end)` says in the end what it ca
 the run's `History`, where everything that they can be about is a value over time.
 
     verdict           the words: Verdict, State, Expectation, Entry
+    violation         what is wrong, as data; `slots` and `problems`: what *convergence* tracks and reports
     raft_safety task_transitions timeline convergence   the checks that always run (docs/checks.md)
     secrets_stay nothing_in_clear   those that run where there is a secret, or somebody who listens
     bound leadership  the bound of convergence, part by part; who leads, as *convergence* reads it
@@ -34,12 +35,14 @@ from .binding import Binding, ScenarioLike
 from .bound import Bound
 from .convergence import Convergence, ConvergenceWatch
 from .expectations import evaluate, holds_now
+from .limits import SWARMKIT, Limits
 from .nothing_in_clear import NothingInClear
 from .raft_safety import RaftSafety
 from .secrets_stay import SecretsStay
 from .task_transitions import TaskTransitions
 from .timeline import Timeline
 from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, Entry, Expectation, State, Verdict, listen
+from .violation import Violation, violation
 
 #: The checks that always run, in the order in which reports name them.
 CHECKS: tuple[type[Any], ...] = (
@@ -52,11 +55,13 @@ CHECKS: tuple[type[Any], ...] = (
 )
 
 
-def judge(scenario: ScenarioLike, trace: Trace, history: History | None = None) -> list[Verdict]:
+def judge(
+    scenario: ScenarioLike, trace: Trace, history: History | None = None, limits: Limits = SWARMKIT
+) -> list[Verdict]:
     """Everything that a scenario's run must satisfy: its expectations in file order, then the checks."""
     history = History(trace) if history is None else history
     binding = Binding(scenario, history)
-    return _verdicts(binding.expectations(), binding.entries(), history)
+    return _verdicts(binding.expectations(), binding.entries(), history, limits)
 
 
 def verdicts_of(trace: Trace, expectations: Sequence[Expectation] = (), entries: Sequence[Entry] = ()) -> list[Verdict]:
@@ -76,8 +81,10 @@ def walk(trace: Iterable[Recorded], listeners: list[Any]) -> int:
     return end
 
 
-def _verdicts(expectations: Sequence[Expectation], entries: Sequence[Entry], history: History) -> list[Verdict]:
-    needs = {Timeline: (entries,), NothingInClear: (history,)}
+def _verdicts(
+    expectations: Sequence[Expectation], entries: Sequence[Entry], history: History, limits: Limits = SWARMKIT
+) -> list[Verdict]:
+    needs = {Convergence: (None, limits), Timeline: (entries,), NothingInClear: (history,)}
     checks = [check(*needs.get(check, ())) for check in CHECKS]
     for check in checks:
         if isinstance(check, Convergence):
@@ -102,7 +109,8 @@ def _violates(e: Expectation, verdict: Verdict) -> Verdict:
         return Verdict(e.text, PASS, verdict.seen, e.line)
     if verdict.state is PASS:
         held = "nothing violated it" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
-        return Verdict(e.text, FAIL, held, e.line)
+        found = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=held)
+        return Verdict(e.text, FAIL, held, e.line, violations=(found,))
     return Verdict(e.text, UNKNOWN, verdict.seen, e.line)
 
 
@@ -133,6 +141,7 @@ __all__ = [
     "TaskTransitions",
     "Timeline",
     "Verdict",
+    "Violation",
     "holds_now",
     "judge",
     "verdicts_of",

@@ -17,12 +17,14 @@ from ..trace.events import (
     HostsReady,
     NodeChanged,
     NodeLeft,
+    RestartScheduled,
     ServiceChanged,
     StepAnswered,
     StepSent,
     SwarmReady,
 )
 from ..trace.recorder import Recorded
+from .limits import LONGEST_WAIT, SWARMKIT, Limits
 from .verdict import Handlers
 
 SECOND: Micros = 1_000_000
@@ -38,7 +40,9 @@ MAX_RENEWAL: Micros = 3_600 * SECOND
 class Bound:
     """Hears disturbances and services. `parts()`: the bound so far; `quiet`: the quiet time; `last` disturbance."""
 
-    def __init__(self) -> None:
+    def __init__(self, limits: Limits = SWARMKIT) -> None:
+        self.limits = limits
+        self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
         self.last: Micros = 0
         self.disturbed = False  # by an entry, not only by what is created at 0s
         self.manager = self.node = self.stopping = self.fault = self.roles = False
@@ -62,6 +66,7 @@ class Bound:
             NodeLeft: self._node_left,
             ClientSaid: self._client_said,
             StepAnswered: self._disturbance,
+            **({RestartScheduled: self._restart} if limits.own_restart_delay else {}),
         }
 
     # -- what happens --
@@ -87,6 +92,10 @@ class Bound:
 
     def _node(self, recorded: Recorded) -> None:
         self.roles = self.roles or recorded.event.role is not recorded.event.desired_role
+
+    def _restart(self, recorded: Recorded) -> None:
+        if recorded.event.delay <= LONGEST_WAIT:
+            self._own_delay = max(self._own_delay, recorded.event.delay)
 
     def _disturbance(self, recorded: Recorded) -> None:
         self.last = recorded.at
@@ -131,7 +140,7 @@ class Bound:
     # -- the parts --
     @property
     def detection(self) -> Micros:
-        return 3 * (self.heartbeat + MARGIN) * (2 if self.manager else 1)
+        return self.limits.detection(self.heartbeat + MARGIN, self.manager)
 
     @property
     def quiet(self) -> Micros:
@@ -159,7 +168,7 @@ class Bound:
         jobs = max((_run(service) for service in services if service.mode.endswith("job")), default=0)
         if jobs:
             out.append(("jobs", jobs))
-        out.append(("restart delay", max((s.restart_delay for s in services), default=0)))
+        out.append(("restart delay", max([self._own_delay, *(s.restart_delay for s in services)])))
         out.append(("pull and start", max((s.start_time for s in services), default=0)))
         return [*out, ("always", ALWAYS)]
 
@@ -168,7 +177,8 @@ class Bound:
         tasks = self.nodes if service.mode.startswith("global") else service.replicas
         batches = -(-tasks // service.parallelism) if service.parallelism else 1
         one = _stopping(service.stop_grace) + service.start_time
-        return batches * (service.update_delay + service.monitor + one)
+        delay = LONGEST_WAIT if self.limits.own_update_delay else service.update_delay
+        return batches * (delay + service.monitor + one)
 
     @property
     def total(self) -> Micros:

@@ -17,6 +17,7 @@ are. The runner asks it as the run goes (`steady`, the end); the check `Converge
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from ..api import task_state
 from ..api.constraints import ConstraintError, Subject, matches, parse_constraints
@@ -38,65 +39,36 @@ from ..trace.events import (
 from ..trace.recorder import Recorded
 from .bound import Bound
 from .leadership import Leadership
+from .limits import SWARMKIT, Limits
+from .problems import MAX_REASONS, Problems, first_reasons
 from .roles import Roles
+from .slots import (
+    ENDLESS_LOOP,
+    EXCUSED,
+    JOB_NOT_STARTED,
+    LATE,
+    LEFT_EMPTY,
+    NO_CONTAINER,
+    NO_LEADER,
+    NO_TASK,
+    NODE_EXCLUDED,
+    NODE_NOT_READY,
+    NOT_RUNNING,
+    NOTHING,
+    OK,
+    OUTDATED,
+    TOO_MANY,
+    WRONG,
+    Slot,
+    Watched,
+)
 from .verdict import FAIL, PASS, UNKNOWN, Expectation, Handlers, State, Verdict, listen, seconds
+from .violation import SlotKey, Violation, violation
 
-#: What a slot is: as it shall be; left empty by its restart policy; nothing there and nothing wanted; or not right.
-OK, EXCUSED, NOTHING, WRONG = 0, 1, 2, 3
-#: How many reasons are told one by one.
-MAX_REASONS = 8
 #: What takes longer to stop is named: new tasks may have been there all the while.
 SLOW_STOP: Micros = 5_000_000
 
-OUTDATED = "its task is not up to date"
-TOO_MANY = "tasks are wanted"
-PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 UNDER_WAY = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
-
-SlotKey = int | str  # the slot's number; a global service's node
-
-
-class Slot:
-    """The tasks that are wanted in one slot (a global service's: on one node), and its containers that run."""
-
-    __slots__ = (
-        "containers", "done", "extra", "failure", "key", "left", "owed", "refused", "service", "state", "tasks", "why",
-    )  # fmt: skip
-
-    def __init__(self, service: Watched, key: SlotKey) -> None:
-        self.service = service
-        self.key = key
-        self.tasks: dict[str, TaskChanged] = {}
-        self.containers: dict[str, str] = {}  # task id -> node
-        self.refused = ""  # why the restart policy leaves it empty
-        self.left = False  # a task has been here and ended
-        self.failure = ""  # how the last one ended that said an error
-        self.owed = False  # a global job's: was the node fit when the service was last written, and ever since?
-        self.done: int | None = None  # the job iteration that is completed here
-        self.state = NOTHING
-        self.extra = 0
-        self.why = ""
-
-
-class Watched:
-    """One service: what is wanted, its slots, and how many of them are what."""
-
-    __slots__ = ("counts", "event", "extra", "fine", "lost", "name", "slots", "unheard", "updating")
-
-    def __init__(self, name: str) -> None:
-        self.name = name
-        self.event: ServiceChanged | None = None  # None: removed, or not yet seen
-        self.slots: dict[SlotKey, Slot] = {}
-        self.counts = [0, 0, 0, 0]
-        self.extra = 0
-        self.fine = True
-        self.updating = False
-        self.unheard: dict[str, TaskChanged] = {}  # tasks that shall stop before they ran, and have not said so
-        self.lost = ""  # the last task that was deleted before it ran: a rolling update may wait for it
-
-    @property
-    def mode(self) -> str:
-        return self.event.mode if self.event is not None else ""
 
 
 class ConvergenceWatch:
@@ -110,6 +82,7 @@ class ConvergenceWatch:
         self.roles = Roles()
         self.members = Members()
         self.unplaced: dict[str, str] = {}  # task id -> what the scheduler or the allocator says of it
+        self._problems = Problems(self.nodes, self.unplaced)
         self.ended: tuple[ContainerExited, Micros] | None = None  # the latest container that ended, and when
         self._slots: dict[str, Slot] = {}  # task id -> its slot
         self._by_node: dict[str, dict[Slot, None]] = {}  # slots that have something on a node
@@ -159,36 +132,47 @@ class ConvergenceWatch:
         self._settle()
         return not self._wrong and self._led and self.roles.agreed
 
-    def reasons(self) -> list[str]:
-        """Why not: in a user's words, at most a few for each service; empty where all is as it shall be."""
+    def problems(self, tolerated: bool = False) -> list[Violation]:
+        """Every reason why the swarm has not converged.
+
+        `tolerated` adds what the check allows although a service is under-replicated: slots that their restart policy
+        left empty, and the slots of services whose containers exit by themselves.
+        """
         self._settle()
-        gone = self.members.said()
-        out = [] if self.leadership.leader else [f"no manager leads; {gone}" if gone else "no manager leads"]
+        found = []
+        if not self.leadership.leader:
+            gone, lost = self.members.said(), self.leadership.changed
+            template = "no manager leads; {gone}" if gone else "no manager leads"
+            found.append(violation(NO_LEADER, template, gone=gone, at=lost[0], cause=lost[1]))
         for service in self.services.values():
-            if not service.fine:
-                out += _reasons(service, self._update_said(service))
-        return out + self.roles.reasons()
+            if tolerated or not service.fine:
+                found += self._problems.of(service, tolerated)
+        return found + self.roles.problems()
+
+    def reasons(self) -> list[str]:
+        """The problems as text, at most a few for each service."""
+        return first_reasons(self.problems())
 
     def notes(self) -> list[str]:
         """What passes and deserves a word: slots that their restart policy leaves empty, services that owe nothing."""
         self._settle()
         out = []
         for service in self.services.values():
-            if service.event is not None and service.event.ends_alone and not service.mode.endswith("job"):
+            if service.is_exempt:
                 out.append(f"{service.name} owes nothing: its containers exit by themselves")
             elif service.counts[EXCUSED]:
                 left = [s for s in service.slots.values() if s.state == EXCUSED]
-                names = ", ".join(_slot_name(s) for s in left[:MAX_REASONS]) + (
+                names = ", ".join(f"{service.name}.{s.key}" for s in left[:MAX_REASONS]) + (
                     ", ..." if len(left) > MAX_REASONS else ""
                 )
-                out.append(f"{names} left empty: {left[0].why}")
-            if service.fine and (awaited := self._awaited(service)):
+                out.append(f"{names} left empty: {self._problems.refusal(left[0])}")
+            if service.fine and (awaited := self._problems.awaited(service)):
                 out.append(f"{service.name}: its update {awaited}")
         return out
 
     def update_waits(self, service: str) -> str:
         """`waits, without limit, for web.1, …`: what keeps the service's update from its end; "" if nothing does."""
-        return self._awaited(self.services[service]) if service in self.services else ""
+        return self._problems.awaited(self.services[service]) if service in self.services else ""
 
     # -- what happens --
     def _node(self, recorded: Recorded) -> None:
@@ -219,6 +203,8 @@ class ConvergenceWatch:
         service.event = None if e.action == "REMOVE" else e
         if was is None or was.spec_version != e.spec_version:
             service.lost = ""
+        if was is None or was.spec_version != e.spec_version or service.event is None:
+            service.changed = recorded
         # An update that changes nothing clears the status, and the one before it goes on (updater.go `Update`).
         goes_on = service.updating and e.update is None and was is not None and was.template == e.template
         service.updating = e.update in UNDER_WAY or goes_on
@@ -250,6 +236,7 @@ class ConvergenceWatch:
             bound = service.mode.startswith("global") or (not service.mode and not e.slot)
             slot = self._slots[e.task] = self._slot(service, e.node if bound else e.slot)
             slot.refused = ""
+        slot.changed = recorded
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
         if e.now > task_state.RUNNING:
@@ -278,6 +265,7 @@ class ConvergenceWatch:
         slot = self._slots.get(e.task)
         if slot is not None:
             slot.containers[e.task] = e.node
+            slot.changed = recorded
             self._by_node.setdefault(e.node, {})[slot] = None
             self._dirty[slot] = None
 
@@ -285,6 +273,7 @@ class ConvergenceWatch:
         self.ended = recorded.event, recorded.at
         slot = self._slots.get(recorded.event.task)
         if slot is not None and slot.containers.pop(recorded.event.task, None) is not None:
+            slot.changed = recorded
             self._dirty[slot] = None
 
     def _refused(self, recorded: Recorded) -> None:
@@ -339,7 +328,7 @@ class ConvergenceWatch:
             service.fine = fine
 
     def _judge(self, slot: Slot) -> tuple[int, str, int]:
-        """What the slot is now, why, and how many of its containers run on READY nodes without being meant."""
+        """The state of the slot, the kind of its problem, and its unwanted containers on READY nodes."""
         service = slot.service.event
         wanted = list(slot.tasks.values())
         meant = wanted[0].task if len(wanted) == 1 and service is not None else ""
@@ -352,15 +341,15 @@ class ConvergenceWatch:
         if not wanted:
             return (*self._judge_empty(slot, service), extra)
         if len(wanted) > 1:
-            return WRONG, f"{len(wanted)} {TOO_MANY}", extra
+            return WRONG, TOO_MANY, extra
         why = self._why_not(slot, service, wanted[0])
         return (WRONG if why else OK), why, extra
 
     def _judge_empty(self, slot: Slot, service: ServiceChanged) -> tuple[int, str]:
         if slot.refused or (service.condition == "none" and slot.left):
-            return EXCUSED, slot.refused or "restart condition none"
+            return EXCUSED, LEFT_EMPTY
         if service.mode == "global" and self._demands(slot.key, service):
-            return WRONG, "no task"
+            return WRONG, NO_TASK
         return NOTHING, ""
 
     def _judge_job(self, slot: Slot, service: ServiceChanged, wanted: list[TaskChanged]) -> tuple[int, str]:
@@ -368,89 +357,35 @@ class ConvergenceWatch:
             return OK, ""
         current = [t for t in wanted if t.iteration == service.iteration]
         if current and (slot.owed or service.mode != "global-job"):
-            return WRONG, self._state_said(slot, service, current[0])
+            return WRONG, NOT_RUNNING
         if slot.refused:
-            return EXCUSED, slot.refused
+            return EXCUSED, LEFT_EMPTY
         if slot.owed:
-            return WRONG, "no task of the current run"
+            return WRONG, JOB_NOT_STARTED
         return NOTHING, ""
 
     def _why_not(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
-        """What is wrong with the one task of a slot; "" where nothing is."""
+        """The kind of problem that the only task of a slot has; "" if it has none."""
         paused = service.mode == "global" and self._is_paused(slot.key)
         if paused and task.now < task_state.ASSIGNED:
             return ""  # no task starts there
         if task.now is not task_state.RUNNING:
-            return self._state_said(slot, service, task)
+            return NOT_RUNNING
         if task.template != service.template and not paused:
             return OUTDATED
         if not self._ready(task.node):
-            return f"its task is on {task.node}, which is {self._node_said(task.node)}"
+            return NODE_NOT_READY
         if service.mode == "global" and not self._allowed(slot.key, service):
-            return f"its task is still wanted on {task.node}, which is {self._node_said(task.node)}"
+            return NODE_EXCLUDED
         known = self.nodes.get(task.node)
         if slot.containers.get(task.task) != (task.node if known is None else known.node):
-            return f"its container does not run on {task.node}, though managers say RUNNING"
+            return NO_CONTAINER
         return ""
-
-    def _state_said(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
-        state = task.now.name
-        words = self.unplaced.get(task.task) or task.error
-        if task.now is task_state.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
-            # scheduler.go `noSuitableNode`: such a task is not queued again, until another manager leads.
-            state += " and will not be tried again, for its service has changed since"
-        elif task.now < task_state.RUNNING and task.desired is task_state.READY:
-            state += ", to start later"
-        elif task.node and not self._ready(task.node):
-            state += f" on {task.node}, which is {self._node_said(task.node)}"
-            if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` hears of no nodes
-                state += ", and a job waits for its node"
-        if task.now < task_state.RUNNING and slot.failure:
-            words = words or f"the one before was {slot.failure}"
-        return f"its task is {state}" + (f": {words}" if words else "")
-
-    # -- rolling updates --
-    def _update_said(self, service: Watched) -> str:
-        """Why tasks stay outdated, if the update will not go on by itself."""
-        if service.event is not None and service.event.update in PAUSED:
-            return f"the update is paused ({service.event.message})"
-        awaited = self._awaited(service)
-        return f"the update {awaited}" if awaited else ""
-
-    def _awaited(self, service: Watched) -> str:
-        """Whom an update waits for that cannot come: it has no time limit (updater.go `updateTask`)."""
-        event = service.event
-        if event is None or not service.updating:
-            return ""
-        wanted = [task for slot in service.slots.values() for task in slot.tasks.values()]
-        for task in (*wanted, *service.unheard.values()):
-            if task.template != event.template or task.now >= task_state.RUNNING:
-                continue
-            where = ""
-            if task.task in self.unplaced:
-                where = f"which is {task.now.name}: {self.unplaced[task.task]}"
-            elif task.node and not self._ready(task.node):
-                where = f"assigned to {task.node}, which is {self._node_said(task.node)}"
-            elif task.node and task.now is task_state.PENDING and task.error:
-                where = f"which is PENDING: {task.error}"
-            if where:
-                return f"waits, without limit, for {task.name}, {where}"
-        return f"waits, without limit, for {service.lost}, which was deleted" if service.lost else ""
 
     # -- nodes --
     def _ready(self, node: str) -> bool:
         known = self.nodes.get(node)
         return known is not None and known.state is NodeState.READY
-
-    def _node_said(self, node: str) -> str:
-        known = self.nodes.get(node)
-        if known is None:
-            return "gone"
-        if known.state is not NodeState.READY:
-            return known.state.name
-        if known.availability is Availability.ACTIVE:
-            return "excluded by the constraints"
-        return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[known.availability]
 
     def _demands(self, key: SlotKey, service: ServiceChanged) -> bool:
         """Must a global service have a task there?"""
@@ -504,7 +439,7 @@ def _fine(service: Watched) -> bool:
     event = service.event
     if event is None:
         return service.extra == 0
-    if event.ends_alone and not event.mode.endswith("job"):
+    if service.is_exempt:
         return True
     ok, excused, _, wrong = service.counts
     if wrong or service.extra:
@@ -516,37 +451,6 @@ def _fine(service: Watched) -> bool:
     return True
 
 
-def _slot_name(slot: Slot) -> str:
-    return f"{slot.service.name}.{slot.key}"
-
-
-def _because(slot: Slot, update: str) -> str:
-    """An update that stands still explains outdated tasks, and new ones beside the old."""
-    return f"; {update}" if update and slot.why.endswith((OUTDATED, TOO_MANY)) else ""
-
-
-def _reasons(service: Watched, update: str) -> list[str]:
-    """`update`: why its rolling update will not go on, if so."""
-    event = service.event
-    slots = list(service.slots.values())
-    wrong = sorted((s for s in slots if s.state == WRONG), key=lambda s: (isinstance(s.key, str), s.key))
-    out = [f"{_slot_name(s)}: {s.why}" + _because(s, update) for s in wrong[:MAX_REASONS]]
-    if len(wrong) > MAX_REASONS:
-        out.append(f"{service.name}: {len(wrong) - MAX_REASONS} more slots are not right")
-    if service.extra:
-        nodes = sorted({n for s in slots if s.extra for n in s.containers.values()})
-        out.append(f"{service.name}: {service.extra} more containers run than are meant, on {', '.join(nodes)}")
-    if event is None or wrong:
-        return out
-    ok, excused = service.counts[OK], service.counts[EXCUSED]
-    if event.mode == "replicated" and not ok <= event.replicas <= ok + excused:
-        out.append(f"{service.name}: {ok} of {event.replicas} slots are filled")
-    if event.mode == "replicated-job" and ok < event.completions and not excused:
-        none = "" if event.replicas else ", for its max-concurrent is 0"
-        out.append(f"{service.name}: {ok} of {event.completions} completed{none}")
-    return out
-
-
 def loop_said(loop: EndlessLoopFound) -> str:
     return f"{loop.name} was replaced {loop.times} times within {seconds(loop.within)}, and never ran"
 
@@ -556,14 +460,16 @@ class Convergence:
 
     name = "convergence"
 
-    def __init__(self, wanted: Expectation | None = None) -> None:
+    def __init__(self, wanted: Expectation | None = None, limits: Limits = SWARMKIT) -> None:
         self.wanted = wanted
         self.watch = ConvergenceWatch()
-        self.bound = Bound()
+        self.bound = Bound(limits)
         self.since: Micros | None = None  # converged ever since
         self.loop: EndlessLoopFound | None = None
         self._awaited = ""  # the old task whose container was the last thing to be as it shall be
         self._at: Micros = 0
+        self._last_service = ""  # the service of the event with which the swarm converged
+        self._service = ""  # and of the latest event
         self._hears = listen([self.watch, self.watch.leadership, self.watch.roles, self.watch.members, self.bound])
         self.handlers: Handlers = {**dict.fromkeys(self._hears, self._heard), EndlessLoopFound: self._loop_found}
 
@@ -571,6 +477,7 @@ class Convergence:
         if recorded.at != self._at:
             self._look()
             self._at = recorded.at
+        self._service = getattr(recorded.event, "service", "")
         for handler in self._hears[type(recorded.event)]:
             handler(recorded)
 
@@ -582,7 +489,7 @@ class Convergence:
         if not self.watch.converged:
             self.since = None
         elif self.since is None:
-            self.since = self._at
+            self.since, self._last_service = self._at, self._service
             exited, at = self.watch.ended or (None, 0)
             stopped = exited is not None and exited.why == "stopped" and at == self._at
             self._awaited = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
@@ -594,11 +501,28 @@ class Convergence:
         line = wanted.line if wanted else 0
         state, seen = self._seen(end)
         details = tuple(self.watch.notes())
+        found = tuple(self._violations(end))
+        listed = set(found)
+        tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
+        verdict = Verdict(name, state, seen, line, details, always=True, violations=found, tolerated=tolerated)
         if wanted is not None and wanted.waived:
-            return Verdict(name, PASS, f"waived, no demand is made; {seen}", line, details, always=True)
+            return replace(verdict, state=PASS, seen=f"waived, no demand is made; {seen}")
         if state is not PASS:
-            details = (*self.watch.reasons()[1:], *details, self._bound_said())
-        return Verdict(name, state, seen, line, details, always=True)
+            return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._bound_said()))
+        return verdict
+
+    def _violations(self, end: Micros) -> list[Violation]:
+        """Everything that keeps the swarm from matching its spec at the end, or that it got there too late."""
+        if self.loop is not None:
+            service = self.loop.name.rpartition(".")[0]
+            return [
+                violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop_said(self.loop), at=end)
+            ]
+        if self.since is not None and self.since - self.bound.last > self.limit:
+            template = "the swarm recovered only {took} after the last disturbance, bound {bound}"
+            took, bound = seconds(self.since - self.bound.last), seconds(self.limit)
+            return [violation(LATE, template, took=took, bound=bound, at=self.since, service=self._last_service)]
+        return self.watch.problems()
 
     @property
     def limit(self) -> Micros:

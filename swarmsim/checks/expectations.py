@@ -22,6 +22,7 @@ from ..history.nodes import Node
 from ..history.services import Service
 from ..history.traffic import SERVED
 from .verdict import FAIL, PASS, UNKNOWN, Expectation, State, Verdict, counts_said, in_counts, seconds
+from .violation import Violation, violation
 
 Answer = tuple[State, str]
 
@@ -39,8 +40,18 @@ def evaluate(expectation: Expectation, history: History, end: Micros) -> Verdict
     """The verdict on one expectation about services, nodes or leaders, of a run that ended at `end`."""
     e = expectation
     state, seen = (UNKNOWN, e.missing) if e.missing else _judge(e, history, end)
-    at = _failed_at(e, history, end) if state is FAIL else None
-    return Verdict(e.text, state, seen, e.line, at=at)
+    if state is not FAIL:
+        return Verdict(e.text, state, seen, e.line)
+    at = _failed_at(e, history, end)
+    return Verdict(e.text, state, seen, e.line, at=at, violations=(_violation(e, seen, at, history),))
+
+
+def _violation(e: Expectation, seen: str, at: Micros, history: History) -> Violation:
+    """Its variant tells an expectation that was met at the wrong time from one that is still not met at the end."""
+    is_counter = e.subject == "leader_changes" or e.property in ("started", "lost")
+    variant = "count" if is_counter else "met-at-end" if holds_now(e, history) else "not-met"
+    about = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
+    return violation("expectation", "{wanted}: {seen}", wanted=e.text, seen=seen, at=at, variant=variant, **about)
 
 
 def _failed_at(e: Expectation, history: History, end: Micros) -> Micros:

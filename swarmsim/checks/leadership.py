@@ -26,6 +26,7 @@ class Leadership:
 
     def __init__(self) -> None:
         self.leader = ""
+        self.changed = (0, 0)  # the time and `seq` of the event with which `leader` last changed
         self._terms: dict[str, int] = {}  # leading node -> its term
         self.handlers: Handlers = {
             SwarmReady: self._ready,
@@ -54,16 +55,18 @@ class Leadership:
 
     def _became(self, recorded: Recorded) -> None:
         self._terms[recorded.event.node] = recorded.event.term
-        self._choose()
+        self._choose(recorded)
 
     def _ended(self, recorded: Recorded) -> None:
         if self._terms.pop(recorded.event.node, None) is not None:
-            self._choose()
+            self._choose(recorded)
 
     def _forced(self, recorded: Recorded) -> None:
         """Whoever led the old cluster leads no more."""
         self._terms.clear()
-        self._choose()
+        self._choose(recorded)
 
-    def _choose(self) -> None:
-        self.leader = max(self._terms, key=lambda node: self._terms[node], default="")
+    def _choose(self, recorded: Recorded) -> None:
+        leader = max(self._terms, key=lambda node: self._terms[node], default="")
+        if leader != self.leader:
+            self.leader, self.changed = leader, (recorded.at, recorded.seq)

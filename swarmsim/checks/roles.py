@@ -10,6 +10,8 @@ A manager that is off, or has left by force, stays a member until somebody demot
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ..api.states import NodeRole
 from ..trace.events import (
     DiskWiped,
@@ -27,12 +29,18 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from .verdict import Handlers
+from .violation import Violation, violation
 
 MANAGER, WORKER = NodeRole.MANAGER, NodeRole.WORKER
 
+# Kinds of problem.
+MEMBER_NOT_MANAGER = "member-not-manager"
+WRONG_ROLE = "wrong-role"
+MANAGER_NOT_MEMBER = "manager-not-member"
+
 
 class Roles:
-    """Hears of nodes, certificates and members. `reasons()` says what does not agree; empty where all does."""
+    """Hears of nodes, certificates and members. `problems()` says what does not agree; empty where all does."""
 
     def __init__(self) -> None:
         self._nodes: dict[str, dict[str, NodeChanged]] = {}  # host -> its node objects, by id
@@ -40,8 +48,8 @@ class Roles:
         self._off: dict[str, None] = {}  # hosts on which no node runs
         self._members: frozenset[str] = frozenset()
         self._index = 0  # of the latest change of members
-        self._look: dict[str, None] = {}
-        self._wrong: dict[str, str] = {}
+        self._look: dict[str, Recorded] = {}  # hosts to judge again, and the last event about each
+        self._wrong: dict[str, Violation] = {}
         self.handlers: Handlers = {
             SwarmReady: self._ready,
             NodeChanged: self._node,
@@ -66,7 +74,7 @@ class Roles:
         self._settle()
         return not self._wrong
 
-    def reasons(self) -> list[str]:
+    def problems(self) -> list[Violation]:
         self._settle()
         return [self._wrong[host] for host in sorted(self._wrong)]
 
@@ -86,13 +94,13 @@ class Roles:
             nodes[e.id] = e
             if was is not None and (was.role, was.desired_role) == (e.role, e.desired_role):
                 return
-        self._look[e.node] = None
+        self._look[e.node] = recorded
 
     def _taken(self, recorded: Recorded) -> None:
         e: RoleTaken = recorded.event
         self._has[e.node] = (e.id, e.role)
         self._off.pop(e.node, None)
-        self._look[e.node] = None
+        self._look[e.node] = recorded
 
     def _membership(self, recorded: Recorded) -> None:
         e: MembershipChanged = recorded.event
@@ -100,17 +108,17 @@ class Roles:
             return  # another member applies what is known
         members = frozenset((*e.members, *e.outgoing))
         self._index = e.index
-        self._look.update(dict.fromkeys(sorted(members ^ self._members)))
+        self._look.update(dict.fromkeys(sorted(members ^ self._members), recorded))
         self._members = members
 
     def _forced(self, recorded: Recorded) -> None:
         """One member is left; the log goes on, perhaps from an index that was there before."""
-        self._look.update(dict.fromkeys((*sorted(self._members), recorded.event.node)))
+        self._look.update(dict.fromkeys((*sorted(self._members), recorded.event.node), recorded))
         self._members, self._index = frozenset((recorded.event.node,)), 0
 
     def _stopped(self, recorded: Recorded) -> None:
         self._off[recorded.event.node] = None
-        self._look[recorded.event.node] = None
+        self._look[recorded.event.node] = recorded
 
     def _manager_stopped(self, recorded: Recorded) -> None:
         if recorded.event.with_node:
@@ -119,39 +127,42 @@ class Roles:
     def _started(self, recorded: Recorded) -> None:
         if recorded.event.node in self._off:
             del self._off[recorded.event.node]
-            self._look[recorded.event.node] = None
+            self._look[recorded.event.node] = recorded
 
     def _wiped(self, recorded: Recorded) -> None:
         if "node" in recorded.event.machines:
             self._has.pop(recorded.event.node, None)
-            self._look[recorded.event.node] = None
+            self._look[recorded.event.node] = recorded
 
     # -- looking again at what was touched --
     def _settle(self) -> None:
         while self._look:
-            host, _ = self._look.popitem()
-            why = self._judge(host)
-            if why:
-                self._wrong[host] = why
+            host, recorded = self._look.popitem()
+            problem = self._judge(host)
+            if problem is not None:
+                self._wrong[host] = replace(problem, node=host, at=recorded.at, cause=recorded.seq)
             else:
                 self._wrong.pop(host, None)
 
-    def _judge(self, host: str) -> str:
+    def _judge(self, host: str) -> Violation | None:
         nodes = self._nodes.get(host)
         if nodes is None:
-            return ""  # a Raft group without a swarm
+            return None  # a Raft group without a swarm
         member = host in self._members
         if member and not any(node.role is MANAGER for node in nodes.values()):
-            return f"{host} is a member of the Raft group, and no manager"
+            return violation(MEMBER_NOT_MANAGER, "{node} is a member of the Raft group, and no manager")
         id, role = self._has.get(host, ("", WORKER))
         node = nodes.get(id)
         if node is None or host in self._off:
-            return ""
+            return None
         if node.desired_role is not role:
-            return f"{host} shall be a {_said(node.desired_role)}, and has a {_said(role)}'s certificate"
+            template = "{node} shall be a {desired}, and has a {role}'s certificate"
+            return violation(
+                WRONG_ROLE, template, desired=_said(node.desired_role), role=_said(role), variant=role.name
+            )
         if role is MANAGER and not member:
-            return f"{host} is a manager, and no member of the Raft group"
-        return ""
+            return violation(MANAGER_NOT_MEMBER, "{node} is a manager, and no member of the Raft group")
+        return None
 
 
 def _said(role: NodeRole) -> str:

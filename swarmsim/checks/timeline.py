@@ -6,11 +6,21 @@ What did not fire is UNKNOWN, for nothing was learnt; what fired and was answere
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from ..api.values import Micros
 from ..trace.events import ClientStarted, EntryNotFired, FaultStarted, StepAnswered, StepSent
 from ..trace.recorder import Recorded
 from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, Entry, Handlers, State, Verdict, seconds
+from .violation import violation
+
+
+class Finding(NamedTuple):
+    kind: str
+    verb: str  # of the step, if it was sent
+    text: str
+    line: int
+    at: Micros
 
 
 class Timeline:
@@ -22,8 +32,8 @@ class Timeline:
         self._entries = {entry.label: entry for entry in entries}
         self._fired: dict[str, None] = {}
         self._waiting: dict[tuple[str, str], tuple[str, Micros]] = {}
-        self._unknown: list[tuple[str, int]] = []
-        self._wrong: list[tuple[str, int]] = []
+        self._unknown: list[Finding] = []
+        self._wrong: list[Finding] = []
         self.handlers: Handlers = {
             EntryNotFired: self._not_fired,
             FaultStarted: self._started,
@@ -36,16 +46,17 @@ class Timeline:
         unknown = list(self._unknown)
         for (label, target), (verb, at) in self._waiting.items():
             text = f"`{label or f'{verb} {target}'}` was sent at {seconds(at)} and not answered before the end"
-            unknown.append((text, self._line(label)))
+            unknown.append(Finding("step-not-answered", verb, text, self._line(label), at))
         for label, entry in self._entries.items():
             if label not in self._fired:
-                unknown.append((f"`{label}` did not fire", entry.line))
+                unknown.append(Finding("entry-not-fired", "", f"`{label}` did not fire", entry.line, end))
         found = self._wrong + unknown
         if not found:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
         state: State = FAIL if self._wrong else UNKNOWN
-        text, line = found[0]
-        return Verdict(self.name, state, text, line, tuple(text for text, _ in found[1:]), always=True)
+        first, details = found[0], tuple(one.text for one in found[1:])
+        records = tuple(violation(f.kind, "{text}", text=f.text, variant=f.verb, at=f.at) for f in found)
+        return Verdict(self.name, state, first.text, first.line, details, always=True, violations=records)
 
     def _line(self, label: str) -> int:
         entry = self._entries.get(label)
@@ -54,7 +65,8 @@ class Timeline:
     def _not_fired(self, recorded: Recorded) -> None:
         e: EntryNotFired = recorded.event
         self._fired[e.entry] = None
-        self._unknown.append((f"`{e.entry}` did not fire: {e.reason}", self._line(e.entry)))
+        text = f"`{e.entry}` did not fire: {e.reason}"
+        self._unknown.append(Finding("entry-not-fired", "", text, self._line(e.entry), recorded.at))
 
     def _started(self, recorded: Recorded) -> None:
         self._fired[recorded.event.entry] = None
@@ -72,11 +84,13 @@ class Timeline:
         what = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
         said = e.error.replace("\n", "; ")
         if not wanted and e.error:
-            text = f"{what} was refused at {seconds(recorded.at)}: {said}"
+            kind, text = "step-refused", f"{what} was refused at {seconds(recorded.at)}: {said}"
         elif wanted and not e.error:
+            kind = "step-accepted"
             text = f"{what} was accepted at {seconds(recorded.at)}, not refused with `{wanted}`"
         elif wanted not in e.error:
+            kind = "step-refused-differently"
             text = f"{what} was refused at {seconds(recorded.at)} with another text than `{wanted}`: {said}"
         else:
             return
-        self._wrong.append((text, self._line(e.entry)))
+        self._wrong.append(Finding(kind, e.verb, text, self._line(e.entry), recorded.at))

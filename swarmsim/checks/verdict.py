@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, Protocol
 
 from ..api.values import Micros
 from ..trace.recorder import Recorded
+from .violation import Violation, violation
 
 Counts = tuple[int, int | None]  # at least, at most (None: no limit)
 
@@ -43,12 +44,19 @@ class Broken(NamedTuple):
         what = "" if self.property == check else f"{self.property}: "
         return f"{what}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
 
+    def violation(self, check: str) -> Violation:
+        """The same as data: the kind is the check, and the variant is the property."""
+        where = {"at": self.at, "cause": self.seq, "variant": self.property}
+        return violation(check.replace(" ", "-"), "{check}: {text}", check=check, text=self.said(check), **where)
+
 
 @dataclass(frozen=True)
 class Verdict:
     """One check or expectation. `seen`: what was seen and when; `details`: more lines, such as the bound's parts.
 
     `broken`: the events that were wrong, of a check that judges each event by itself; `at`: when an expectation failed.
+    `violations`: what is wrong, as data; `seen` and `details` are the same as text.
+    `tolerated`: under-replicated slots that *convergence* allows; they still count for the outcome of the run.
     """
 
     name: str
@@ -59,6 +67,8 @@ class Verdict:
     always: bool = False  # one of the checks that run in every scenario
     broken: tuple[Broken, ...] = ()
     at: Micros | None = field(default=None, repr=False)
+    violations: tuple[Violation, ...] = field(default=(), repr=False)
+    tolerated: tuple[Violation, ...] = field(default=(), repr=False)
 
     @property
     def text(self) -> str:
@@ -112,7 +122,8 @@ def judged(name: str, broken: list[Broken]) -> Verdict:
     if not broken:
         return Verdict(name, PASS, NOTHING_SEEN, always=True)
     first, *more = (one.said(name) for one in broken)
-    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken))
+    found = tuple(one.violation(name) for one in broken)
+    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken), violations=found)
 
 
 class Listener(Protocol):

@@ -1,0 +1,181 @@
+"""Describes why a service has not converged: one `Violation` for each slot that has a problem, and for the service."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ..api import task_state
+from ..api.states import Availability, NodeState, UpdateState
+from ..trace.events import NodeChanged, ServiceChanged, TaskChanged
+from ..trace.recorder import Recorded
+from . import slots as kinds
+from .slots import EXCUSED, OK, WRONG, Slot, Watched
+from .violation import Violation, violation
+
+#: How many slots of one service a report lists.
+MAX_REASONS = 8
+
+PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
+_TEMPLATES = {
+    kinds.NO_TASK: "no task",
+    kinds.JOB_NOT_STARTED: "no task of the current run",
+    kinds.TOO_MANY: "{count} tasks are wanted{update}",
+    kinds.NOT_RUNNING: "its task is {state}",
+    kinds.OUTDATED: "its task is not up to date{update}",
+    kinds.NODE_NOT_READY: "its task is on {node}, which is {node_state}",
+    kinds.NODE_EXCLUDED: "its task is still wanted on {node}, which is {node_state}",
+    kinds.NO_CONTAINER: "its container does not run on {node}, though managers say RUNNING",
+    kinds.LEFT_EMPTY: "left empty: {refusal}",
+}
+
+
+class Problems:
+    """`nodes` and `unplaced` are the tables of a `ConvergenceWatch`, which keeps them up to date."""
+
+    def __init__(self, nodes: Mapping[str, NodeChanged], unplaced: Mapping[str, str]) -> None:
+        self._nodes = nodes
+        self._unplaced = unplaced
+
+    def of(self, service: Watched, tolerated: bool) -> Iterator[Violation]:
+        """`tolerated`: include the slots that their restart policy left empty."""
+        event, slots = service.event, sorted(service.slots.values(), key=lambda s: (isinstance(s.key, str), s.key))
+        if event is not None:
+            update = self._stalled_update(service)
+            listed = (WRONG, EXCUSED) if tolerated and not _has_enough(service, event) else (WRONG,)
+            yield from (self._of_slot(slot, event, update) for slot in slots if slot.state in listed)
+        if service.extra:
+            yield _extra_containers(service, [slot for slot in slots if slot.extra])
+        if event is not None and (tolerated or not service.counts[WRONG]):
+            yield from _wrong_count(service, event)
+
+    @staticmethod
+    def refusal(slot: Slot) -> str:
+        return slot.refused or "restart condition none"
+
+    def _of_slot(self, slot: Slot, service: ServiceChanged, update: str) -> Violation:
+        tasks = [task for task in slot.tasks.values() if task.iteration == service.iteration] or [*slot.tasks.values()]
+        values: dict[str, Any] = {"service": service.service, "slot": slot.key, "name": f"{service.service}.{slot.key}"}
+        values |= {"count": len(slot.tasks), "update": update and f"; {update}", "refusal": self.refusal(slot)}
+        values |= _when(slot.changed, slot.service.changed)
+        if tasks and slot.why != kinds.JOB_NOT_STARTED:
+            task = tasks[0]
+            values |= {"task": task.task, "node": task.node, "node_state": self._node_state(task.node)}
+            if slot.why == kinds.NOT_RUNNING:
+                values |= {"state": self._task_state(slot, service, task), "variant": task.now.name}
+        elif isinstance(slot.key, str):
+            values["node"] = slot.key
+        return violation(slot.why, "{name}: " + _TEMPLATES[slot.why], **values)
+
+    def _task_state(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
+        state = task.now.name
+        words = self._unplaced.get(task.task) or task.error
+        if task.now is task_state.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
+            # scheduler.go `noSuitableNode`: such a task is not queued again, until another manager leads.
+            state += " and will not be tried again, for its service has changed since"
+        elif task.now < task_state.RUNNING and task.desired is task_state.READY:
+            state += ", to start later"
+        elif task.node and not self._ready(task.node):
+            state += f" on {task.node}, which is {self._node_state(task.node)}"
+            if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` hears of no nodes
+                state += ", and a job waits for its node"
+        if task.now < task_state.RUNNING and slot.failure:
+            words = words or f"the one before was {slot.failure}"
+        return f"{state}: {words}" if words else state
+
+    def _stalled_update(self, service: Watched) -> str:
+        """Why tasks stay outdated, if the update will not continue by itself."""
+        if service.event is not None and service.event.update in PAUSED:
+            return f"the update is paused ({service.event.message})"
+        awaited = self.awaited(service)
+        return f"the update {awaited}" if awaited else ""
+
+    def awaited(self, service: Watched) -> str:
+        """The task that an update waits for although it cannot start. There is no time limit (updater.go)."""
+        event = service.event
+        if event is None or not service.updating:
+            return ""
+        wanted = [task for slot in service.slots.values() for task in slot.tasks.values()]
+        for task in (*wanted, *service.unheard.values()):
+            if task.template != event.template or task.now >= task_state.RUNNING:
+                continue
+            where = ""
+            if task.task in self._unplaced:
+                where = f"which is {task.now.name}: {self._unplaced[task.task]}"
+            elif task.node and not self._ready(task.node):
+                where = f"assigned to {task.node}, which is {self._node_state(task.node)}"
+            elif task.node and task.now is task_state.PENDING and task.error:
+                where = f"which is PENDING: {task.error}"
+            if where:
+                return f"waits, without limit, for {task.name}, {where}"
+        return f"waits, without limit, for {service.lost}, which was deleted" if service.lost else ""
+
+    def _ready(self, node: str) -> bool:
+        known = self._nodes.get(node)
+        return known is not None and known.state is NodeState.READY
+
+    def _node_state(self, node: str) -> str:
+        known = self._nodes.get(node)
+        if known is None:
+            return "gone"
+        if known.state is not NodeState.READY:
+            return known.state.name
+        if known.availability is Availability.ACTIVE:
+            return "excluded by the constraints"
+        return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[known.availability]
+
+
+def _has_enough(service: Watched, event: ServiceChanged) -> bool:
+    """A slot that was left empty does not matter once the service has been scaled down to the remaining ones."""
+    wanted = {"replicated": event.replicas, "replicated-job": event.completions}.get(event.mode)
+    return wanted is not None and service.counts[OK] >= wanted
+
+
+def _when(*events: Recorded | None) -> dict[str, int]:
+    at, seq = max(((r.at, r.seq) for r in events if r is not None), default=(0, 0))
+    return {"at": at, "cause": seq}
+
+
+def _extra_containers(service: Watched, slots: Sequence[Slot]) -> Violation:
+    nodes = sorted({node for slot in slots for node in slot.containers.values()})
+    return violation(
+        kinds.EXTRA_CONTAINERS,
+        "{service}: {count} more containers run than are meant, on {nodes}",
+        service=service.name,
+        count=service.extra,
+        nodes=", ".join(nodes),
+        node=nodes[0] if len(nodes) == 1 else "",
+        slots=tuple(slot.key for slot in slots),
+        **_when(*(slot.changed for slot in slots)),
+    )
+
+
+def _wrong_count(service: Watched, event: ServiceChanged) -> Iterator[Violation]:
+    """Slots that have a problem of their own count as filled, so that the problem is not reported twice."""
+    ok, excused = service.counts[OK] + service.counts[WRONG], service.counts[EXCUSED]
+    values = {"service": service.name, "count": ok, "left_empty": excused}
+    values |= _when(service.changed, *(slot.changed for slot in service.slots.values()))
+    if event.mode == "replicated" and not ok <= event.replicas <= ok + excused:
+        template = "{service}: {count} of {desired} slots are filled"
+        variant = "too-many" if ok > event.replicas else "too-few"
+        yield violation(kinds.REPLICA_COUNT, template, desired=event.replicas, variant=variant, **values)
+    if event.mode == "replicated-job" and ok < event.completions and not (excused or service.counts[WRONG]):
+        template = "{service}: {count} of {desired} completed"
+        template += "" if event.replicas else ", for its max-concurrent is 0"
+        yield violation(kinds.JOB_INCOMPLETE, template, desired=event.completions, **values)
+
+
+def first_reasons(problems: Sequence[Violation]) -> list[str]:
+    """The text of each problem, but of at most `MAX_REASONS` slots for each service."""
+    totals = Counter(problem.service for problem in problems if problem.slot is not None)
+    listed: Counter[str] = Counter()
+    reasons = []
+    for problem in problems:
+        listed[problem.service] += problem.slot is not None
+        if problem.slot is None or listed[problem.service] <= MAX_REASONS:
+            reasons.append(problem.text)
+        elif listed[problem.service] == MAX_REASONS + 1:
+            reasons.append(f"{problem.service}: {totals[problem.service] - MAX_REASONS} more slots are not right")
+    return reasons
