@@ -2,6 +2,7 @@
 
 A task serves while Docker sends it traffic: once its container runs and, with a health check, is healthy; until its own
 node takes it out of the load balancers, which is 2 s before the container is told to stop, or until it ends by itself.
+It does not serve while its container is failing: because it hangs, or because a service that it needs is not serving.
 """
 
 from __future__ import annotations
@@ -15,7 +16,9 @@ from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
 from ..trace.events import (
     ContainerExited,
+    ContainerFailing,
     ContainerHealthChanged,
+    ContainerRecovered,
     ContainerStarted,
     EndpointDropped,
     ServiceChanged,
@@ -209,12 +212,15 @@ class Services:
         self.by_name: dict[str, Service] = {}
         self._unproven: dict[str, None] = {}  # tasks whose health check has not decided yet
         self._idle: dict[str, tuple[str, str]] = {}  # task -> its service and node, where it runs and does not serve
-        self._serving: dict[str, tuple[str, str]] = {}
+        self._serving: dict[str, tuple[str, str]] = {}  # the same of tasks that get traffic
+        self._failing: set[str] = set()  # tasks that get traffic in vain, or would
         self.handlers: dict[type, Handler] = {
             ServiceChanged: self._changed,
             ContainerStarted: self._started,
             ContainerExited: self._exited,
             ContainerHealthChanged: self._health,
+            ContainerFailing: self._fails,
+            ContainerRecovered: self._recovered,
             EndpointDropped: self._dropped,
             TaskChanged: self._task,
         }
@@ -241,6 +247,19 @@ class Services:
         self._serves_no_more(recorded)
         self._idle.pop(e.task, None)
         self._unproven.pop(e.task, None)
+        self._failing.discard(e.task)
+
+    def _fails(self, recorded: Recorded) -> None:
+        e: ContainerFailing = recorded.event
+        if e.task in self._serving and e.task not in self._failing:
+            self.get(e.service).serves(recorded, -1)
+        self._failing.add(e.task)
+
+    def _recovered(self, recorded: Recorded) -> None:
+        e: ContainerRecovered = recorded.event
+        self._failing.discard(e.task)
+        if e.task in self._serving:
+            self.get(e.service).serves(recorded, 1)
 
     def _health(self, recorded: Recorded) -> None:
         e: ContainerHealthChanged = recorded.event
@@ -264,9 +283,10 @@ class Services:
     def _serves(self, recorded: Recorded) -> None:
         task = recorded.event.task
         self._serving[task] = found = self._idle.pop(task)
-        self.get(found[0]).serves(recorded, 1)
+        if task not in self._failing:
+            self.get(found[0]).serves(recorded, 1)
 
     def _serves_no_more(self, recorded: Recorded) -> None:
         found = self._serving.pop(recorded.event.task, None)
-        if found is not None:
+        if found is not None and recorded.event.task not in self._failing:
             self.get(found[0]).serves(recorded, -1)

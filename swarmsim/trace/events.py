@@ -134,6 +134,28 @@ class ClientStarted(NamedTuple):
     encrypted: bool = False
 
 
+class ProxyListsTasks(NamedTuple):
+    """The client that has just started is a proxy that sends to tasks directly. Emitted by workload/request.
+
+    Each of its containers asks the managers for the running tasks when it starts, and again every `refresh`.
+    """
+
+    entry: str
+    proxy: str
+    service: str
+    refresh: Micros
+
+
+class ConnectionsIdle(NamedTuple):
+    """The client that has just started reuses connections without a keepalive. Emitted by workload/request.
+
+    The load balancer forgets a connection that has been idle for `limit`, and tells neither end.
+    """
+
+    entry: str
+    limit: Micros
+
+
 class NodeLeft(NamedTuple):
     """A node's engine left the swarm: its software ends, and no manager is told. Emitted by cluster."""
 
@@ -772,6 +794,54 @@ class ContainerExited(NamedTuple):
     name: str
     service: str
     code: int
+    why: str
+
+
+class ContainerFailing(NamedTuple):
+    """A container runs, or is about to, and fails its requests. Emitted by sim/program.
+
+    `needs`: the service that it misses; "" if it hangs. `reaction`: `exit` or `unhealthy`, which happens after at most
+    `within` unless it recovers; or `fail`, which the swarm never notices.
+    """
+
+    node: str
+    task: str
+    name: str
+    service: str
+    needs: str
+    reaction: str
+    within: Micros
+
+
+class ContainerRecovered(NamedTuple):
+    """A container that was failing works again. `needs`: the service that is back, if any. Emitted by sim/program."""
+
+    node: str
+    task: str
+    name: str
+    service: str
+    needs: str
+
+
+class OutOfMemory(NamedTuple):
+    """The kernel is about to kill a container. Emitted by sim/memory.
+
+    `scope`: `limit` if it exceeded its own limit, `node` if its node is full. `size`: how many bytes that is.
+    """
+
+    node: str
+    task: str
+    name: str
+    service: str
+    scope: str
+    size: int
+
+
+class PullDenied(NamedTuple):
+    """The registry refuses a node an image; `why` is `no credentials` or `expired credentials`. Emitted by sim/engine."""
+
+    node: str
+    image: str
     why: str
 
 
