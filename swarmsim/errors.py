@@ -169,5 +169,14 @@ class ComponentError(SwarmsimError):
 
 def from_here(file: str) -> str:
     """A path as one would write it in the folder where the command runs."""
-    shown = os.path.relpath(file)
+    shown = relative(file, os.curdir)
     return file if shown.startswith(os.pardir) else shown
+
+
+def relative(file: str, folder: str | os.PathLike[str]) -> str:
+    """The path from `folder` to `file`, with `/` on every platform; the absolute path if there is no relative one."""
+    try:
+        path = os.path.relpath(file, folder)
+    except ValueError:  # on Windows, they are on different drives
+        path = os.path.abspath(file)
+    return path.replace(os.sep, "/")

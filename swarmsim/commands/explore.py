@@ -18,6 +18,7 @@ from .times import parse_time
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
+    from ..explore.log import Log
     from ..explore.matrix import Cell
     from ..explore.search import Find
     from ..scenario.loader import Scenario
@@ -50,7 +51,7 @@ def explore(
     dask: Dask = None,
 ) -> int:
     """Draw situations at random, and report those that a swarm does not recover from."""
-    from ..explore.search import comparing, search
+    from ..explore.search import comparing, open_log, search
 
     started = time.perf_counter()
     wanted = parse_seeds(seeds)
@@ -61,10 +62,13 @@ def explore(
         with runs_on(dask, jobs):
             return _matrix(base or _example(), wanted, jobs, out, started)
     base = comparing(base, compare)
+    saved = None if log is None else open_log(log, base)
+    if saved is not None and saved.outdated:
+        _report_outdated(saved)
     causes: dict[str, list[Find]] = {}
     done = 0
     with runs_on(dask, jobs), progress_bar() as progress:
-        for find in search(base, wanted, jobs, log, None if limit is None else limit / 1e6):
+        for find in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
             done += 1
             progress(done, len(wanted))
             if find.wrong:
@@ -75,14 +79,28 @@ def explore(
         _tell(finds, base, out)
     bad = sum(map(len, causes.values()))
     said = f"FAIL: {bad} of {done} situations did not end well" if bad else f"PASS: all {done} situations ended well"
+    if saved is not None and saved.reused:
+        said += f" · {saved.reused} taken from {log}"
+        done -= saved.reused
     return _end(said, bool(bad), done, started)
+
+
+def _report_outdated(log: Log[Find]) -> None:
+    """What another version found is shown, but not counted."""
+    from ..explore.suite import seeds_said
+    from ..scenario.words import count_of
+
+    failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
+    results = f"{count_of(len(log.outdated), 'result')} from another version of swarmsim"
+    failures = f"failed: {seeds_said(failed)}" if failed else "none failed"
+    say(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
 
 
 def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
     """A row for each step; below it the cells in which not all recovered."""
     from ..explore.matrix import matrix as cells
-    from ..explore.shrink import as_file
     from ..scenario.words import count_of
+    from ..scenario.writer import as_file, moved
 
     rows: dict[str, dict[str, Cell]] = {}
     for cell in cells(base, seeds, jobs):
@@ -98,7 +116,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
     for cell in bad[:SHOWN]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
-        write(path, [as_file({**cell.words, "seed": cell.seed}, [question])])
+        write(path, [as_file(moved({**cell.words, "seed": cell.seed}, base.file, path), [question])])
         say(f"{_outcome(cell)}: swarmsim run {shlex.quote(path)}")
     crashes = sum(map(len, rows.values()))
     said = f"FAIL: {len(bad)} of {count_of(crashes, 'situation')} did not end well" if bad else "PASS: all recovered"
@@ -124,9 +142,7 @@ def _base(file: str | None, without: list[str], components: list[str] | None) ->
     if file is None and not without and not components:
         return None
     base = _example() if file is None else StackOptions().read(file)
-    if without:
-        base.switch(without, [])
-        base = base.but(without=list(base.without))
+    base.switch(without, [])
     return using(base, components)
 
 
@@ -147,9 +163,9 @@ SERVICES = {
 
 def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
     """One cause: how often, in what words, and the smallest scenario that shows it."""
-    from ..explore.shrink import as_file
     from ..explore.smallest import smallest
     from ..scenario.words import count_of
+    from ..scenario.writer import as_file, moved
 
     find, found = smallest(base, finds)
     say(f"{count_of(len(finds), 'time')}: {find.wrong[0]}")
@@ -158,7 +174,7 @@ def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
         f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
         f"Found:    {find.wrong[0]}",
     ]
-    write(path, [as_file(found, comments)])
+    write(path, [as_file(found if base is None else moved(found, base.file, path), comments)])
     say(f"  swarmsim run {shlex.quote(path)}")
 
 

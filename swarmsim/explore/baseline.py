@@ -7,13 +7,12 @@ two versions shows which one changed.
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ..errors import SwarmsimError, said
+from ..errors import SwarmsimError, relative, said
 from .suite import FileReport, Outcome
 
 #: Shorter differences are no drift, whatever their share, in seconds.
@@ -62,7 +61,7 @@ class Baseline:
         return json.dumps(words, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
 
     def _place(self, file: str) -> str:
-        return Path(os.path.relpath(file, Path(self.path).parent)).as_posix()
+        return relative(file, Path(self.path).parent)
 
 
 def longest(outcomes: Sequence[Outcome]) -> dict[str, tuple[float, Outcome]]:

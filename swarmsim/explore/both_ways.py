@@ -16,10 +16,10 @@ from ..bugs import bug_said
 from ..invariants.ends import End, end_of, faults_of
 from ..runner.run import run
 from ..scenario.loader import Scenario
+from ..scenario.writer import as_file
 from .begin import Words
 from .draw import draw
 from .processes import pool_of
-from .shrink import as_file
 from .time_limit import limited
 
 #: Other seeds under which the exact way may show that an end is chance's.

@@ -1,27 +1,30 @@
 """A Dask cluster in the place of this machine's processes, behind the interface of `concurrent.futures`.
 
 The scheduler gives a run to another worker if one dies, and each run has one result. A worker process does one run at a
-time, in the folder in which the command was started: paths mean there what they mean here.
+time, in the folder in which the command was started: paths mean there what they mean here. Before its first run for a
+pool it imports the user's modules again, and refuses the work unless its files and code are those of the client.
 """
 
 from __future__ import annotations
 
-import hashlib
 import os
+import pickle
 import socket
+import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor, Future
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import cache
-from pathlib import Path
+from importlib import invalidate_caches
 from typing import Any, ParamSpec, TypeVar
 from uuid import uuid4
 
 from ..components.named import forget
+from ..compose.reader import take_standard_input
 from ..errors import SwarmsimError
+from .fingerprint import Fingerprint, Load, fingerprint, program
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -53,13 +56,20 @@ def connected(address: str) -> Iterator[Any]:
 class DaskPool(Executor):
     """Gives runs to the workers of a cluster; each of their processes calls `prepare` before its first."""
 
-    def __init__(self, client: Any, prepare: Callable[[], object] | None) -> None:
-        self._client = client
+    def __init__(
+        self,
+        client: Any,
+        prepare: Callable[[], object] | None,
+        loads: Sequence[Load],
+        code: Sequence[Any],
+        piped: bytes | None,
+    ) -> None:
         self._executor = client.get_executor(pure=False)
-        self._order = _Order(uuid4().hex, os.getcwd(), program(), prepare)
+        seen = _fingerprints(loads, code)
+        self._order = _Order(uuid4().hex, os.getcwd(), program(), _pickled((prepare, loads, code)), seen, piped)
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        asked: Future[T] = self._executor.submit(_work, self._order, fn, args, kwargs)
+        asked: Future[T] = self._executor.submit(_work, self._order, *map(_pickled, (fn, args, kwargs)))
         answer: Future[T] = Future()
         asked.add_done_callback(lambda done: self._hand_on(done, answer))
         return answer
@@ -82,14 +92,28 @@ class DaskPool(Executor):
             answer.set_exception(error)
 
 
-@cache
-def program() -> str:
-    """A digest of swarmsim itself: another version may give other results."""
-    package = Path(__file__).parents[1]
-    digest = hashlib.sha256()
-    for file in sorted(package.rglob("*.py")):
-        digest.update(file.relative_to(package).as_posix().encode() + file.read_bytes())
-    return digest.hexdigest()
+def _pickled(value: Any) -> bytes:
+    """Dask would unpickle it too early: before the worker has changed its folder and dropped its old modules."""
+    import cloudpickle  # type: ignore[import-untyped]
+
+    pickled: bytes = cloudpickle.dumps(value)
+    return pickled
+
+
+def _fingerprints(loads: Sequence[Load], code: Sequence[Any]) -> list[Fingerprint | str]:
+    """One for `code` and one for each scenario, or the error that prevents it."""
+    found: list[Fingerprint | str] = [fingerprint([], code)]
+    for load in loads:
+        try:
+            found.append(fingerprint([load]))
+        except SwarmsimError as error:
+            found.append(str(error))
+    # The classes of a script or a notebook travel with the job, and the worker's `__main__` is Dask's.
+    return [_without_main(one) if isinstance(one, Fingerprint) else one for one in found]
+
+
+def _without_main(one: Fingerprint) -> Fingerprint:
+    return one._replace(modules={}, libraries={}) if "__main__" in one.modules else one
 
 
 # ---- in a worker -----------------------------------------------------------------------------------------
@@ -102,14 +126,16 @@ class _Order:
     name: str  # of the pool
     folder: str
     program: str
-    prepare: Callable[[], object] | None
+    setup: bytes  # `prepare`, `loads` and `code`, pickled
+    fingerprints: list[Fingerprint | str]  # as the client sees them
+    piped: bytes | None  # the client's standard input, if it was read
 
 
 _one_at_a_time = threading.Lock()
 _prepared: list[str] = []  # the pool that this process was prepared for last
 
 
-def _work(order: _Order, fn: Callable[..., T], args: tuple[Any, ...], kwargs: dict[str, Any]) -> T:
+def _work(order: _Order, fn: bytes, args: bytes, kwargs: bytes) -> Any:
     with _one_at_a_time:
         if order.program != program():
             raise SwarmsimError(f"{_here()} has another version of swarmsim; install the same, and start it again")
@@ -121,17 +147,49 @@ def _work(order: _Order, fn: Callable[..., T], args: tuple[Any, ...], kwargs: di
             raise SwarmsimError(f"{said}; share it, under the same path") from None
         try:
             if _prepared != [order.name]:
-                forget()  # a worker lives on, and the user's files may have changed
-                if order.prepare is not None:
-                    order.prepare()
-                _prepared[:] = [order.name]
-            return fn(*args, **kwargs)
+                _prepared.clear()
+                _prepare(order)
+                _prepared.append(order.name)
+            return _unpickled(fn)(*_unpickled(args), **_unpickled(kwargs))
         finally:
             os.chdir(before)
 
 
+def _prepare(order: _Order) -> None:
+    """A worker outlives the command, and the user's files may have changed since it read them."""
+    forget()
+    for one in order.fingerprints:
+        for name in one.modules if isinstance(one, Fingerprint) else ():
+            sys.modules.pop(name, None)
+    invalidate_caches()
+    if order.piped is not None:
+        take_standard_input(order.piped)
+    prepare, loads, code = _unpickled(order.setup)
+    for theirs, ours in zip(order.fingerprints, _fingerprints(loads, code), strict=True):
+        if isinstance(theirs, str):
+            if not isinstance(ours, str):  # otherwise the run reports the error
+                raise SwarmsimError(theirs)
+        elif isinstance(ours, str):
+            raise SwarmsimError(f"{_here()} cannot load what this machine can: {ours}")
+        elif changed := ours.differences(theirs):
+            raise SwarmsimError(f"{_here()} has another version of {', '.join(changed)}; give it the same")
+    if prepare is not None:
+        prepare()
+
+
+def _unpickled(pickled: bytes) -> Any:
+    if os.getcwd() not in sys.path:
+        sys.path.append(os.getcwd())  # where components are looked for
+    try:
+        return pickle.loads(pickled)
+    except (ImportError, AttributeError) as error:
+        raise SwarmsimError(f"{_here()} cannot load what this machine can: {error}") from None
+
+
 def _here() -> str:
-    return f"--dask: the worker on {socket.gethostname()}"
+    from distributed import get_worker
+
+    return f"--dask: the worker {get_worker().address} on {socket.gethostname()}"
 
 
 __all__ = ["DaskPool", "connected"]

@@ -15,7 +15,7 @@ from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.selectors import NODE_OF_EVENT
 from .begin import NOT_OF_BASE
-from .processes import pool_of, processors
+from .in_order import DIED, InOrder
 
 Words = dict[str, Any]
 
@@ -83,8 +83,12 @@ def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Ite
     """Row by row."""
     roles = [role for role in ROLES if (role != "worker" or base.workers) and (role != "follower" or base.managers[1:])]
     places = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
-    with pool_of(jobs or processors()) as pool:
-        yield from pool.map(partial(_cell, base.words, base.file, tuple(seeds)), places)
+    work, load = partial(_cell, base.words, base.file, tuple(seeds)), partial(Scenario.of_words, base.words, base.file)
+    yield from InOrder(work, places, _died, jobs, loads=[load])
+
+
+def _died(place: tuple[str, str]) -> Cell:
+    raise RuntimeError(f"a crash of {place[1]} after `{place[0]}`: {DIED}")
 
 
 def _has_node(step: str) -> bool:

@@ -13,12 +13,19 @@ import gc
 import multiprocessing
 import os
 import signal
+import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor, ProcessPoolExecutor
 from contextlib import contextmanager
 from multiprocessing.connection import wait
 from typing import Any
+
+from ..compose.reader import _PIPED, take_standard_input
+from .fingerprint import Load
+
+#: Python allows no more processes in one pool on Windows.
+MAX_ON_WINDOWS = 61
 
 _clusters: list[Any] = []  # the client of the Dask cluster that is in use
 
@@ -49,24 +56,33 @@ def processors() -> int:
 
 
 @contextmanager
-def pool_of(processes: int, prepare: Callable[[], object] | None = None) -> Iterator[Executor]:
+def pool_of(
+    processes: int, prepare: Callable[[], object] | None = None, loads: Sequence[Load] = (), code: Sequence[Any] = ()
+) -> Iterator[Executor]:
     """So many processes to give runs to; they are gone when the block is left, at once if by an exception.
 
-    Each of them calls `prepare` first. On a Dask cluster there are as many as it has.
+    Each of them calls `prepare` first. On a Dask cluster there are as many as it has, and each checks that
+    it sees the same files and source code behind `loads` and `code` (see `fingerprint`).
     """
     pool: Executor
     if _clusters:
         from .dask_pool import DaskPool
 
-        pool = DaskPool(_clusters[-1], prepare)
+        pool = DaskPool(_clusters[-1], prepare, loads, code, piped_input())
     else:
-        pool = ProcessPoolExecutor(processes, initializer=_begin, initargs=(prepare,))
+        processes = min(processes, MAX_ON_WINDOWS) if sys.platform == "win32" else processes
+        pool = ProcessPoolExecutor(processes, initializer=_begin, initargs=(prepare, piped_input()))
     try:
         yield pool
     except BaseException:
         _end(pool)
         raise
     pool.shutdown()
+
+
+def piped_input() -> bytes | None:
+    """The standard input, if a stack file was read from it."""
+    return _PIPED[0] if _PIPED else None
 
 
 def _end(pool: Executor) -> None:
@@ -80,7 +96,8 @@ def _end(pool: Executor) -> None:
 # ---- in a worker -----------------------------------------------------------------------------------------
 
 
-def _begin(prepare: Callable[[], object] | None) -> None:
+def _begin(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
+    """Where there is no `fork`, as on macOS and Windows, a worker inherits nothing but these arguments."""
     from ..runner.collector import COLLECT_AFTER
 
     gc.freeze()  # what is imported stays: the collector need not look at it
@@ -89,6 +106,8 @@ def _begin(prepare: Callable[[], object] | None) -> None:
     parent = multiprocessing.parent_process()
     if parent is not None:
         threading.Thread(target=_watch, args=(parent.sentinel,), daemon=True).start()
+    if piped is not None:
+        take_standard_input(piped)
     if prepare is not None:
         prepare()
 

@@ -6,13 +6,10 @@ depend on how many processes there are, nor on whether the search was interrupte
 
 from __future__ import annotations
 
-import json
 import re
-import zlib
 from collections.abc import Iterable, Iterator
 from copy import copy
 from functools import partial
-from pathlib import Path
 from typing import Any, NamedTuple
 
 from ..ablation import RULES
@@ -25,10 +22,11 @@ from ..scenario.loader import Scenario
 from .after_election import AfterElection
 from .comeback import Comeback
 from .draw import draw, file_of
+from .fingerprint import Load, fingerprint
 from .in_order import DIED, InOrder
+from .log import Log
 from .objects import Objects
 from .outage import Outage
-from .processes import processors
 from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
@@ -139,7 +137,7 @@ def search(
     base: Scenario | None,
     seeds: Iterable[int],
     jobs: int | None = None,
-    log: str | None = None,
+    log: str | Log[Find] | None = None,
     limit: float | None = None,
 ) -> Iterator[Find]:
     """The finds in the order of the seeds, those without fault included.
@@ -148,49 +146,31 @@ def search(
     """
     words, file = None if base is None else base.words, file_of(base)
     draw(0, base)  # a base of which nothing can be drawn is refused here
-    done = _Log(log, base) if log is not None else None
-    known = done.finds if done is not None else {}
-    found = InOrder(partial(look, words, file), seeds, _died, jobs or processors(), known.get, limit=limit)
-    for find in found:
-        if done is not None and find.seed not in known:
-            done.add(find)
-        yield find
+    done = open_log(log, base) if isinstance(log, str) else log
+    known = done.get if done else None
+    found = InOrder(partial(look, words, file), seeds, _died, jobs, known, limit=limit, loads=_loads(base))
+    yield from done.keep(found) if done else found
 
 
 def _died(seed: int) -> Find:
     return Find(seed, (f"a bug in swarmsim: {DIED}",))
 
 
-# ---- what was done before --------------------------------------------------------------------------------
+def _loads(base: Scenario | None) -> list[Load]:
+    return [] if base is None else [partial(Scenario.of_words, base.words, base.file)]
 
 
-class _Log:
-    """A line for each seed that is done, after one that says of what."""
-
-    def __init__(self, path: str, base: Scenario | None) -> None:
-        self.path = Path(path)
-        self.finds: dict[int, Find] = {}
-        samples = [draw(seed, base, None, kind is GROUP, kind or InSequence) for seed, kind in enumerate(TIMELINES)]
-        draws = zlib.crc32(json.dumps(samples, default=str).encode())  # another version may draw otherwise
-        head = json.dumps(
-            {"explored": None if base is None else base.words, "draws": draws}, sort_keys=True, default=str
-        )
-        if not self.path.exists():
-            self.path.write_text(head + "\n", encoding="utf-8")
-            return
-        first, *lines = self.path.read_text(encoding="utf-8").splitlines() or [""]
-        if first != head:
-            text = "was written for another scenario, or by another version; name another file, or delete this one"
-            raise SwarmsimError(f"{path}: {text}")
-        whole = [line for line in lines if line.endswith("}")]  # the last one may have been cut off
-        for line in whole:
-            kept = json.loads(line)
-            self.finds[kept["seed"]] = Find(kept["seed"], tuple(kept["wrong"]))
-        self.path.write_text("\n".join([head, *whole]) + "\n", encoding="utf-8")
-
-    def add(self, find: Find) -> None:
-        with self.path.open("a", encoding="utf-8") as out:
-            out.write(json.dumps(find._asdict()) + "\n")
+def open_log(path: str, base: Scenario | None) -> Log[Find]:
+    """The log of a search from this base. Only records of this version are decoded, so `Find` is free to change."""
+    return Log(
+        path,
+        "explore",
+        None if base is None else base.words,
+        fingerprint(_loads(base)),
+        key=lambda find: find.seed,
+        encode=Find._asdict,
+        decode=lambda line: Find(line["seed"], tuple(line["wrong"])),
+    )
 
 
-__all__ = ["Find", "comparing", "drawn", "judged", "look", "observed", "search"]
+__all__ = ["Find", "comparing", "drawn", "judged", "look", "observed", "open_log", "search"]

@@ -13,7 +13,6 @@ out may move; whether it fails is seen from the run and never assumed.
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Iterator, Mapping
 from itertools import islice
@@ -21,6 +20,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ..api.values import format_duration, parse_duration
 from ..errors import SwarmsimError
+from ..scenario.writer import as_file
 
 if TYPE_CHECKING:
     from ..runner.run import Result
@@ -202,31 +202,4 @@ def _nodes(cluster: Mapping[str, Any]) -> int:
     return sum(count if isinstance(count, int) else len(count) for count in counts)
 
 
-# ---- as a file -------------------------------------------------------------------------------------------
-
-#: Words that YAML reads as themselves, in a list or mapping, too.
-_PLAIN = re.compile(r"[A-Za-z][\w./-]*|(\d+(us|ms|s|m|h|d))+(\.\.(\d+(us|ms|s|m|h|d))+)?|[a-z][\w.-]*( \+ \w+)+")
-_NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", "n"])
-
-
-def as_file(words: Words, comments: list[str]) -> str:
-    """The words as a scenario file: one line for each entry, expectation and service."""
-    lines = [f"# {comment}" for comment in comments]
-    for key, value in words.items():
-        if isinstance(value, list) and value and isinstance(value[0], dict):
-            lines += [f"{key}:", *(f"  - {as_flow(item)}" for item in value)]
-        elif key != "cluster" and isinstance(value, dict) and value:
-            lines += [f"{key}:", *(f"  {as_flow(name)}: {as_flow(item)}" for name, item in value.items())]
-        elif value not in ([], {}, None):
-            lines.append(f"{key}: {as_flow(value)}")
-    return "\n".join(lines) + "\n"
-
-
-def as_flow(value: Any) -> str:
-    if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{as_flow(k)}: {as_flow(v)}" for k, v in value.items()) + "}"
-    if isinstance(value, list | tuple):
-        return "[" + ", ".join(map(as_flow, value)) + "]"
-    if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_PLAIN:
-        return value
-    return json.dumps(value, ensure_ascii=False)
+__all__ = ["Shrunk", "as_file", "cuts", "failure", "left", "minimal", "shrink"]

@@ -14,6 +14,7 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -25,8 +26,6 @@ from ..scenario.problems import MAX_PROBLEMS
 from ..scenario.words import count_of
 
 if TYPE_CHECKING:
-    from concurrent.futures import Future
-
     from ..scenario.loader import Scenario
 
 #: Reads a file, in a worker process.
@@ -227,36 +226,36 @@ def run_all(
 
     `jobs`: how many processes; default: one for each processor. `parts`: files that are skipped if in error.
     """
-    from .processes import pool_of, processors
+    from .in_order import InOrder
 
     wanted: list[int | None] = list(seeds) if seeds else [None]
-    total = len(files) * (len(wanted) + twice)
-    done = 0
-    with pool_of(min(jobs or processors(), total)) as pool:
-        runs = {file: [pool.submit(run_one, file, seed, read) for seed in wanted] for file in files}
-        again = {file: pool.submit(digest_elsewhere, file, wanted[0], read) for file in files} if twice else {}
-        for file in files:
+    total = len(files) * len(wanted)
+    runs = [(file, seed, twice and seed == wanted[0]) for file in files for seed in wanted]
+    results = InOrder(partial(_work, read), runs, _died, jobs, loads=[partial(read, file) for file in files])
+    outcomes = []
+    for done, outcome in enumerate(results, 1):
+        progress(done, total)
+        if outcome.file in parts and outcome.state == "ERROR":
+            outcome.state = "SKIPPED"
+        outcomes.append(outcome)
+        if len(outcomes) == len(wanted):
+            yield FileReport(outcome.file, outcomes)
             outcomes = []
-            for future in runs[file]:
-                outcomes.append(_result(future, file))
-                done += 1
-                progress(done, total)
-            if twice:
-                _compare(outcomes[0], again[file])
-                done += 1
-                progress(done, total)
-            for outcome in outcomes if file in parts else ():
-                outcome.state = "SKIPPED" if outcome.state == "ERROR" else outcome.state
-            yield FileReport(file, outcomes)
 
 
-def _result(future: Future[Outcome], file: str) -> Outcome:
-    try:
-        return future.result()
-    except SwarmsimError:  # there is nowhere to run it
-        raise
-    except Exception as error:  # the worker process itself died
-        return Outcome(file, -1, "BUG", [f"a bug in swarmsim: {bug_said(error)}"])
+def _work(read: Read, run: tuple[str, int | None, bool]) -> Outcome:
+    file, seed, twice = run
+    outcome = run_one(file, seed, read)
+    if twice and outcome.digest:  # a run without a digest has reported its own error
+        _compare(outcome, partial(digest_elsewhere, file, seed, read))
+    return outcome
+
+
+def _died(run: tuple[str, int | None, bool]) -> Outcome:
+    from .in_order import DIED
+
+    file, seed, _ = run
+    return Outcome(file, -1 if seed is None else seed, "BUG", [f"a bug in swarmsim: {DIED}"])
 
 
 #: What the other process does: its exit code is `swarmsim run`'s, and what went wrong is its last line of errors.
@@ -287,18 +286,17 @@ def digest_elsewhere(file: str, seed: int | None, read: Read) -> str:
     raise RuntimeError(f"exit code {done.returncode}: {said}")
 
 
-def _compare(first: Outcome, second: Future[str]) -> None:
-    """Notes in `first` what the second run has shown; a first one without a digest has told its own trouble."""
+def _compare(first: Outcome, second: Callable[[], str]) -> None:
+    """Notes in `first` what the second run has shown."""
     try:
-        digest = second.result()
+        digest = second()
     except Exception as error:
-        if first.digest:
-            mistake = isinstance(error, SwarmsimError)
-            said = str(error) if mistake or type(error) is RuntimeError else bug_said(error)
-            first.state, first.twice = "ERROR" if mistake else "BUG", True
-            first.lines = [f"the second run of seed {first.seed}, in another process, failed: {said}"]
+        mistake = isinstance(error, SwarmsimError)
+        said = str(error) if mistake or type(error) is RuntimeError else bug_said(error)
+        first.state, first.twice = "ERROR" if mistake else "BUG", True
+        first.lines = [f"the second run of seed {first.seed}, in another process, failed: {said}"]
         return
-    if first.digest and first.digest != digest:
+    if first.digest != digest:
         first.state, first.twice = "DIFFERED", True
         first.lines = [f"two runs of seed {first.seed} differed: digests {first.digest[:12]} and {digest[:12]}"]
 

@@ -6,8 +6,8 @@ measured, never a trace. The result does not depend on how many workers there ar
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from concurrent.futures import Executor
 
     from ..scenario.loader import Scenario
+    from .fingerprint import Load
 
 T = TypeVar("T")
 Factory = Callable[[], Measure[T]]
@@ -41,7 +42,8 @@ def sweep(
     (default: as many as there are processors); with `workers=1` all is done in this process.
     """
     work = partial(_measured, scenario.words, scenario.file, measure)
-    return spread(work, seeds, pool=pool, workers=workers, progress=progress)
+    load = partial(type(scenario).of_words, scenario.words, scenario.file)
+    return spread(work, seeds, pool=pool, workers=workers, progress=progress, loads=[load])
 
 
 def spread(
@@ -51,17 +53,26 @@ def spread(
     pool: Executor | None = None,
     workers: int | None = None,
     progress: Progress | None = None,
+    loads: Sequence[Load] = (),
 ) -> list[T]:
     """What `work` finds for each seed, in their order; it gets some of them at a time."""
+    from .in_order import InOrder
+    from .processes import processors
+
     chunks = [seeds[i : i + CHUNK] for i in range(0, len(seeds), CHUNK)]
+    here = pool is None and min(workers or processors(), len(chunks)) <= 1
+    jobs = workers if pool is None else getattr(pool, "_max_workers", None)
     found: list[T] = []
-    with _pool(pool, workers, len(chunks)) as executor:
-        results: Iterator[list[T]] = map(work, chunks) if executor is None else executor.map(work, chunks)
-        for values in results:
-            found += values
-            if progress is not None:
-                progress(len(found), len(seeds))
+    for values in map(work, chunks) if here else InOrder(work, chunks, _died, jobs, loads=loads, pool=pool):
+        found += values
+        if progress is not None:
+            progress(len(found), len(seeds))
     return found
+
+
+def _died(seeds: Sequence[int]) -> list[Any]:
+    hint = 'On macOS and Windows, a script must start its runs under `if __name__ == "__main__":`'
+    raise RuntimeError(f"the process that ran seeds {seeds[0]} to {seeds[-1]} died repeatedly. {hint}")
 
 
 def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]:
@@ -69,16 +80,6 @@ def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]
     from .processes import pool_of, processors
 
     return pool_of(workers or processors())
-
-
-def _pool(pool: Executor | None, workers: int | None, chunks: int) -> AbstractContextManager[Executor | None]:
-    """The executor to use, and who closes it; None: this process."""
-    if pool is not None:
-        return nullcontext(pool)
-    from .processes import processors
-
-    number = min(workers or processors(), chunks)
-    return workers_pool(number) if number > 1 else nullcontext(None)
 
 
 # ---- in a worker -----------------------------------------------------------------------------------------

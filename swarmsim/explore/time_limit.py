@@ -1,9 +1,12 @@
-"""A limit of processor time for one run of many."""
+"""A limit on the processor time of one run among many.
+
+A second thread watches the clock. Unlike a timer signal, this works on every platform and outside the main thread,
+where a Dask worker does its runs.
+"""
 
 from __future__ import annotations
 
 import ctypes
-import signal
 import threading
 import time
 from collections.abc import Iterator
@@ -15,43 +18,22 @@ LIMIT = 60
 
 @contextmanager
 def limited() -> Iterator[None]:
-    """A run that does not end is a bug, too; it must not hold up thousands of others."""
-    if threading.current_thread() is not threading.main_thread():
-        with _limited_thread():
-            yield
-        return
-
-    def give_up(signum: int, frame: object) -> None:
-        raise TimeoutError(f"not done after {LIMIT} s")
-
-    before = signal.signal(signal.SIGVTALRM, give_up)
-    signal.setitimer(signal.ITIMER_VIRTUAL, LIMIT)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-        signal.signal(signal.SIGVTALRM, before)
-
-
-@contextmanager
-def _limited_thread() -> Iterator[None]:
-    """The same in a Dask worker, whose runs are not in the main thread: no signal reaches them."""
+    """Raise `TimeoutError` inside the block after `LIMIT`: a run that never ends must not hold up all others."""
     thread, over = threading.get_ident(), threading.Event()
-    clock = time.pthread_getcpuclockid(thread)
-    until = time.clock_gettime(clock) + LIMIT
+    until = time.process_time() + LIMIT  # a process does one run at a time
 
     def watch() -> None:
         while not over.wait(0.5):
-            if time.clock_gettime(clock) > until:
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(TimeoutError))
+            if time.process_time() > until:
+                # Only a class can be raised in another thread, so the class carries the message.
+                error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {LIMIT} s"})
+                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(error))
                 return
 
     watcher = threading.Thread(target=watch, daemon=True)
     watcher.start()
     try:
         yield
-    except TimeoutError:
-        raise TimeoutError(f"not done after {LIMIT} s") from None
     finally:
         over.set()
         watcher.join()

@@ -7,8 +7,8 @@ from html import escape
 from importlib.resources import files
 
 from ..api.states import TaskState
-from ..explore.shrink import as_flow
 from ..faults import FAULTS
+from ..scenario.writer import as_flow
 from ..web.html import Panel
 from ..workload import STEPS, RaftStep
 from .session import Done, Session

@@ -7,9 +7,9 @@ from typing import Any, NamedTuple
 
 from ..api.values import Micros, format_duration, parse_duration
 from ..errors import SwarmsimError
-from ..explore.shrink import as_file
 from ..runner.run import run
 from ..scenario.loader import Scenario
+from ..scenario.writer import as_file
 
 MINUTE: Micros = 60_000_000
 #: A run that ends by itself goes on for as long as this, so that there is time to act.

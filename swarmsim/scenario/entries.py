@@ -84,6 +84,8 @@ def _draft(index: int, words: Any, problems: Problems) -> Draft | None:
     else:
         at = problems.check((*path, "at"), lambda: keyed("at", lambda: moments.parse(words["at"], times=True)))
     name = words.get("name")
+    if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
+        name = moments.ByOption(name)
     if "name" in words and not isinstance(name, moments.ByOption):
         problems.check((*path, "name"), lambda: keyed("name", lambda: check_name(name)))
     repeat = read_repeat(words, path, problems)

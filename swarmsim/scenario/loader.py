@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
@@ -20,7 +21,7 @@ from ..api.specs import Global, GlobalJob, ServiceSpec
 from ..api.values import Micros, parse_duration
 from ..compose.images import sent
 from ..compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
-from ..errors import ComponentError, Problem, ScenarioError, SwarmsimError, said
+from ..errors import ComponentError, Problem, ScenarioError, SwarmsimError, relative, said
 from ..sim.links import Way
 from ..workload import RaftStep
 from ..workload.deploy import Deploy
@@ -113,7 +114,7 @@ class Scenario:
         words = {**self.words, "timeline": [*(self.words.get("timeline") or []), *timeline]}
         made = Scenario._of(words, self.file, lambda path: 0, "", self.stack)
         made.options, made.assumed, made.warnings = self.options, self.assumed, self.warnings
-        made.without, made.restored = self.without, self.restored
+        made.restored, made.added, made.called = self.restored, self.added, self.called
         return made
 
     def but(self, **words: Any) -> Scenario:
@@ -138,8 +139,16 @@ class Scenario:
             if rule not in self.without:
                 left = f"the file leaves off {', '.join(self.without)}" if self.without else "the file leaves none off"
                 raise SwarmsimError(f"--with: `{rule}` is in force already; {left}")
-        self.restored = tuple(dict.fromkeys(on))
+        self.restored = tuple(rule for rule in dict.fromkeys([*self.restored, *on]) if rule in on or rule not in off)
         self.without = tuple(rule for rule in dict.fromkeys([*self.without, *off]) if rule not in on)
+        if off or on:
+            options = [*(f"--without {rule}" for rule in off), *(f"--with {rule}" for rule in on)]
+            self._record({"without": list(self.without) or None}, options)
+
+    def _record(self, words: Mapping[str, Any], options: Sequence[str]) -> None:
+        """Every override goes into `words`, which is what worker processes, `but` and saved files start from."""
+        self.words = _merged(self.words, words)
+        self.options = " ".join([*filter(None, [self.options]), *options])
 
     def miss(self, images: Sequence[str]) -> None:
         """No registry has these images."""
@@ -152,6 +161,12 @@ class Scenario:
                 )
         known = {**self.cluster.images, **dict.fromkeys(wanted.values())}
         self.cluster = self.cluster.model_copy(update={"images": known})
+        if images:
+            spelled = [
+                image for image in self.words["cluster"].get("images") or {} if sent(str(image)) in wanted.values()
+            ]
+            missing = dict.fromkeys([*spelled, *images], "missing")
+            self._record({"cluster": {"images": missing}}, [f"--missing {shlex.quote(image)}" for image in images])
 
     def using(self, components: Sequence[Any]) -> Scenario:
         """The same with more components, by name (`mypackage:BinPack`) or by class."""
@@ -163,9 +178,8 @@ class Scenario:
         made.components = (*self.components, *found)
         made.added = (*self.added, *found)
         words = [name_of(kind) if has_name(kind) else kind for kind in found]
-        made.words = {**self.words, "components": [*(self.words.get("components") or []), *words]}
         options = [f"--with-component {name_of(kind)}" for kind in found]
-        made.options = " ".join([*filter(None, [self.options]), *options])
+        made._record({"components": [*(self.words.get("components") or []), *words]}, options)
         return made
 
     def __repr__(self) -> str:
@@ -320,7 +334,7 @@ def _said_twice(cluster: ClusterWords, known: Known) -> None:
 
 def beside(file: str, first: str) -> str:
     """The path of a file, from the folder of the first one on."""
-    return file if file == STANDARD_INPUT else os.path.relpath(file, Path(first).parent)
+    return file if file == STANDARD_INPUT else relative(file, Path(first).parent)
 
 
 def questions(folder: str) -> list[tuple[str, str]]:

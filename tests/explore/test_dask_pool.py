@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import signal
 import socket
-from collections.abc import Iterator
+import sys
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 from pathlib import Path
@@ -14,7 +16,7 @@ from xml.etree import ElementTree
 
 import dask
 import pytest
-from distributed import LocalCluster
+from distributed import Client, LocalCluster
 
 from swarmsim import cli
 from swarmsim.errors import SwarmsimError
@@ -179,3 +181,70 @@ def test_a_worker_reads_a_component_again_that_has_changed(folder: Path, address
     (folder / "deadly.py").write_text("from swarmsim.components import BinPack as Renamed")
 
     assert cli.main(asked) == 2
+
+
+PLACED = """\
+from swarmsim.components import Placement
+from elsewhere_index import INDEX
+
+class Placed(Placement):
+    def choose(self, task, nodes):
+        return nodes[INDEX]
+"""
+ELSEWHERE = ["test", "shop.yml", "--with-component", "elsewhere:Placed", "--seeds", "1..4"]
+
+
+@pytest.fixture
+def library(folder: Path, address: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+    """A component outside the project's folder, on the Python path of the client only."""
+    library = folder.with_name(f"{folder.name}-library")
+    library.mkdir()
+    (library / "elsewhere.py").write_text(PLACED)
+    (library / "elsewhere_index.py").write_text("INDEX = 0\n")
+    monkeypatch.syspath_prepend(library)
+    yield library
+    _forget_library()
+    _on_workers(address, _forget_library)
+
+
+def _forget_library(path: Path | None = None) -> None:
+    """As in a new process, which has `path` on its Python path."""
+    sys.path[:] = [*(one for one in sys.path if "-library" not in one), *([str(path)] if path else [])]
+    for name in ("elsewhere", "elsewhere_index"):
+        sys.modules.pop(name, None)
+
+
+def _on_workers(address: str, function: Callable[..., None], *args: object) -> None:
+    with Client(address, set_as_default=False) as client:
+        client.wait_for_workers(2)
+        client.run(function, *args)
+
+
+def test_a_worker_imports_a_changed_module_again_wherever_it_is(library: Path, address: str) -> None:
+    _on_workers(address, _forget_library, library)
+    assert cli.main([*ELSEWHERE, "--dask", address]) == 0
+
+    (library / "elsewhere_index.py").write_text("INDEX = 99\n")
+    _forget_library(library)
+
+    assert cli.main([*ELSEWHERE, "--dask", address]) == 2
+
+
+def test_a_worker_with_another_copy_of_a_module_is_refused(
+    library: Path, address: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    _on_workers(address, _forget_library, shutil.copytree(library, f"{library}-copy"))
+    (library / "elsewhere_index.py").write_text("INDEX = 99\n")
+
+    assert cli.main([*ELSEWHERE, "--dask", address]) == 2
+    assert "has another version of the module `elsewhere_index`" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("command", ["test", "explore"])
+def test_a_worker_that_lacks_a_module_is_named(
+    command: str, library: Path, address: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert cli.main([command, *ELSEWHERE[1:], "--dask", address]) == 2
+
+    error = capsys.readouterr().err
+    assert re.search(r"the worker tcp://127\.0\.0\.1:\d+ on \S+ cannot load .*there is no module `elsewhere`", error)

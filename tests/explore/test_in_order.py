@@ -6,7 +6,8 @@ import os
 from functools import partial
 from pathlib import Path
 
-from swarmsim.explore.in_order import InOrder
+from swarmsim.explore.in_order import AHEAD, InOrder
+from swarmsim.explore.sweep import spread, workers_pool
 
 
 def dies(folder: Path, times: int, number: int) -> str:
@@ -39,3 +40,23 @@ def test_what_is_known_is_not_done_again(tmp_path: Path) -> None:
 
     assert list(InOrder(partial(dies, tmp_path, 99), range(8), died, 2, known.get))[5] == "5 known"
     assert not list(tmp_path.iterdir())
+
+
+def test_results_that_wait_for_their_turn_are_limited() -> None:
+    given = iter(range(10 * AHEAD))
+    results = iter(InOrder(str, given, died, 1, str))
+
+    assert next(results) == "0"
+    assert next(given) == AHEAD
+    assert len(list(results)) == 10 * AHEAD - 2
+
+
+def each_dies(folder: Path, numbers: range) -> list[str]:
+    return [dies(folder, 1, number) for number in numbers]
+
+
+def test_a_sweep_survives_the_death_of_a_process_in_the_callers_pool(tmp_path: Path) -> None:
+    with workers_pool(1) as pool:
+        results = spread(partial(each_dies, tmp_path), range(60), pool=pool)
+
+    assert results == [f"{number} done" for number in range(60)]

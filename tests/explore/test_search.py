@@ -60,15 +60,6 @@ def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
         list(search(None, [1], 1, log))
 
 
-def test_a_log_of_a_version_that_drew_otherwise_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    log = str(tmp_path / "explore.jsonl")
-    found([1], 1, log)
-    monkeypatch.setattr("swarmsim.explore.phases.PHASES", 2)
-
-    with pytest.raises(SwarmsimError, match="or by another version"):
-        found([1], 1, log)
-
-
 @pytest.mark.parametrize("swarm", ["none", {"ready": False, "cert_expiry": "1h"}])
 def test_a_file_that_founds_its_swarm_is_explored_with_one(swarm: object) -> None:
     base = swarmsim.Scenario(cluster={"managers": 1, "swarm": swarm}, timeline=[{"at": "1s", "init_swarm": "m1"}])

@@ -11,8 +11,9 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.errors import ScenarioError
-from swarmsim.explore.shrink import as_file, cuts, failure, left, shrink
+from swarmsim.explore.shrink import cuts, failure, left, shrink
 from swarmsim.scenario.loader import load
+from swarmsim.scenario.writer import as_file
 
 #: Who waits for `web` waits for the restart delay; all else is idle.
 WORDS: dict[str, Any] = {

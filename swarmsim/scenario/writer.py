@@ -1,0 +1,76 @@
+"""Writes a scenario's `words` as a YAML file that loads as the same scenario."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from ..compose.reader import STANDARD_INPUT
+from ..errors import printable, relative
+
+Words = dict[str, Any]
+
+#: Strings that YAML reads as themselves, also inside a list or mapping.
+_PLAIN = re.compile(r"[A-Za-z][\w./-]*|(\d+(us|ms|s|m|h|d))+(\.\.(\d+(us|ms|s|m|h|d))+)?|[a-z][\w.-]*( \+ \w+)+")
+_NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", "n"])
+#: Characters that JSON leaves as they are, but that YAML rejects or reads as line breaks.
+_ESCAPED = re.compile("[\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]")
+
+
+def as_file(words: Words, comments: Sequence[str]) -> str:
+    """The words as a scenario file: one line for each entry, expectation and service."""
+    lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
+    for key, value in words.items():
+        if isinstance(value, list) and value and isinstance(value[0], dict):
+            lines += [f"{key}:", *(f"  - {as_flow(item)}" for item in value)]
+        elif key != "cluster" and isinstance(value, dict) and value:
+            lines += [f"{key}:", *(f"  {as_flow(name)}: {as_flow(item)}" for name, item in value.items())]
+        elif key == "cluster" or value not in ([], {}, None):
+            lines.append(f"{key}: {as_flow(value)}")
+    return "\n".join(lines) + "\n"
+
+
+def as_flow(value: Any) -> str:
+    """One value on one line."""
+    if isinstance(value, Mapping):
+        return "{" + ", ".join(f"{as_flow(k)}: {as_flow(v)}" for k, v in value.items()) + "}"
+    if isinstance(value, list | tuple):
+        return "[" + ", ".join(map(as_flow, value)) + "]"
+    if isinstance(value, type):
+        from ..components.named import name_of
+
+        value = name_of(value)
+    if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_PLAIN:
+        return value
+    return _ESCAPED.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))
+
+
+def moved(words: Words, source: str, target: str) -> Words:
+    """The words of the file `source` for saving as `target`: their relative paths lead to the same files from there."""
+
+    def paths(value: Any) -> Any:
+        if isinstance(value, list):
+            return [paths(one) for one in value]
+        if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
+            return value
+        return relative(os.path.join(os.path.dirname(source), value), os.path.realpath(Path(target).parent))
+
+    def under(key: str, body: Any) -> Any:
+        return {**body, key: paths(body[key])} if isinstance(body, Mapping) and key in body else body
+
+    out = dict(words)
+    if "stack" in out:
+        out["stack"] = under("file", paths(out["stack"]))
+    if out.get("timeline"):
+        out["timeline"] = [under("deploy", entry) for entry in out["timeline"]]
+    for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):
+        if out.get(section):
+            out[section] = {name: under(key, body) for name, body in out[section].items()}
+    return out
+
+
+__all__ = ["as_file", "as_flow", "moved"]

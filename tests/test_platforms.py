@@ -1,0 +1,86 @@
+"""swarmsim on a Python without the names that only Linux or POSIX has, and whose workers are spawned, not forked."""
+
+from __future__ import annotations
+
+import ntpath
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from swarmsim.errors import relative
+
+POSIX_ONLY = {
+    "signal": "SIGVTALRM SIGALRM SIGPROF SIGKILL SIGPIPE SIGHUP SIGUSR1 ITIMER_VIRTUAL setitimer alarm pthread_kill",
+    "time": "pthread_getcpuclockid clock_gettime",
+    "os": "fork sched_getaffinity getuid setsid killpg fchmod O_NOFOLLOW O_DIRECTORY O_NONBLOCK",
+}
+#: Python imports this first, in worker processes too.
+SITE = f"""\
+import multiprocessing, os, signal, sys, time
+multiprocessing.set_start_method("spawn")
+for module, names in {POSIX_ONLY}.items():
+    for name in names.split():
+        vars(sys.modules[module]).pop(name, None)
+sys.modules.update(dict.fromkeys(["fcntl", "resource", "termios"]))
+"""
+STACK = "services: {web: {image: nginx, deploy: {replicas: 2}}}"
+FIRST = """\
+from swarmsim.components import Placement
+
+class First(Placement):
+    def choose(self, task, nodes):
+        return nodes[0]
+"""
+
+
+def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
+    names = "|".join(rf"{module}\.({names.replace(' ', '|')})" for module, names in POSIX_ONLY.items())
+    pattern = re.compile(rf"\b({names}|import (fcntl|resource|termios|pwd))\b")
+
+    files = Path(swarmsim.__file__).parent.rglob("*.py")
+    found = {match[0] for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
+
+    assert found == {"os.sched_getaffinity"}  # `processors` asks for it first
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "command",
+    [
+        "explore shop.yml --seeds 1..2 --with-component first:First --log log",
+        "explore - --seeds 1..2",
+        "test shop.yml --seeds 1..2 --twice --with-component first:First",
+        "survive - --failure gone:w1 --seeds 1",
+        "run shop.yml --html shop.html --trace shop.jsonl",
+    ],
+)
+def test_commands_work_without_posix_only_names(command: str, tmp_path: Path) -> None:
+    for name, text in {"sitecustomize.py": SITE, "shop.yml": STACK, "first.py": FIRST}.items():
+        (tmp_path / name).write_text(text)
+    path = os.pathsep.join([str(tmp_path), str(Path(swarmsim.__file__).parents[1])])
+    environment = {**os.environ, "PYTHONPATH": path, "PYTHONIOENCODING": "cp1252"}  # as a redirected output on Windows
+
+    done = subprocess.run(
+        [sys.executable, "-m", "swarmsim", *command.split()],
+        input=STACK.encode(),
+        capture_output=True,
+        cwd=tmp_path,
+        env=environment,
+        check=False,
+    )
+
+    assert (done.returncode, done.stderr) == (0, b""), done.stdout
+
+
+def test_windows_paths_are_saved_with_slashes_even_across_drives(monkeypatch: pytest.MonkeyPatch) -> None:
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "path", ntpath)
+        patch.setattr(os, "sep", "\\")
+        found = [relative(r"C:\app\stacks\shop.yml", folder) for folder in (r"C:\app\out", r"D:\out")]
+
+    assert found == ["../stacks/shop.yml", "C:/app/stacks/shop.yml"]
