@@ -2,9 +2,9 @@
 
 delegate.go `handleNetworkEvent`, `handleTableEvent`; networkdb.go `CreateEntry`, `DeleteEntry`. The greatest
 Lamport time of a key wins. Rows of a failed node are hidden and come back with it (`failed_node_policy:
-suspend`, moby HEAD); those of a node that left, or that was started anew, are deleted. Those of a node that
-leaves the network become tombstones, so that no bulk sync with a peer that has not heard of it brings them
-back. What becomes visible or hidden goes to the load balancer.
+suspend`, moby HEAD); those of a node that left, or that was started anew, are deleted. So are those of a node
+that leaves the network, without tombstones: if it has joined again, they can be learned again (moby#47728).
+Only the owner keeps tombstones of them. What becomes visible or hidden goes to the load balancer.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ def join_network(state: State, network: str, formed: tuple[str, ...]) -> None:
 
 
 def leave_network(state: State, network: str, out: Outbox) -> None:
-    """networkdb.go `LeaveNetwork`: others' rows are dropped here, its own become tombstones, here and at the peers.
+    """networkdb.go `LeaveNetwork`: others' rows are dropped here, and its own become tombstones.
 
     Its tombstones matter if it is back before anybody heard that it left: bulk syncs carry them then.
     """
@@ -66,16 +66,12 @@ def leave_network(state: State, network: str, out: Outbox) -> None:
                 _changed(state, network, row.event, None, out)
         elif not row.event.deleting:
             db.table_clock += 1
-            _bury(state, row.event._replace(ltime=db.table_clock), out)
+            tombstone = row.event._replace(ltime=db.table_clock, deleting=True)
+            _put(state, tombstone._replace(residual=state.config.entry_reap_interval), out)
     assert not db.digests[network], f"{state.node} left {network}, but still sees rows there"
     db.network_clock += 1
     db.left[network] = db.network_clock
     _tell(state, network, db.network_clock, leaving=True)
-
-
-def _bury(state: State, event: TableEvent, out: Outbox) -> None:
-    """A tombstone takes the row's place."""
-    _put(state, event._replace(deleting=True, residual=state.config.entry_reap_interval), out)
 
 
 def _tell(state: State, network: str, ltime: int, leaving: bool) -> None:
@@ -85,7 +81,7 @@ def _tell(state: State, network: str, ltime: int, leaving: bool) -> None:
 
 
 def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: bool) -> None:
-    """delegate.go `handleNetworkEvent`. A LEAVE buries the rows of that node (`deleteNodeNetworkEntries`)."""
+    """delegate.go `handleNetworkEvent`. A LEAVE deletes the rows of that node (`deleteNodeNetworkEntries`)."""
     db, node = state.db, event.node
     if node == state.node:
         return
@@ -106,10 +102,10 @@ def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: b
         return
     on[node] = Attachment(event.ltime, event.leaving)
     if event.leaving:
-        for row in list(db.rows.get(event.network, {}).values()):
-            if row.event.owner == node and not row.event.deleting:
-                _bury(state, row.event, out)
+        _delete_rows(state, node, [event.network], out, was_live=member.live)
     else:
+        if known is not None and event.network in db.own:
+            state.unsettled = True  # it is back: rows that its leave deleted may be missing, or old ones may return
         for early in db.early.pop(node, ()):
             apply_table_event(state, early, out, relay=False)
     if relay:

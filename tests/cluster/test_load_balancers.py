@@ -28,3 +28,30 @@ def test_every_load_balancer_forgets_a_container_that_died() -> None:
             elif isinstance(event, EndpointDropped):
                 who_knows[event.task].discard(event.node)
         assert {task for task, nodes in who_knows.items() if nodes} == {c.task for c in result.cluster.containers()}
+
+
+def test_a_running_container_is_learned_again_after_a_leave_that_arrived_late() -> None:
+    """The leave deletes the row of the container that replaced the killed one; the next comparison restores it."""
+
+    def on(node: str) -> dict[str, object]:
+        deploy = {"restart_policy": {"delay": "0s"}, "placement": {"constraints": [f"node.hostname == {node}"]}}
+        return {"image": "app:1", "networks": ["back"], "deploy": deploy}
+
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1},
+        networks={"back": {}},
+        services={"web": on("m1"), "db": on("w1")},
+        timeline=[
+            {"at": "20s", "reorder": "w1", "direction": "out", "share": "100%", "by": "2s", "for": "1s"},
+            {"at": "20s", "kill": "db"},
+        ],
+        duration="200s",
+    )
+    for seed in range(1, 13):
+        result = swarmsim.run(scenario, seed=seed)
+
+        known: dict[tuple[str, str], bool] = {}
+        for recorded in result.trace.of(EndpointLearned, EndpointDropped):
+            known[recorded.event.node, recorded.event.task] = isinstance(recorded.event, EndpointLearned)
+        running = {(node, c.task) for c in result.cluster.containers() for node in ("m1", "w1")}
+        assert {pair for pair, knows in known.items() if knows} == running

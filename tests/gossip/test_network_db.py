@@ -205,15 +205,18 @@ def test_a_node_that_is_back_at_once_brings_none_of_its_old_rows(exact: bool) ->
     assert [world.rows(name, "back") for name in world.names] == [{"new"}] * 5
 
 
-def test_a_row_of_a_node_that_left_stays_deleted_after_a_sync_with_a_peer_that_has_not_heard() -> None:
-    """The rows become tombstones, so a bulk sync does not bring them back when the node is on the network again."""
+@pytest.mark.parametrize(("back", "watched"), [(True, ["+k", "-k", "+k"]), (False, ["+k", "-k"])])
+def test_a_row_deleted_by_a_leave_is_learned_again_only_if_its_owner_is_back(back: bool, watched: list[str]) -> None:
+    """A leave that arrives late deletes rows that were written after it, so it must leave no tombstones."""
     node = Node()
     node.hear(row("k", 4))
 
-    node.hear(NetworkEvent("b", 0, "net", 2, True), NetworkEvent("b", 0, "net", 3, False))
+    node.hear(NetworkEvent("b", 0, "net", 2, True))
+    if back:
+        node.hear(NetworkEvent("b", 0, "net", 3, False))
     drive(node.machine, node.out, "c", BulkSync(1, {}, (row("k", 4),), ()))
 
-    assert node.watched() == ["+k", "-k"]
+    assert node.watched() == watched
 
 
 def test_a_leave_that_was_lost_is_told_at_the_next_push_pull() -> None:
