@@ -523,6 +523,10 @@ class RemovedFromRaft(NamedTuple):
     """raft_node tells its node: this member was removed, its manager ends (raft.go `RemovedFromRaft`)."""
 
 
+class LocalManagerStopping(NamedTuple):
+    """A node tells its agent that its manager, the leader, was demoted: it will hand over, be removed and shut down."""
+
+
 class UnlockKeyNews(NamedTuple):
     """A manager's store has another unlock key than before: its node encrypts its own key with it. "": with none."""
 

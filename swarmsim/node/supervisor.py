@@ -14,6 +14,7 @@ from ..api.messages import (
     IssueCertificate,
     JoinRequest,
     JoinResponse,
+    LocalManagerStopping,
     LogRewritten,
     ManagerFailed,
     NodeNews,
@@ -50,6 +51,9 @@ MAX_RENEWAL_BACKOFF: Micros = 3600 * SECOND
 RAFT_JOIN_LIMIT: Micros = 25 * SECOND
 #: How long a manager that was removed from Raft waits for its certificate as a worker (node.go).
 ROLE_CHANGE_LIMIT: Micros = 16 * SECOND
+#: How often a demoted leader's renewal waits in vain at the local socket, as its agent does. Fitted: in four of six
+#: recorded runs the node took more than 5 s to be READY again, and it never took less than the renewal's pause.
+RENEWAL_STUCK_SHARE = 2 / 3
 #: How long Linux sends a packet again before it gives the connection up (tcp_retries2).
 TCP_LIMIT: Micros = 924 * SECOND
 
@@ -70,6 +74,7 @@ class Supervisor(Machine):
         self._manager_life = 0  # grows when a manager ends: who waited meanwhile goes on for another one
         self._awaits_role = False  # its manager has ended, perhaps for good
         self._owes_manager = False  # it is to be ready with a manager, which has not started yet
+        self._stuck_until: Micros = 0  # a renewal that begins before then waits at the local socket
         self._ended = False
 
     # -- start --
@@ -230,8 +235,19 @@ class Supervisor(Machine):
         desired = news.node.spec.desired_role
         changed = desired is not self._expected
         self._expected = desired
+        if changed and desired is NodeRole.WORKER and self.body.raft is not None and self.body.raft.is_leader:
+            self._demoted_as_leader(out)
         if changed or news.node.certificate.status is IssuanceState.ROTATE:
             out.start(self._renew(out))
+
+    def _demoted_as_leader(self, out: Outbox) -> None:
+        """The local socket stays in use until the manager's graceful stop is over (node.go `runManager`).
+
+        Requests that arrive there after the hand-over wait for a leader until they time out (raft.go `LeaderConn`).
+        """
+        out.tell("agent", LocalManagerStopping())
+        if out.stream(f"demotion {out.address.node} {out.now}").random() < RENEWAL_STUCK_SHARE:
+            self._stuck_until = out.now + CA_LIMIT
 
     # -- renewal in good time --
     def _await_renewal(self, out: Outbox) -> None:
@@ -271,6 +287,8 @@ class Supervisor(Machine):
         identity = self.identity
         assert identity is not None, "a renewal without a certificate"
         error = NO_REMOTES
+        if out.now < self._stuck_until:
+            yield out.sleep(CA_LIMIT)
         manager = out.address.node if self.body.has_manager else self.body.remotes.pick(out.rng)
         for _ in range(CA_TRIES):
             if manager is None:

@@ -14,6 +14,7 @@ from swarmsim.trace.events import (
     HostStarted,
     ManagerStopped,
     MembershipChanged,
+    NodeRegistered,
     RaftRestarted,
     RoleTaken,
     SessionFailed,
@@ -232,3 +233,15 @@ def test_a_newcomer_that_caught_up_has_all_members() -> None:
     raft = result.cluster.nodes["w1"].raft
     assert raft is not None
     assert set(raft.members()) == members(result) == {"m1", "m2", "m3", "w1"}
+
+
+def test_a_demoted_leader_registers_after_its_renewal_or_after_a_request_has_timed_out() -> None:
+    """In six recorded runs it took 0.7 to 6.9 s, and in four of them more than 5 s."""
+    took = []
+    for seed in range(1, 16):
+        result = run({"at": "1s", "demote": "m1"}, seed=seed, duration="10s")
+        took.append(next(r.at for r in result.trace.of(NodeRegistered) if r.event.node == "m1") / SECOND - 1)
+
+    assert 0.5 < min(took) < 1
+    assert max(took) < 7
+    assert 7 <= sum(one > 5 for one in took) <= 13
