@@ -157,6 +157,7 @@ class Cluster:
         self.nodes: dict[str, SwarmNode] = {h.name: self._make_node(i, h) for i, h in enumerate(spec.hosts)}
         if not spec.only:
             self.network.guard = Guard(self.network, self.nodes)
+        self.network.acknowledged = not spec.only
         self.engines: dict[str, Engine] = {name: node.engine for name, node in self.nodes.items()}
         self.founder = ""  # the host that began the swarm
         self.begun = simpy.Event(self.env)  # `docker swarm init` was answered

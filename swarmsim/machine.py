@@ -55,15 +55,20 @@ class Address(NamedTuple):
 class Transport(Enum):
     """`STREAM`: gRPC over TCP with mutual TLS (in order, resent, may be reset). `DATAGRAM`: UDP (gossip).
 
+    A `STREAM` message uses a connection that the sender opened, a `REPLY` one that the receiver opened. A firewall
+    tells them apart: a reply comes from Docker's port and does not go to it. The answer to a call is always a reply.
+
     `ASIDE`: no packet of a real swarm, but a word of the simulation. No fault befalls it, and it holds up nothing.
     """
 
     STREAM = "stream"
+    REPLY = "reply"
     DATAGRAM = "datagram"
     ASIDE = "aside"
 
 
 STREAM = Transport.STREAM
+REPLY = Transport.REPLY
 DATAGRAM = Transport.DATAGRAM
 ASIDE = Transport.ASIDE
 

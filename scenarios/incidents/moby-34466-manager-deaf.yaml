@@ -1,5 +1,5 @@
 # Question: do three managers survive when one of them hears nobody (github:moby/moby#34466)?
-# Expect:   the leader, deaf, hears no answers and steps down; one of the other two leads, and stays.
+# Expect:   its connections stall in both directions, and it steps down; one of the other two leads, and stays.
 # Source:   etcd/raft CheckQuorum; SwarmKit manager/state/raft (a candidate must answer a health check).
 duration: 150s
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}

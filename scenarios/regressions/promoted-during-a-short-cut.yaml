@@ -5,7 +5,7 @@ services:
   probe: {image: "probe:1"}
 timeline:
   - {at: 22s, crash: w1, for: 2s}
-  - {at: 23s, partition: w1, for: 3s, direction: in}
+  - {at: 24002ms, partition: w1, for: 1900ms}   # after its request has arrived, before the answer
   - {at: 25s, promote: w1}
   - {at: 100s, create: probe}
 seed: 61861

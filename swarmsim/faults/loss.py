@@ -59,5 +59,11 @@ class LossRule(LinkRule):
         super().__init__(hit, names, direction)
         self.share = share
 
-    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, float] | None:
-        return ("lose", self.share) if self.concerns(src, dst) else None
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
+        if not self.concerns(src, dst):
+            return None
+        return ("lose", self.share) if self.share < 1 else ("drop", self.entry)
+
+    def blocks(self, src: str, dst: str) -> bool:
+        """When every packet is lost, retransmitting does not help: it is a partition."""
+        return self.share >= 1 and self.concerns(src, dst)

@@ -14,10 +14,20 @@ from .state import State, sample
 
 
 def request(state: State, peer: str, networks: list[str], out: Outbox) -> None:
-    """Ask a peer to compare these networks."""
+    """Ask a peer to compare these networks.
+
+    Docker sends all rows with every request, and the peer answers on a connection of its own. That matters only where
+    a firewall blocks the answer, so here the rows are sent along once a request has gone unanswered under a fault.
+    """
     digests = {network: state.db.digests[network] for network in networks}
-    if digests:
-        out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests), STREAM)
+    if not digests:
+        return
+    own = state.db.own
+    unanswered = tuple(network for network in networks if own[network].unanswered)
+    rows = _rows(state, unanswered, out) if unanswered and out.unwell() is None else ()
+    for network in networks:
+        own[network].unanswered = True
+    out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests, rows), STREAM)
 
 
 def request_missing(state: State, out: Outbox) -> None:
@@ -36,6 +46,8 @@ def request_missing(state: State, out: Outbox) -> None:
 def on_request(state: State, src: Address, message: BulkSyncRequest, out: Outbox) -> None:
     """Answer for the networks that are common, with the rows of those that differ."""
     _witness(state, message.clock)
+    for row in message.rows:
+        network_db.apply_table_event(state, row, out, by_sync=True)
     own = state.db.digests
     common = {network: own[network] for network in message.digests if network in state.db.own}
     differ = tuple(network for network, digest in common.items() if message.digests[network] != digest)
@@ -51,7 +63,7 @@ def on_rows(state: State, src: Address, message: BulkSync, out: Outbox) -> None:
         own = state.db.own.get(network)
         if own is None:
             continue
-        own.in_sync = True
+        own.in_sync, own.unanswered = True, False
         if state.db.digests[network] == digest:
             own.agreed = (src.node, digest)
     wanted = tuple(network for network in message.answer if network in state.db.own)

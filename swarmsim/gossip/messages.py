@@ -192,10 +192,14 @@ class StreamAck(NamedTuple):
 
 
 class BulkSyncRequest(NamedTuple):
-    """Asks a peer to compare tables: a digest for each network that both have."""
+    """Asks a peer to compare tables: a digest for each network that both have.
+
+    `rows`: the sender's, when it does not expect an answer to reach it.
+    """
 
     clock: int
     digests: Mapping[str, int]
+    rows: tuple[TableEvent, ...] = ()
 
 
 class BulkSync(NamedTuple):

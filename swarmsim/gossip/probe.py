@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..machine import DATAGRAM, STREAM, Address, Outbox
+from ..machine import DATAGRAM, REPLY, STREAM, Address, Outbox
 from ..trace.events import PeerSuspected
 from . import membership, spread
 from .messages import Ack, IndirectPing, Nack, Ping, Statement, StreamAck, StreamPing, Suspect
@@ -228,7 +228,7 @@ def on_ping(state: State, src: Address, message: Ping, out: Outbox) -> None:
 
 def on_stream_ping(state: State, src: Address, message: StreamPing, out: Outbox) -> None:
     if message.target == state.node and message.born == state.me.born:
-        out.send(src, StreamAck(message.seq), STREAM)
+        out.send(src, StreamAck(message.seq), REPLY)
 
 
 def on_indirect_ping(state: State, src: Address, message: IndirectPing, out: Outbox) -> None:

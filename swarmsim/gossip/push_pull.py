@@ -17,7 +17,7 @@ from collections.abc import Callable
 from functools import partial
 from itertools import islice
 
-from ..machine import STREAM, Address, Micros, Outbox
+from ..machine import REPLY, STREAM, Address, Micros, Outbox
 from . import bulk_sync, membership, network_db
 from .layered import NOTHING, Layered
 from .messages import Alive, Dead, Suspect
@@ -70,7 +70,7 @@ def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> 
     """The responder answers with its state as it was before the merge."""
     same = message.digest == digest(state)
     if not message.reply:
-        out.send(src, everything(state, out, reply=True, join=message.join), STREAM)
+        out.send(src, everything(state, out, reply=True, join=message.join), REPLY)
     if same and message.reply:
         state.agreed = (src.node, message.digest)
     if not same:

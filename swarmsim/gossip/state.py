@@ -157,6 +157,7 @@ class OwnNetwork:
     own: Queue = field(default_factory=Queue)
     relayed: Queue = field(default_factory=Queue)
     agreed: tuple[str, int] | None = None  # peer and digest at the last comparison without a difference
+    unanswered: bool = False  # the last request to compare tables has had no answer yet
 
 
 class Attachment(NamedTuple):

@@ -12,7 +12,7 @@ from typing import Any, Protocol
 
 from ..api.messages import AssignmentsRequest, Forwarded, KeepAlive, SessionEnded, SessionRequest, ToAgent
 from ..errors import ApiError
-from ..machine import SECOND, Address, Call, Handler, Machine, Micros, Outbox
+from ..machine import REPLY, SECOND, Address, Call, Handler, Machine, Micros, Outbox
 
 NO_LEADER = (
     "The swarm does not have a leader. It's possible that too few managers are online. "
@@ -135,13 +135,13 @@ class Proxy(Machine):
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         if type(message) is ToAgent:
-            out.send(Address(message.node, "agent"), message.message)
+            out.send(Address(message.node, "agent"), message.message, REPLY)
         return None
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
         """The leader's process died: the streams that went to it end."""
         for agent in [a for a, leader in self._relays.items() if leader == node]:
             del self._relays[agent]
-            out.send(Address(agent, "agent"), SessionEnded("", "connection reset"))
+            out.send(Address(agent, "agent"), SessionEnded("", "connection reset"), REPLY)
         self._relays.pop(node, None)
         return None

@@ -14,7 +14,7 @@ from typing import Any
 from ..api.messages import StoreNews, WatchEntry, WatchEvent, WatchMessage, WatchRequest
 from ..api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from ..errors import ApiError
-from ..machine import Address, Call, Handler, Machine, Outbox
+from ..machine import REPLY, Address, Call, Handler, Machine, Outbox
 from ..store.actions import ActionKind, Change
 from ..store.memory_store import MemoryStore
 from ..store.watch import ChangesBetween, CommitEvent, Specifier, Watch
@@ -95,7 +95,7 @@ class WatchApi(Machine):
                 events.append(WatchEvent(event.kind.name, event.new, event.old if stream.with_old else None))
             elif events:
                 assert isinstance(event, CommitEvent), f"a watch saw {event!r}"
-                out.send(stream.client, WatchMessage(tuple(events), event.version))
+                out.send(stream.client, WatchMessage(tuple(events), event.version), REPLY)
                 events = []
 
 

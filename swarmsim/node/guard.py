@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from ..api.messages import Forwarded
+from ..api.messages import Forwarded, GetRootCaCertificate, KeepAlive
 from ..api.states import NodeRole
 from ..ca.access import OPENING, Credentials, Mistrust, authorize, caller, handshake
 from ..errors import ApiError
@@ -48,6 +48,11 @@ class Guard:
             return None
         self._tell(host, callee, wrong, packet.cause)
         return wrong.error
+
+    def dials(self, packet: Packet) -> bool:
+        """Does this call have to open a connection first? Health checks between managers use an existing one."""
+        request = type(packet.body.request)
+        return request is GetRootCaCertificate or (request in OPENING and request is not KeepAlive)
 
     def _handshake(self, client: Credentials | None, server: str, host: str) -> Mistrust | None:
         shown = self.network.hosts[server].credentials
@@ -95,7 +100,7 @@ class Guard:
             del self.network.apart[pair]
 
     def _connect(self, one: str, other: str, cause: int) -> None:
-        if not (self.network.open(one, other) and self.network.open(other, one)):
+        if not (self.network.open(one, other) or self.network.open(other, one)):
             return  # later
         wrong = self._handshake(self.network.hosts[one].credentials, other, one)
         ways = ((one, other), (other, one))

@@ -143,12 +143,15 @@ class Link:
         while now - waiting[0][0] > limit:
             waiting.popleft()
 
-    def release(self, now: Micros) -> list[Any]:
-        """The way is open: what still waits, in the order in which it was sent."""
-        waiting = [one for one in self.stalled if now - one[0] <= STALL_LIMIT]
-        waiting += [one for one in self.pushed if now - one[0] <= PUSH_LIMIT]
-        self.hang_up()
-        return [message for _, message in sorted(waiting, key=lambda one: one[0])]
+    def release(self, now: Micros, blocked: Callable[[Any], bool] = lambda message: False) -> list[Any]:
+        """Take the waiting messages that are no longer `blocked`, in the order in which they were sent."""
+        released: list[tuple[Micros, Any]] = []
+        for waiting, limit in ((self.stalled, STALL_LIMIT), (self.pushed, PUSH_LIMIT)):
+            recent = [one for one in waiting if now - one[0] <= limit]
+            waiting.clear()
+            for one in recent:
+                (waiting if blocked(one[1]) else released).append(one)
+        return [message for _, message in sorted(released, key=lambda one: one[0])]
 
     def hang_up(self) -> None:
         """The connections are gone, with all that would have been sent again."""

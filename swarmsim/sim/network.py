@@ -4,6 +4,9 @@ A message costs one event, which is its packet. Streams (gRPC over mutual TLS on
 order, are resent when lost, stall while a rule swallows their packets, and are reset when the other end's process dies.
 Datagrams (gossip, UDP 7946) are just lost. Service traffic (VXLAN, UDP 4789) is not simulated packet by packet.
 
+A stream is a TCP connection. It needs packets in both directions, because nothing is sent on without acknowledgements.
+It also has a direction: a rule for a port blocks the connections that are opened *to* that port, with their replies.
+
 *Rules* (installed by faults) are asked in the order of their installation. The first that drops a packet has the last
 word on it; of those that let it pass, delays add up and losses combine, for faults overlap freely.
 """
@@ -18,7 +21,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 import simpy
 
 from ..api.values import Micros
-from ..machine import ASIDE, STREAM, Address, Disturbed, Transport
+from ..machine import ASIDE, REPLY, STREAM, Address, Disturbed, Transport
 from ..trace.events import MessageDropped
 from ..trace.recorder import Trace
 from . import rng
@@ -33,6 +36,8 @@ if TYPE_CHECKING:
 
 #: A stream that is late by less than this changes nothing: heartbeats are further apart.
 LATE: Micros = 1_000_000
+#: Before the first request of a connection can be sent: one for TCP's handshake and one for that of TLS 1.3.
+HANDSHAKE_ROUND_TRIPS = 2
 
 
 class Rule(Protocol):
@@ -62,6 +67,9 @@ class Guard(Protocol):
 
     def refusal(self, packet: Packet) -> Exception | None:
         """Why the call in it is not served."""
+
+    def dials(self, packet: Packet) -> bool:
+        """Does the call in it have to open a connection first?"""
 
     def connect(self, name: str, cause: int) -> None:
         """The manager of that host connects with the others."""
@@ -141,6 +149,8 @@ class Network:
         self.exact = False  # nothing is skipped: every heartbeat and probe is sent
         #: All disks keep their promises, and all rules are in force: software that panics shows a bug of ours.
         self.trusted = True
+        #: Streams need packets in both directions. False for a Raft group by itself, whose messages travel one way.
+        self.acknowledged = True
         self.rules: list[Rule] = []
         self._arrival: list[Callable[[Any], None]] = [self._arrive]  # the callbacks of all packets
         self.guard: Guard | None = None
@@ -181,8 +191,8 @@ class Network:
         return latency, loss
 
     # -- carrying --
-    def carry(self, packet: Packet, transport: Transport) -> None:
-        """Take a packet on its way (or lose it)."""
+    def carry(self, packet: Packet, transport: Transport, connected: bool = False) -> None:
+        """Take a packet on its way (or lose it). `connected`: the handshake that it had to wait for is done."""
         src, dst = packet.src.node, packet.dst.node
         if src == dst:
             self._bring(packet, 0)
@@ -196,9 +206,11 @@ class Network:
         port = PORT_GOSSIP if gossip else PORT_CONTROL
         link = self._links.get((src, dst, port)) or self.link(src, dst, port)
         delay = link.low + int(link.rng.random() * link.high) if link.normal is None else link.draw()
-        stream = transport is STREAM
-        if (self.rules or link.loss) and transport is not ASIDE:
-            extra = self._judge(link, packet, stream, delay)
+        stream = transport is STREAM or transport is REPLY
+        if (self.rules or self.lossy) and transport is not ASIDE:
+            if packet.kind == CALL and not connected and self._waits_for_handshake(link, packet):
+                return
+            extra = self._judge(link, packet, REPLY if packet.kind in (ANSWER, REFUSED) else transport, delay)
             if extra is None:
                 return
             delay += extra
@@ -224,18 +236,71 @@ class Network:
         packet.callbacks = self._arrival
         self.env.post(packet, delay)
 
-    def _judge(self, link: Link, packet: Packet, stream: bool, delay: Micros) -> Micros | None:
+    def _waits_for_handshake(self, link: Link, packet: Packet) -> bool:
+        """Hold back a call that opens a connection while loss and delay, in either direction, slow its handshake.
+
+        It is never sent if its caller gives up or ends before that.
+        """
+        if self.guard is None or not self.guard.dials(packet) or self._blocked(link, STREAM):
+            return False
+        ways = (link, self.link(link.dst, link.src)) * HANDSHAKE_ROUND_TRIPS
+        wait = sum(self._hold_up(way) for way in ways)
+        if not wait:
+            return False
+        host = self.hosts[link.src]
+        caller = host.drivers.get(packet.src.machine)
+
+        def send(_: simpy.Event) -> None:
+            if host.drivers.get(packet.src.machine) is caller:
+                self.carry(packet, STREAM, connected=True)
+
+        if self.env.now + wait < packet.body.deadline:
+            simpy.Timeout(self.env, wait).callbacks.append(send)
+        return True
+
+    def _hold_up(self, link: Link) -> Micros:
+        """How much later than usual one TCP segment arrives, on a connection that no rule blocks."""
+        loss, extra = link.loss, 0
+        for rule in self.rules:
+            what, value = (_concerns(rule, link.port) and rule.verdict(link.src, link.dst, True, self.env.now)) or (
+                "",
+                0,
+            )
+            if what == "delay":
+                extra += value
+            elif what == "lose":
+                loss = 1 - (1 - loss) * (1 - value)
+        return extra + link.resends(loss) if loss else extra
+
+    def _blocks(self, rule: Rule, src: str, dst: str, port: int, transport: Transport) -> bool:
+        """Does this rule block the connection that a stream's message from `src` to `dst` uses?"""
+        if not _concerns(rule, port):
+            return False
+        if rule.port:
+            return rule.blocks(dst, src) if transport is REPLY else rule.blocks(src, dst)
+        return rule.blocks(src, dst) or (self.acknowledged and rule.blocks(dst, src))
+
+    def _blocked(self, link: Link, transport: Transport) -> bool:
+        return any(self._blocks(rule, link.src, link.dst, link.port, transport) for rule in self.rules)
+
+    def _judge(self, link: Link, packet: Packet, transport: Transport, delay: Micros) -> Micros | None:
         """Extra delay by rules and loss, or None when the packet does not arrive (now)."""
+        stream = transport is STREAM or transport is REPLY
         loss, extra, copies = link.loss, 0, []
+        if stream and self.lossy and (loss >= 1 or (self.acknowledged and self._way(link.dst, link.src)[1] >= 1)):
+            return None  # the network is like that for the whole run, so there is nothing to wait for
         for rule in self.rules:
             if not _concerns(rule, link.port, stream):
                 continue
-            verdict = rule.verdict(link.src, link.dst, stream, self.env.now)
+            src, dst = (link.dst, link.src) if rule.port and transport is REPLY else (link.src, link.dst)
+            verdict = rule.verdict(src, dst, stream, self.env.now)
+            if verdict is None and stream and self.acknowledged and not rule.port and rule.blocks(dst, src):
+                verdict = rule.verdict(dst, src, stream, self.env.now)  # no acknowledgement comes back
             if verdict is None:
                 continue
             what, value = verdict
             if what == "drop":
-                self._swallow(link, packet, stream, rule, value)
+                self._swallow(link, packet, transport, rule, value)
                 return None
             if what == "delay":
                 extra += value
@@ -243,7 +308,7 @@ class Network:
                 loss = 1 - (1 - loss) * (1 - value)
             elif what == "duplicate" and not stream:
                 copies.append(value)
-        link.blocked = link.blocked and self._closed(link.src, link.dst, link.port)  # for the other protocol
+        link.blocked = link.blocked and self._closed(link)  # for another protocol, or for other connections
         if loss and stream:
             return extra + link.resends(loss)
         for later in copies:  # each copy is lost or not for itself
@@ -254,7 +319,7 @@ class Network:
             return None
         return extra
 
-    def _swallow(self, link: Link, packet: Packet, stream: bool, rule: Rule, why: str) -> None:
+    def _swallow(self, link: Link, packet: Packet, transport: Transport, rule: Rule, why: str) -> None:
         now = self.env.now
         if not link.blocked:
             link.blocked = True
@@ -262,8 +327,8 @@ class Network:
             if link.port != PORT_GOSSIP:
                 seq = self.trace.record(MessageDropped(link.src, link.dst, why), now, rule.cause)
             self.silence(link.src, seq, link.dst, link.port)
-        if stream:
-            link.stall(now, packet, pushed=packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS)
+        if transport is STREAM or transport is REPLY:
+            link.stall(now, (packet, transport), pushed=packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS)
 
     def _arrive(self, packet: Packet) -> None:
         host = self.hosts[packet.dst.node]
@@ -297,13 +362,15 @@ class Network:
 
     def _release(self, cause: int) -> None:
         """Streams that stalled go on: the sender's retransmission timer finds the way open."""
-        for link in self._links.values():
-            if link.blocked and not self._closed(link.src, link.dst, link.port):
-                link.blocked = False
-                if self.guard is not None and link.port == PORT_CONTROL:
-                    self.guard.reconnect(link.src, link.dst, cause)
-                for packet in link.release(self.env.now):
-                    self.carry(packet, STREAM)
+        for link in [link for link in self._links.values() if link.blocked]:
+            link.blocked = self._closed(link)
+            if not link.blocked and self.guard is not None and link.port == PORT_CONTROL:
+                self.guard.reconnect(link.src, link.dst, cause)
+            for packet, transport in link.release(self.env.now, partial(self._still_blocked, link)):
+                self.carry(packet, transport)
+
+    def _still_blocked(self, link: Link, stalled: tuple[Packet, Transport]) -> bool:
+        return self._blocked(link, stalled[1])
 
     def separates(self, packet: Packet) -> bool:
         """Would it need a connection that does not stand?"""
@@ -312,12 +379,19 @@ class Network:
         return self.guard.parted(packet.src.node, packet.dst.node, packet.cause) is not None
 
     def open(self, src: str, dst: str) -> bool:
-        """Are both hosts on, and does no rule close the way between their managers?"""
-        return self.hosts[src].up and self.hosts[dst].up and not self._closed(src, dst, PORT_CONTROL)
+        """Are both hosts on, and can `src` connect to the managers' port of `dst`?"""
+        blocked = (
+            rule.blocks(src, dst) or (not rule.port and rule.blocks(dst, src))
+            for rule in self.rules
+            if _concerns(rule, PORT_CONTROL)
+        )
+        return self.hosts[src].up and self.hosts[dst].up and not any(blocked)
 
-    def _closed(self, src: str, dst: str, port: int) -> bool:
-        """Does a rule close that way, if only for one of the port's protocols?"""
-        return any(rule.blocks(src, dst) for rule in self.rules if rule.port in (0, port))
+    def _closed(self, link: Link) -> bool:
+        """Does a rule block anything on that link: datagrams, requests or replies?"""
+        if any(rule.blocks(link.src, link.dst) for rule in self.rules if rule.port in (0, link.port)):
+            return True
+        return self._blocked(link, STREAM) or self._blocked(link, REPLY)
 
     def disturb(self, node: str, cause: int = 0) -> None:
         """A rule or a host changed, by event `cause`: wake the machines that sleep while all is quiet."""
@@ -398,10 +472,11 @@ class Network:
                 self._reset(name, node, cause)
 
     def _reset(self, name: str, node: str, cause: int) -> None:
+        """A reset is a single packet that is not acknowledged. A firewall stops it only if it allows no connection."""
         link = self.link(node, name)
         extra = 0
         for rule in self.rules:
-            if not _concerns(rule, link.port):
+            if not _concerns(rule, link.port) or (rule.port and not self._blocked(link, REPLY)):
                 continue
             what, value = rule.verdict(node, name, True, self.env.now) or ("", 0)
             if what == "drop":

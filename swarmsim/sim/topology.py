@@ -11,14 +11,14 @@ if TYPE_CHECKING:
 
 
 def graph(network: Network) -> networkx.Graph[str]:
-    """Nodes: hosts (attribute `up`). Edges: pairs of hosts that are up and that no rule keeps apart."""
+    """Nodes: hosts (attribute `up`). Edges: pairs of hosts of which at least one can connect to the other."""
     g: networkx.Graph[str] = networkx.Graph()
     for name, host in network.hosts.items():
         g.add_node(name, up=host.up)
     names = [name for name, host in network.hosts.items() if host.up]
     for i, a in enumerate(names):
         for b in names[i + 1 :]:
-            if network.open(a, b) and network.open(b, a):
+            if network.open(a, b) or network.open(b, a):
                 g.add_edge(a, b, latency=network.latency)
     return g
 

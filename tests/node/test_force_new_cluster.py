@@ -188,3 +188,28 @@ def test_who_is_promoted_into_a_swarm_that_was_given_up_belongs_there() -> None:
     assert set(raft.members()) == {"m1", "m2", "m3", "w1"}
 
     assert swarm.managers == ["m1"]
+
+
+@pytest.mark.parametrize(
+    ("ends", "kept"),
+    [
+        ([{"stop_engine": "m3", "for": "5s"}], True),
+        ([], True),  # the command itself stops the manager in good order
+        ([{"crash": "m3", "how": "process", "for": "5s"}], False),
+        ([{"crash": "m3", "how": "power", "for": "5s"}], False),
+    ],
+    ids=["stopped", "running", "killed", "power loss"],
+)
+def test_only_a_kill_or_a_power_loss_loses_the_last_committed_write(ends: list[dict[str, Any]], kept: bool) -> None:
+    """A new commit index is not synced by itself, but closing the log syncs it (etcd `WAL.Close`)."""
+    timeline = [
+        {"at": "1s", "label": "w1", "labels": {"disk": "ssd"}},
+        {"at": "5s", "stop_engine": ["m1", "m2"], "name": "two-stop"},
+        *({"at": "5s", **end} for end in ends),
+        {"at": "15s", "init_swarm": "m3", "force_new_cluster": True},
+    ]
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, timeline=timeline, duration="30s"))
+
+    assert result.history.nodes.leader.now == "m3"
+    assert (result.history.nodes.by_name["w1"].event.labels == (("disk", "ssd"),)) is kept

@@ -12,8 +12,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.errors import ApiError
-from swarmsim.machine import DATAGRAM, STREAM, Address, Call, Disturbed, Handler, Outbox, Transport
-from swarmsim.sim.links import PORT_GOSSIP, RETRANSMIT, STALL_LIMIT, Link, Normal, Way
+from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Call, Disturbed, Handler, Outbox, Transport
+from swarmsim.sim.links import PORT_CONTROL, PORT_GOSSIP, RETRANSMIT, STALL_LIMIT, Link, Normal, Way
 from swarmsim.sim.rng import stream
 from swarmsim.sim.topology import graph, sides
 from swarmsim.trace.events import FaultEnded, FaultStarted, HostCrashed, MessageDropped, RunEnded
@@ -264,18 +264,44 @@ def test_delays_add_up_and_losses_combine() -> None:
     assert 190 < len(arrived) < 310
 
 
-def test_a_rule_concerns_only_the_ways_it_names() -> None:
+@pytest.mark.parametrize(
+    ("transport", "acknowledged", "heard"), [(DATAGRAM, True, ["to a"]), (STREAM, True, []), (STREAM, False, ["to a"])]
+)
+def test_a_rule_for_one_direction_stops_the_other_only_where_acknowledgements_are_needed(
+    transport: Transport, acknowledged: bool, heard: list[str]
+) -> None:
     world = World("a", "b")
+    world.network.acknowledged = acknowledged
     a, b = Script(), Script()
     da, db = world.run(a), world.run(b, "b")
     world.network.install(Verdicts(lambda src, dst, stream: ("drop", "in") if dst == "b" else None))
 
-    da.out.send(B, "to b")
-    db.out.send(Address("a", "x"), "to a")
+    da.out.send(B, "to b", transport)
+    db.out.send(Address("a", "x"), "to a", transport)
     world.until(10_000)
 
-    assert a.heard == ["to a"]
+    assert a.heard == heard
     assert b.heard == []
+
+
+def test_a_stalled_reply_goes_on_though_a_firewall_still_blocks_new_connections() -> None:
+    pair = Pair()
+    partition = always("drop", "partition")
+    firewall = Verdicts(lambda src, dst, stream: ("drop", "firewall") if dst == "b" else None)
+    firewall.port = PORT_CONTROL
+    for rule in (partition, firewall):
+        pair.world.network.install(rule)
+    pair.send("request", STREAM)
+    pair.send("reply", REPLY)
+
+    pair.world.network.remove(partition)
+    pair.world.until(1_000)
+    behind_the_firewall = pair.peer.heard
+    pair.world.network.remove(firewall)
+    pair.world.until(2_000)
+
+    assert behind_the_firewall == ["reply"]
+    assert pair.peer.heard == ["reply", "request"]
 
 
 def test_a_duplicated_datagram_arrives_twice_and_a_stream_s_message_once() -> None:

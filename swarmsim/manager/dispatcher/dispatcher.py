@@ -35,7 +35,7 @@ from ...api.objects import Cluster, Node, Task, TaskStatus, Volume
 from ...api.states import NodeState
 from ...ca.access import refuse_removed
 from ...errors import ApiError
-from ...machine import Address, Call, Disturbed, Handler, Machine, Micros, Outbox
+from ...machine import REPLY, Address, Call, Disturbed, Handler, Machine, Micros, Outbox
 from ...store.actions import CREATE, REMOVE, UPDATE, Change
 from ...store.memory_store import MemoryStore
 from ...trace.events import AssignmentsSent, HeartbeatExpired, NodeRegistered
@@ -478,9 +478,9 @@ class Dispatcher(Machine):
     def _push(self, session: Session, message: Any, out: Outbox) -> None:
         """Down the agent's stream, through the manager that it is connected to."""
         if session.via:
-            out.send(Address(session.via, "api"), ToAgent(session.host, message))
+            out.send(Address(session.via, "api"), ToAgent(session.host, message), REPLY)
         else:
-            out.send(Address(session.host, "agent"), message)
+            out.send(Address(session.host, "agent"), message, REPLY)
 
     def on_stop(self, out: Outbox) -> None:
         """Leadership is gone: each stream ends with Aborted, after a last message; nobody waits for a batch."""

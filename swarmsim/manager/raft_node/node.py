@@ -21,7 +21,7 @@ from ...api.messages import (
 )
 from ...api.states import Component
 from ...errors import ApiError, LeadershipLost
-from ...machine import ASIDE, SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
+from ...machine import ASIDE, REPLY, SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
 from ...raft.membership import ConfChange, ConfChangeV2
 from ...raft.messages import NONE, Propose, RaftError, RequestVote
 from ...store.actions import Proposal
@@ -69,6 +69,11 @@ class RaftNode(ReadyLoop):
             self._rewrite_from = log.last_index
         self._pump(out)
         return None
+
+    def on_stop(self, out: Outbox) -> None:
+        """Closing the log syncs it (etcd `WAL.Close`), so only a kill or a power loss loses the latest commit index."""
+        if self._unwritten is not None:
+            out.save(self.storage.save(None, (), self._unwritten, 0))
 
     def _candidate(self, id: int, found: Recovered) -> str:
         """The host of whom it voted for, who may be no member any more, or one that only the log knows yet."""
@@ -118,7 +123,7 @@ class RaftNode(ReadyLoop):
             return None
         rpc = message.message
         if rpc.src in self.group.removed:  # whomever it has meant (raft.go `ProcessRaftMessage`)
-            out.send(src, MemberRemoved())
+            out.send(src, MemberRemoved(), REPLY)
             return None
         if rpc.dst != self.id:  # meant for a member that this host was, before it lost its disk
             out.count("raft message for another member")
