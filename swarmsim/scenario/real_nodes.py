@@ -12,21 +12,23 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..api.objects import BUILT_IN
-from ..compose.reader import line_in, read_yaml
+from ..compose.reader import line_in, parse_yaml, read_text
 from ..errors import Problem, ScenarioError
+from .inspect_output import COMMAND, inspected_nodes
 from .problems import Problems
 from .schema import ClusterWords
 
-HOW = "write `cluster:` as in a scenario, or: docker node inspect $(docker node ls -q) > nodes.json"
+HOW = f"write `cluster:` as in a scenario, or: {COMMAND}"
 
 
 def read_nodes(file: str) -> dict[str, Any]:
     """The words of `cluster:` that a file gives; raises `ScenarioError`."""
-    data, lines = read_yaml(file, version="1.2")
+    text = read_text(file)
+    inspected = inspected_nodes(text, file)
+    data, lines = (None, {}) if inspected else parse_yaml(text, file=file)
     prefix: tuple[Any, ...] = ()
-    inspected = isinstance(data, list) and bool(data) and all(map(_is_node, data))
     if inspected:
-        words = _of_inspect(data)
+        words = _of_inspect(inspected)
     elif isinstance(data, Mapping) and isinstance(data.get("cluster"), Mapping):
         words, prefix = dict(data["cluster"]), ("cluster",)
     elif isinstance(data, Mapping) and "managers" in data:
@@ -37,14 +39,6 @@ def read_nodes(file: str) -> dict[str, Any]:
     problems.model(ClusterWords, words, prefix, "`cluster`")
     problems.stop()
     return words
-
-
-def _is_node(one: Any) -> bool:
-    return (
-        isinstance(one, Mapping)
-        and isinstance(one.get("Description"), Mapping)
-        and isinstance(one.get("Spec"), Mapping)
-    )
 
 
 def _of_inspect(nodes: Sequence[Any]) -> dict[str, Any]:
@@ -76,7 +70,7 @@ def _words(node: Mapping[str, Any]) -> dict[str, Any]:
     if resources.get("NanoCPUs"):
         words["cpus"] = resources["NanoCPUs"] / 1e9
     if resources.get("MemoryBytes"):
-        words["memory"] = f"{resources['MemoryBytes']}B"
+        words["memory"] = f"{int(resources['MemoryBytes'])}B"
     generic = [one for item in resources.get("GenericResources") or () for one in item.values()]
     if generic:
         words["generic_resources"] = [f"{one['Kind']}={one['Value']}" for one in generic]

@@ -84,3 +84,59 @@ def test_the_words_of_a_scenario_describe_nodes_too(prefix: str, tmp_path: Path)
 def test_a_mistake_is_told_with_its_line(text: str, told: str, tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match=told):
         on(tmp_path, text)
+
+
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        ("Description.Resources.NanoCPUs", "2000000000"),
+        ("Description.Resources.MemoryBytes", True),
+        ("Description.Resources.GenericResources", "gpu=2"),
+        ("Description.Engine.Plugins", {"Type": "Log"}),
+        ("Description.Platform", "linux/arm64"),
+        ("Spec.Labels", ["disk=ssd"]),
+        ("Spec.Role", "Manager"),
+        ("Status", "ready"),
+        ("Status.State", "Down"),
+        ("ManagerStatus.Leader", "false"),
+    ],
+)
+@pytest.mark.parametrize("indent", [2, "\t"])
+def test_a_field_of_the_wrong_type_is_named_with_its_line(
+    tmp_path: Path, field: str, value: Any, indent: int | str
+) -> None:
+    wrong = owner = node("boss", "manager")
+    *parents, key = field.split(".")
+    for parent in parents:
+        owner = owner[parent]
+    owner[key] = value
+    first = json.dumps([node("w")], indent=indent)
+    text = f"{first}\n{json.dumps([wrong], indent=indent)}"
+
+    with pytest.raises(ScenarioError) as refused:
+        on(tmp_path, text)
+
+    [problem] = refused.value.problems
+    assert problem.text.startswith(f"`{field}` of a node is ")
+    assert problem.line > len(first.splitlines())
+    assert f'"{key}":' in text.splitlines()[problem.line - 1]
+
+
+@pytest.mark.parametrize("form", ["{}\n{}\n", "[{}]\n[{}]\n", "[{},\r\n\t{}]"])
+def test_nodes_may_be_saved_one_by_one(tmp_path: Path, form: str) -> None:
+    made = on(tmp_path, form.format(json.dumps(node("m", "manager")), json.dumps(node("w", disk="ssd"))))
+
+    assert (made.managers, made.workers, made.hosts[1].labels) == (["m"], ["w"], {"disk": "ssd"})
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{"Hostname":"a","Status":"Ready"}\n{"Hostname":"b","Status":"Ready"}\n',
+        "ID      HOSTNAME   STATUS\nabc *   a          Ready\n",
+        f"ID:\t\t\t{'a' * 25}\nHostname:\t\ta\n",
+    ],
+)
+def test_other_output_of_docker_gets_the_command_that_saves_the_nodes(tmp_path: Path, text: str) -> None:
+    with pytest.raises(ScenarioError, match=r"this is .*; run: docker node inspect"):
+        on(tmp_path, text)
