@@ -18,7 +18,8 @@ from ..api.states import Availability
 from ..api.values import Micros
 from ..cluster import FSYNC, Cluster, ClusterDescription, HostSpec
 from ..components.named import blaming
-from ..scenario.loader import Scenario, load
+from ..scenario.loader import Scenario
+from ..scenario.opening import load
 from ..scenario.physics import numbers
 from ..scenario.schema import CSI, EventAwaited, HostWords
 from ..trace.events import BY_GOSSIP, RunEnded
@@ -52,7 +53,7 @@ def run(
     components: Sequence[type | str] = (),
     gossip: bool = True,
 ) -> Result:
-    """Run a scenario (or the file of one) under a seed: its own unless another is given.
+    """Run a scenario, or whatever `load` takes, under a seed: its own unless another is given.
 
     `components` are classes of one's own, in the place of SwarmKit's or beside it (`swarmsim.components`).
 
