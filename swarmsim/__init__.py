@@ -17,12 +17,13 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
+from .version import __version__
+
 if TYPE_CHECKING:
     from .interactive import Cluster
     from .report.page import story
     from .runner.run import Result, Scenario, load, run
 
-__version__ = "0.1.0"
 __all__ = ["Cluster", "Result", "Scenario", "__version__", "load", "run", "story"]
 
 _HOME = {

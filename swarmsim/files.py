@@ -1,15 +1,18 @@
-"""The user's files: which ones a command has read, and how one is replaced without ever being half written.
+"""The user's files: which ones a command has read, what kind a file is, and how one is replaced atomically.
 
 Every reader of user input calls `note_input`, so `commands/output.py` can refuse to write over any of them.
 """
 
 from __future__ import annotations
 
+import codecs
 import errno
+import itertools
 import os
+import re
 import shutil
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
@@ -18,35 +21,63 @@ from typing import BinaryIO
 #: Content to write: text is encoded as UTF-8.
 Chunks = Iterable[str | bytes]
 
-_inputs: ContextVar[dict[str, None] | None] = ContextVar("inputs", default=None)
+_trackers: ContextVar[tuple[dict[str, None], ...]] = ContextVar("trackers", default=())
 
 
 @contextmanager
-def tracking_inputs() -> Iterator[None]:
-    """Remember the files that are read inside the block, which is one command."""
-    token = _inputs.set({})
+def tracking_inputs() -> Iterator[Collection[str]]:
+    """Yields the paths that are read inside the block, in order. A command is one such block, and blocks may nest."""
+    paths: dict[str, None] = {}
+    token = _trackers.set((*_trackers.get(), paths))
     try:
-        yield
+        yield paths.keys()
     finally:
-        _inputs.reset(token)
+        _trackers.reset(token)
 
 
 def note_input(path: str | os.PathLike[str]) -> None:
-    """Record that the running command reads this file."""
-    inputs = _inputs.get()
-    if inputs is not None:
-        inputs[os.fspath(path)] = None
+    """Record that the running command reads this file. The file need not exist, and `-` is the standard input."""
+    for paths in _trackers.get():
+        paths[os.fspath(path)] = None
 
 
 def input_at(path: str) -> str | None:
     """The input that is the same file as `path`, under any name. Imported modules count, so components do."""
     modules = (getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values()))
     wanted = os.stat(path)
-    for name in (*(_inputs.get() or ()), *modules):
+    for name in itertools.chain(*_trackers.get(), modules):
         with suppress(OSError, ValueError, TypeError):
             if os.path.samestat(wanted, os.fstat(0) if name == "-" else os.stat(name or "")):
-                return name
+                return str(name)
     return None
+
+
+def encoding_of(start: bytes) -> str:
+    """The encoding of a text file with these first bytes. PowerShell redirects output as UTF-16."""
+    return "utf-16" if start.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
+
+
+#: The kinds of files that swarmsim writes besides scenarios, as messages name them.
+KINDS = {
+    "trace": "a trace written by --trace",
+    "recording": "a recording written by --record",
+    "log": "a log written by explore --log",
+    "baseline": "a baseline written by test --baseline",
+    "markup": "an HTML, XML or SVG file",
+}
+_BEGINNINGS = {
+    "trace": r'\{(?=[^\n]*"ev": ?"[A-Z])(?=[^\n]*"cause": ?\d)',
+    "recording": r'\{"t": ?\d',
+    "log": r'\{[^\n]*"explored": ?[n{]',
+    "baseline": r'\{\s*"seconds short":',
+    "markup": r"<[?!A-Za-z]",
+}
+
+
+def output_kind(text: str) -> str | None:
+    """Which of `KINDS` a file with this beginning is, if any."""
+    start = text[:4096].lstrip()
+    return next((kind for kind, pattern in _BEGINNINGS.items() if re.match(pattern, start)), None)
 
 
 def is_stream(path: str | os.PathLike[str]) -> bool:
@@ -101,4 +132,14 @@ def _write(out: BinaryIO, chunks: Chunks) -> None:
     out.writelines(chunk if isinstance(chunk, bytes) else chunk.encode("utf-8", "backslashreplace") for chunk in chunks)
 
 
-__all__ = ["Chunks", "input_at", "is_stream", "note_input", "replace_file", "tracking_inputs"]
+__all__ = [
+    "KINDS",
+    "Chunks",
+    "encoding_of",
+    "input_at",
+    "is_stream",
+    "note_input",
+    "output_kind",
+    "replace_file",
+    "tracking_inputs",
+]

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import TextIO
 
 from ..errors import SwarmsimError, from_here, printable
-from ..files import Chunks, input_at, is_stream, replace_file
+from ..files import Chunks, encoding_of, input_at, is_stream, output_kind, replace_file
 
 
 def say(text: object, file: TextIO | None = None) -> None:
@@ -127,22 +127,20 @@ def _check_replaceable(path: str) -> None:
 
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
 _KEYS = ("cluster", "services", "managers")
-#: Keys that identify an earlier JSON output: a baseline, a report, and a line of a trace or recording.
-_REPORT_KEYS = ("seconds short", "seeds", "seq", "t", "explored")
 
 
 def _is_yaml(path: str) -> bool:
     """Whether an existing file holds the user's YAML. An earlier report does not, even if it is named `*.yaml`."""
     with open(path, "rb") as stream:
         data = stream.read(1 << 22)
-    text = data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig", "replace").lstrip()
-    if not text or re.match(r"<[?!\w]", text):  # empty, or XML, HTML or SVG
+    text = data.decode(encoding_of(data), "replace").lstrip()
+    if not text or output_kind(text):
         return False
     is_named_yaml = any(name.lower().endswith((".yaml", ".yml")) for name in (path, os.path.realpath(path)))
     try:
         first, _ = json.JSONDecoder().raw_decode(text)
     except (ValueError, RecursionError):
         first = None
-    if isinstance(first, dict):  # JSON is also YAML
-        return not any(key in first for key in _REPORT_KEYS) and (is_named_yaml or any(key in first for key in _KEYS))
+    if isinstance(first, dict):  # JSON is also YAML, but only a report has `seeds`
+        return "seeds" not in first and (is_named_yaml or any(key in first for key in _KEYS))
     return is_named_yaml or re.search(rf"^({'|'.join(_KEYS)}):", text, re.MULTILINE) is not None

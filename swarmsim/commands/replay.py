@@ -7,9 +7,9 @@ from typing import Annotated
 
 import typer
 
-from ..errors import SwarmsimError
-from ..files import note_input
-from .output import room_for, write
+from ..files import is_stream
+from .output import room_for, say, write
+from .traces import open_trace
 
 
 def replay(
@@ -19,18 +19,12 @@ def replay(
     ] = None,
 ) -> int:
     """Write the page of a saved trace, to click through in a browser."""
-    from ..trace.reader import read_trace
     from ..web import page_of_trace
 
-    out = html or f"{file.removesuffix('.jsonl')}.html"
-    note_input(file)
+    trace, _ = open_trace(file)
+    out = html or f"{file.removesuffix('.gz').removesuffix('.jsonl')}.html"
     room_for(out)
-    try:
-        with open(file, encoding="utf-8") as lines:
-            trace = read_trace(lines, file)
-    except (OSError, UnicodeDecodeError) as error:
-        why = error.strerror if isinstance(error, OSError) else "it is no text"
-        raise SwarmsimError(f"{file}: cannot be read: {why}") from None
     write(out, [page_of_trace(trace, Path(file).name)])
-    print(f"{out} written: open it in a browser")
+    if not is_stream(out):
+        say(f"{out} written: open it in a browser")
     return 0

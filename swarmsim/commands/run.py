@@ -54,7 +54,9 @@ def run(
     with run_progress(scenario.duration) as hear:
         result = run_scenario(scenario, seed, hear=hear)
     if trace is not None:
-        write(trace, (line + "\n" for line in result.trace.lines()))
+        from ..report.saved import trace_lines
+
+        write(trace, trace_lines(result))
     if record is not None:
         from ..report import recording
 

@@ -6,17 +6,22 @@ from typing import Annotated
 
 import typer
 
+from ..errors import SwarmsimError
 from .option_groups import with_option_groups
 from .output import say
 from .run_options import RunOptions
 from .seeds import Seed
 from .stack_options import StackOptions
 from .times import parse_time
+from .traces import open_trace
+
+#: Reports round the end of a run to a tenth of a second, so `--at` may be this many microseconds past it.
+ROUNDING = 50_000
 
 
 @with_option_groups
 def why(
-    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario, a stack file, or a saved trace.")],
     subject: Annotated[str, typer.Argument(metavar="WHAT", help="A task, node, service or check, or leader.")],
     changes: RunOptions,
     given: StackOptions,
@@ -24,11 +29,24 @@ def why(
     seed: Seed = None,
 ) -> None:
     """Say why a task, a node, a service, the leader or a check is as it is: the chain of causes, the latest first."""
+    from ..checks.verdict import seconds
+    from ..history import History
     from ..report.causes import causes
     from ..report.why import full_name
     from ..runner.run import run as simulate
+    from ..trace.reader import is_trace_file
 
     moment = parse_time("--at", at)
-    result = simulate(changes.load(file, given), seed)
-    subject = full_name(result.history, result.scenario.stack.name, subject)
-    say("\n".join(causes(result.history, result.verdicts, subject, moment)))
+    ending = "the run ends"
+    if is_trace_file(file):
+        if seed is not None or changes != RunOptions() or given != StackOptions():
+            raise SwarmsimError(f"{file}: a trace records a finished run; the only option that applies to it is --at")
+        trace, saved = open_trace(file)
+        history, verdicts, stack = History(trace), list(saved.verdicts), saved.stack
+        ending = "the trace breaks off" if saved.is_truncated else ending
+    else:
+        result = simulate(changes.load(file, given), seed)
+        history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
+    if moment is not None and moment > history.end + ROUNDING:
+        raise SwarmsimError(f"--at {at} is too late: {ending} at {seconds(history.end)}")
+    say("\n".join(causes(history, verdicts, full_name(history, stack, subject), moment)))

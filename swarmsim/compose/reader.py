@@ -14,7 +14,6 @@ aliases are expanded under a limit.
 
 from __future__ import annotations
 
-import codecs
 import datetime
 import json
 import math
@@ -42,7 +41,7 @@ from ruamel.yaml.events import (
 from ruamel.yaml.scanner import Scanner
 
 from ..errors import Problem, ScenarioError
-from ..files import note_input
+from ..files import KINDS, encoding_of, note_input, output_kind
 from .slips import explained
 
 KeyPath = tuple[Any, ...]
@@ -568,9 +567,13 @@ def read_text(file: str) -> str:
         fail("no such file; write the path of a file that exists")
     except (OSError, ValueError) as error:
         fail(f"cannot be read ({getattr(error, 'strerror', None) or error}); write the path of a readable file")
+    encoding = encoding_of(data)
+    kind = output_kind(data[:8192].decode(encoding, "ignore"))
+    if kind is not None:
+        instead = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
+        fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {instead}")
     if len(data) > MAX_BYTES:
         fail(f"more than {MAX_BYTES >> 20} MiB; write less, or split it")
-    encoding = "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
     try:
         return data.decode(encoding)
     except UnicodeDecodeError as error:

@@ -2,38 +2,111 @@
 
 from __future__ import annotations
 
+import gzip
+import io
 import json
-from collections.abc import Callable, Iterable
+import os
+import zlib
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from enum import IntEnum
 from functools import cache
 from types import UnionType
-from typing import Any, Union, get_args, get_origin, get_type_hints
+from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 
 from ..errors import SwarmsimError
-from .events import EVENTS
-from .recorder import Trace
+from ..files import KINDS, encoding_of, note_input, output_kind
+from ..version import __version__
+from .events import EVENTS, RunEnded
+from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
 
 _KINDS = {kind.__name__: kind for kind in EVENTS}
+_UNREADABLE = (OSError, EOFError, zlib.error, UnicodeError)
+_HOW = "write one with swarmsim run --trace"
 
 
-def read_trace(lines: Iterable[str], name: str) -> Trace:
+def is_trace_file(file: str) -> bool:
+    """Whether a file begins like a trace. A pipe is not looked into, because it can be read only once."""
+    if not os.path.isfile(file):
+        return False
+    try:
+        with _opened(file) as text:
+            return output_kind(text.read(4096)) == "trace"
+    except _UNREADABLE:
+        return False
+
+
+def read_trace_file(file: str) -> SavedTrace:
+    """Read a trace file, which may be compressed with gzip. Raises `SwarmsimError`."""
+    note_input(file)
+    try:
+        with _opened(file) as text:
+            return read_trace(_until_cut_off(text), file)
+    except _UNREADABLE as error:
+        why = "it is not UTF-8 text" if isinstance(error, UnicodeError) else getattr(error, "strerror", None) or error
+        raise SwarmsimError(f"{file}: cannot be read: {why}") from None
+
+
+@contextmanager
+def _opened(file: str) -> Iterator[TextIO]:
+    with open(file, "rb") as raw:
+        data: Any = gzip.GzipFile(fileobj=raw) if raw.peek(2).startswith(b"\x1f\x8b") else raw
+        with io.TextIOWrapper(data, encoding=encoding_of(data.peek(2))) as text:
+            yield text
+
+
+def _until_cut_off(lines: Iterable[str]) -> Iterator[str]:
+    with suppress(EOFError):  # of a truncated gzip file
+        yield from lines
+
+
+def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
     """The trace of these lines. `name`: of the file, for messages. What a verbose run noted is left out."""
-    trace = Trace()
-    for number, line in enumerate(lines, 1):
+    trace, digest = SavedTrace(), UnversionedDigest()
+    numbered = ((number, line) for number, line in enumerate(lines, 1) if line.strip())
+    for number, line in numbered:
         try:
             words = json.loads(line)
-            if "note" in words:
-                continue
-            event = _event(words)
-            seq, at, cause = words["seq"], words["at"], words["cause"]
-        except (ValueError, KeyError, TypeError, AttributeError):
-            raise SwarmsimError(f"{name}:{number}: no event of a trace; write one with swarmsim run --trace") from None
-        if seq != len(trace) + 1 or not 0 <= cause < seq:
-            raise SwarmsimError(f"{name}:{number}: event {seq} is out of order; the file has lost lines")
-        trace.record(event, at, cause)
+            if not len(trace):
+                trace.version = str(words.get(VERSION_KEY, trace.version))
+            if "note" not in words:
+                _record(trace, words, f"{name}:{number}")
+                if not trace.version:
+                    digest.add(words)
+            if isinstance(words.get(RESULT_KEY), dict):
+                trace.result = words[RESULT_KEY]
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+            if any(trace.of(RunEnded)):  # such as the report, after `--trace /dev/stdout`
+                trace.ignored_from = number
+            elif not (len(trace) and isinstance(error, json.JSONDecodeError) and next(numbered, None) is None):
+                raise SwarmsimError(f"{name}:{number}: {_not_an_event(line, trace)}") from None
+            break  # only the last line was cut off
     if not len(trace):
         raise SwarmsimError(f"{name}: no events; write a trace with swarmsim run --trace")
+    if not trace.version and not trace.is_truncated:
+        trace.run_digest = digest.hexdigest()
     return trace
+
+
+def _record(trace: SavedTrace, words: dict[str, Any], where: str) -> None:
+    event = _event(words)
+    seq, at, cause = words["seq"], words["at"], words["cause"]
+    if not all(type(number) is int for number in (seq, at, cause)):
+        raise TypeError
+    if seq == 1 and len(trace):
+        raise SwarmsimError(f"{where}: a second trace begins here; keep each trace in a file of its own")
+    if seq != len(trace) + 1 or not 0 <= cause < seq:
+        raise SwarmsimError(f"{where}: event {seq} is out of order; the file has lost lines")
+    trace.record(event, at, cause)
+
+
+def _not_an_event(line: str, trace: SavedTrace) -> str:
+    if trace.version not in ("", __version__):
+        return f"swarmsim {__version__} cannot read this event; open the trace with swarmsim {trace.version}"
+    kind = output_kind(line)
+    if not len(trace) and kind and kind != "trace":
+        return f"this is {KINDS[kind]}, not a trace; {_HOW}"
+    return f"no event of a trace; {_HOW}"
 
 
 def _event(words: dict[str, Any]) -> Any:

@@ -1,7 +1,7 @@
 """The page of a run: one HTML file to click through, without a network and without a build.
 
     page(result)              the page of a run, as text; a notebook shows it as it is
-    page_of_trace(trace, …)   the same of a saved trace, which knows no question and no expectations
+    page_of_trace(trace, …)   the same of a saved trace, with the verdicts that it records
 
 `data` writes down what `swarmsim.history` knows of the run: every value over time as it is there, so that the browser
 only looks up what was so at a moment and derives nothing again. `report.sentences` has the words for each event,

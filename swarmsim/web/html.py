@@ -17,15 +17,13 @@ from importlib.resources import files
 from string import Template
 from typing import Any, NamedTuple
 
-from ..checks import verdicts_of
-from ..checks.raft_safety import RaftSafety
-from ..checks.task_transitions import TaskTransitions
 from ..checks.verdict import NOTHING_SEEN, Verdict
 from ..history import History
 from ..report.columns import cell as cell_of
 from ..report.columns import short_names
 from ..report.page import Result, facts, rules_off, simulated, worst_said
 from ..report.requests import table
+from ..report.saved import saved_result
 from ..trace.recorder import Trace
 from .data import Plain, run_data
 
@@ -75,11 +73,16 @@ def page(result: Result, panel: Panel | None = None) -> Page:
 
 
 def page_of_trace(trace: Trace, name: str) -> Page:
-    """The page of a saved trace. What was expected of the run, and what excused, it does not know."""
-    history = History(trace)
-    verdicts = [verdict for verdict in verdicts_of(trace) if verdict.name in (RaftSafety.name, TaskTransitions.name)]
-    said = ["a saved trace", *worst_said(history), simulated(history.end), f"digest {trace.digest()[:12]}"]
-    return _written(run_data(history, verdicts), history, name, said, verdicts, [], {})
+    """The page of a saved trace, with the verdicts that it records and a warning if it has none."""
+    history, saved = History(trace), saved_result(trace)
+    worst = [] if saved.is_truncated else worst_said(history)  # an outage may last longer than the trace
+    said = [saved.state, *worst, *(saved.facts or [simulated(history.end)])]
+    said += [f"digest {saved.digest[:12]}"] if saved.digest else []
+    said.append(f"replayed from {name}")
+    remarks = [*(f"Warning: {text}." for text in saved.warnings), *saved.remarks]
+    question = saved.question[:1].upper() + saved.question[1:]
+    again = {"Again": saved.again} if saved.again else {}
+    return _written(run_data(history, saved.verdicts), history, question or name, said, saved.verdicts, remarks, again)
 
 
 def _written(

@@ -1,0 +1,24 @@
+"""Opens a saved trace for `replay` and `why`."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING
+
+from .output import say
+
+if TYPE_CHECKING:
+    from ..report.saved import SavedResult
+    from ..trace.saved import SavedTrace
+
+
+def open_trace(file: str) -> tuple[SavedTrace, SavedResult]:
+    """The trace and its recorded result. Prints a warning if the trace is truncated or from another version."""
+    from ..report.saved import saved_result
+    from ..trace.reader import read_trace_file
+
+    trace = read_trace_file(file)
+    result = saved_result(trace)
+    for warning in result.warnings:
+        say(f"{file}: warning: {warning}", file=sys.stderr)
+    return trace, result

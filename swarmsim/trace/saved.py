@@ -1,0 +1,85 @@
+"""The format of a trace file (docs/viewer.md#saved-traces).
+
+Every line is one event. What is known about the run as a whole is added as a key to two of those lines, so a program
+that reads the events sees no new kind of line: the first line has the swarmsim version, and the last has the result.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from .events import RunEnded
+from .recorder import Trace
+
+VERSION_KEY = "swarmsim"
+RESULT_KEY = "result"
+
+
+def file_lines(trace: Trace, version: str, result: Mapping[str, Any]) -> Iterator[str]:
+    """The lines of a trace file, without line ends."""
+    lines = trace.lines()
+    previous = _with_key(next(lines), VERSION_KEY, version)
+    for line in lines:
+        yield previous
+        previous = line
+    yield _with_key(previous, RESULT_KEY, result)
+
+
+def _with_key(line: str, key: str, value: Any) -> str:
+    return f'{line[:-1]},"{key}":{json.dumps(value, separators=(",", ":"))}}}'
+
+
+class SavedTrace(Trace):
+    """A trace that was read from a file."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.version = ""  # of the swarmsim that wrote it; empty if it was written before versions were recorded
+        self.result: Mapping[str, Any] | None = None  # None if the file is truncated or has no version
+        self.run_digest = ""  # as the run printed it; `digest()` differs if events have gained fields since
+        self.ignored_from = 0  # the number of the first line after the end of the run, if there is one
+
+    @property
+    def is_truncated(self) -> bool:
+        return self.result is None if self.version else not any(self.of(RunEnded))
+
+
+class UnversionedDigest:
+    """Recomputes the digest that a run printed, from the lines of a trace that does not record it.
+
+    The earliest releases hashed every line. Later ones leave out gossip, and are recognised by the fields they added.
+    """
+
+    _GOSSIP = ("PeerSuspected", "PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped")
+    _ADDED_LATER = (("StepSent", "stops"), ("FaultStarted", "stops"), ("ServiceChanged", "run_time"))
+
+    def __init__(self) -> None:
+        self._all, self._without_gossip = hashlib.sha256(), hashlib.sha256()
+        self._numbers = [0]  # by seq: the number that an event has when gossip is left out
+        self._count = 0
+        self._is_earliest = False
+
+    def add(self, event: Mapping[str, Any]) -> None:
+        self._is_earliest |= any(event["ev"] == kind and field not in event for kind, field in self._ADDED_LATER)
+        self._all.update(self._line(event))
+        cause = self._numbers[event["cause"]]
+        if event["ev"] in self._GOSSIP:
+            self._numbers.append(cause)
+            return
+        self._count += 1
+        self._numbers.append(self._count)
+        self._without_gossip.update(self._line({**event, "seq": self._count, "cause": cause}))
+
+    def hexdigest(self) -> str:
+        return (self._all if self._is_earliest else self._without_gossip).hexdigest()
+
+    @staticmethod
+    def _line(event: Mapping[str, Any]) -> bytes:
+        separator = "" if event["seq"] == 1 else "\n"
+        return (separator + json.dumps(event, sort_keys=True, separators=(",", ":"))).encode()
+
+
+__all__ = ["RESULT_KEY", "VERSION_KEY", "SavedTrace", "UnversionedDigest", "file_lines"]
