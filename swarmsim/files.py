@@ -68,7 +68,7 @@ KINDS = {
 _BEGINNINGS = {
     "trace": r'\{(?=[^\n]*"ev": ?"[A-Z])(?=[^\n]*"cause": ?\d)',
     "recording": r'\{"t": ?\d',
-    "log": r'\{[^\n]*"explored": ?[n{]',
+    "log": r'\{[^\n]*("explored": ?[n{]|"log": ?"[a-z]+", ?"(subject|swarmsim|inputs)")',
     "baseline": r'\{\s*"seconds short":',
     "markup": r"<[?!A-Za-z]",
 }

@@ -9,9 +9,12 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from ..errors import SwarmsimError
 from .added import Component, Without, using
-from .output import room_for, say, write
+from .option_groups import with_option_groups
+from .output import room_for, room_in, say, write_numbered
 from .progress import progress_bar
+from .run_options import RunOptions
 from .seeds import parse_seeds
 from .stack_options import StackOptions
 from .times import parse_time
@@ -24,7 +27,9 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
+@with_option_groups
 def explore(
+    given: StackOptions,
     file: Annotated[
         str | None,
         typer.Argument(metavar="[FILE]", help="Whose cluster, services and rules to use; default: drawn, too."),
@@ -56,8 +61,9 @@ def explore(
     started = time.perf_counter()
     wanted = parse_seeds(seeds)
     limit = parse_time("--for", for_)
-    room_for(f"{out}/explore.yaml", log)
-    base = _base(file, without or [], with_component)
+    base = _base(file, given, without or [], with_component)
+    room_for(log)
+    room_in(out)
     if matrix:
         with runs_on(dask, jobs):
             return _matrix(base or _example(), wanted, jobs, out, started)
@@ -116,7 +122,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
     for cell in bad[:SHOWN]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
-        write(path, [as_file(moved({**cell.words, "seed": cell.seed}, base.file, path), [question])])
+        path = write_numbered(path, as_file(moved({**cell.words, "seed": cell.seed}, base.file, path), [question]))
         say(f"{_outcome(cell)}: swarmsim run {shlex.quote(path)}")
     crashes = sum(map(len, rows.values()))
     said = f"FAIL: {len(bad)} of {count_of(crashes, 'situation')} did not end well" if bad else "PASS: all recovered"
@@ -137,11 +143,15 @@ def _outcome(cell: Cell) -> str:
     return "-" if cell.outcome is None else cell.outcome.name.lower()
 
 
-def _base(file: str | None, without: list[str], components: list[str] | None) -> Scenario | None:
+def _base(file: str | None, given: StackOptions, without: list[str], components: list[str] | None) -> Scenario | None:
     """None: cluster and services are drawn, too."""
+    if file is None and given != StackOptions():
+        raise SwarmsimError(f"{' '.join(given.again())}: these options need a stack file, but no file is named")
+    if given.deploy:
+        raise SwarmsimError("--deploy cannot be used here, because `explore` generates its own timeline")
     if file is None and not without and not components:
         return None
-    base = _example() if file is None else StackOptions().read(file)
+    base = _example() if file is None else RunOptions().load(file, given)
     base.switch(without, [])
     return using(base, components)
 
@@ -174,7 +184,7 @@ def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
         f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
         f"Found:    {find.wrong[0]}",
     ]
-    write(path, [as_file(found if base is None else moved(found, base.file, path), comments)])
+    path = write_numbered(path, as_file(found if base is None else moved(found, base.file, path), comments))
     say(f"  swarmsim run {shlex.quote(path)}")
 
 

@@ -121,6 +121,8 @@ def _check_replaceable(path: str) -> None:
         raise SwarmsimError(f"{path}: is {what} and is not overwritten; choose another name for the output")
     if _is_yaml(path):
         raise SwarmsimError(f"{path}: is a YAML file and is not overwritten; is the name of the output file missing?")
+    if path.endswith(".py") and os.path.getsize(path):  # a component may import it later, or may have failed to
+        raise SwarmsimError(f"{path}: is a Python file and is not overwritten; choose another name for the output")
     if not os.access(path, os.W_OK):
         raise PermissionError(errno.EACCES, "Permission denied")
 

@@ -7,11 +7,16 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
+from .option_groups import with_option_groups
+from .run_options import RunOptions
 from .seeds import Seed
 from .stack_options import StackOptions
 
 
+@with_option_groups
 def play(
+    changes: RunOptions,
+    given: StackOptions,
     file: Annotated[str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file.")] = None,
     seed: Seed = None,
     port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0: any that is free.")] = 0,
@@ -32,5 +37,7 @@ def play(
         if browser:
             webbrowser.open(address)
 
-    scenario = StackOptions().read(file) if file is not None else Scenario.of_words(EXAMPLE, "played.yaml")
+    if file is None and (changes != RunOptions() or given != StackOptions()):
+        raise SwarmsimError("these options change a scenario or a stack file, but no file is named")
+    scenario = changes.load(file, given) if file is not None else Scenario.of_words(EXAMPLE, "played.yaml")
     serve(Session(scenario, seed), port, told)

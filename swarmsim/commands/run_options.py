@@ -42,10 +42,10 @@ class RunOptions:
         from ..scenario.shipped import found
 
         called, file = file, found(file)
-        more = Added(list(self.crash), list(self.request), list(self.missing))
-        extra, again = more.entries(), more.options()
+        more = Added(list(self.crash), list(self.request), [])
+        again = more.options()
         if is_stack(file):
-            scenario = given.load(file, extra)
+            scenario = given.load(file, more.entries())
             again += given.again()
             if self.failure is not None:
                 from ..explore.failures import chosen
@@ -56,10 +56,8 @@ class RunOptions:
             raise SwarmsimError("--failure is for stack files; in a scenario write `timeline`")
         else:
             given.check_unused()
-            scenario = load(file, more=extra)
-            scenario.called = called
+            scenario = load(file, more=more.entries())
+        scenario.called, scenario.options = called, " ".join(again)
+        scenario.miss(self.missing)
         scenario.switch(self.without, self.with_)
-        scenario.miss(more.missing)
-        again += [f"--without {rule}" for rule in self.without] + [f"--with {rule}" for rule in self.with_]
-        scenario.options = " ".join(again)
         return using(scenario, self.with_component)

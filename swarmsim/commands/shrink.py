@@ -9,16 +9,22 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
+from .option_groups import with_option_groups
 from .output import room_for_new, say, write_new
 from .progress import progress_line
+from .run_options import RunOptions
 from .seeds import MAX_SEED
+from .stack_options import StackOptions
 
 #: Where scenarios are kept that once failed.
 REGRESSIONS = "scenarios/regressions"
 
 
+@with_option_groups
 def shrink(
-    file: Annotated[str, typer.Argument(metavar="FILE", help="A failing scenario.")],
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A failing scenario or stack file.")],
+    changes: RunOptions,
+    given: StackOptions,
     seed: Annotated[
         int | None, typer.Option(min=0, max=MAX_SEED, help="A seed with which it fails; default: the file's.")
     ] = None,
@@ -28,16 +34,17 @@ def shrink(
     save: Annotated[bool, typer.Option("--save", help=f"Write it into {REGRESSIONS}, to keep it for CI.")] = False,
 ) -> int:
     """Minimize a failing scenario: remove what its failure does not need. Never overwrites a file."""
-    from ..explore.shrink import as_file, left
+    from ..explore.shrink import left
     from ..explore.shrink import shrink as smaller
-    from ..scenario.loader import load
+    from ..scenario.writer import as_file, moved
 
-    scenario = load(file)
+    scenario = changes.load(file, given)
     if save and out:
         raise SwarmsimError("--save and --out both say where to write; write one of them")
-    path = str(Path(REGRESSIONS) / Path(file).name) if save else out or str(Path(file).with_suffix(".small.yaml"))
+    name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
+    path = str(Path(REGRESSIONS) / name) if save else out or str(Path(file).with_suffix(".small.yaml"))
     room_for_new(path, "choose another name with --out")
-    scenario.of_words(scenario.words, path)  # fails here if the files that it names cannot be found from there
+    scenario.of_words(moved(scenario.words, scenario.file, path), path)  # fails if a component is not found from there
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
         found = smaller(scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"))
@@ -46,8 +53,9 @@ def shrink(
     said = left(scenario.words, found.words)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")
-    comments = [*question, f"Source:   {file} under seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
-    write_new(path, as_file(found.words, comments))
+    source = f"{file} {scenario.options}".strip()
+    comments = [*question, f"Source:   {source} under seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
+    write_new(path, as_file(moved(found.words, scenario.file, path), comments))
     for verdict in found.result.verdicts:
         if not verdict.passed:
             say(verdict)

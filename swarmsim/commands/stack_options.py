@@ -18,19 +18,6 @@ from ..errors import SwarmsimError
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
-Nodes = Annotated[
-    str | None,
-    typer.Option(metavar="FILE", help="The real nodes: the output of `docker node inspect`, or a `cluster:` section."),
-]
-Env = Annotated[
-    list[str] | None,
-    typer.Option(metavar="NAME=VALUE", help="Set a variable of a stack file; the shell's are never used."),
-]
-EnvFile = Annotated[
-    list[str] | None, typer.Option(metavar="FILE", help="Set variables of a stack file from a file such as .env.")
-]
-StandIn = Annotated[bool, typer.Option("--stand-in", help="Treat missing env, secret and config files as empty.")]
-
 
 @dataclass(frozen=True)
 class StackOptions:
@@ -78,19 +65,17 @@ class StackOptions:
         bool, typer.Option("--prune", help="On redeploy, remove services that are no longer in the file.")
     ] = False
 
-    @classmethod
-    def of(cls, **given: Any) -> StackOptions:
-        """From the parameters of a command, where a list that was not given is None."""
-        lists = {field.name for field in fields(cls) if field.default == ()}
-        found: dict[str, Any] = {key: tuple(value or ()) if key in lists else value for key, value in given.items()}
-        return cls(**found)
-
     def check_unused(self) -> None:
         """For a scenario, which says all of it itself."""
         if self != StackOptions():
             given = ", ".join(_flag(field.name) for field in fields(self) if getattr(self, field.name) != field.default)
             verb = "are" if "," in given else "is"
             raise SwarmsimError(f"{given} {verb} for stack files; in a scenario write `cluster` and `stack`")
+
+    def files(self) -> list[str]:
+        """The files that these options name."""
+        later = [text.rpartition("@")[0] for text in self.deploy]
+        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *later]
 
     # -- as a scenario --
     def read(self, file: str) -> Scenario:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -10,8 +12,9 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ..errors import SwarmsimError
-from . import stack_options as options
+from ..files import note_input
 from .added import Component, using
+from .option_groups import with_option_groups
 from .output import room_for, say, write
 from .progress import progress_bar
 from .seeds import parse_seeds
@@ -24,10 +27,12 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
+@with_option_groups
 def test(
     paths: Annotated[
         list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders with either.")
     ],
+    given: StackOptions,
     seeds: Annotated[
         str | None, typer.Option(metavar="A..B", help="Seeds such as 1..5, or a single one; default: each file's own.")
     ] = None,
@@ -44,25 +49,27 @@ def test(
     tolerance: Annotated[str, typer.Option(metavar="SHARE", help="How much longer is no failure.")] = "20%",
     update_baseline: Annotated[bool, typer.Option("--update-baseline", help="Write the baseline anew.")] = False,
     with_component: Component = None,
-    nodes: options.Nodes = None,
-    env: options.Env = None,
-    env_file: options.EnvFile = None,
-    stand_in: options.StandIn = False,
 ) -> int:
     """Run scenarios and stack files under many seeds, in parallel."""
     from ..explore import suite
+    from ..scenario.shipped import found
 
-    room_for(junit, baseline)
     wanted = parse_seeds(seeds) if seeds is not None else None
     kept = _Kept.of(baseline, wanted, tolerance, update_baseline)
-    chosen = suite.choose(paths)
+    outputs = [junit, baseline if kept.writes else None]
+    if baseline is not None and not kept.writes:
+        note_input(baseline)
+    room_for(*outputs)
+    chosen = suite.choose([found(path) for path in paths])
     if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
-    given = StackOptions.of(nodes=nodes, env=env, env_file=env_file, stand_in=stand_in)
     if not any(map(suite.is_stack_file, chosen.files)):
         given.check_unused()
     started = time.perf_counter()
     read = partial(_read, given, tuple(with_component or ()))
+    if any(path is not None and Path(path).is_file() for path in outputs):
+        _note_inputs(chosen.files, given, read)
+        room_for(*outputs)
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
@@ -125,6 +132,15 @@ class _Kept:
             say(f"{self.baseline.path} written")
         for file in self.unknown:
             say(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
+
+
+def _note_inputs(files: list[str], given: StackOptions, read: Callable[[str], Scenario]) -> None:
+    """Worker processes read the files. Read them here too, to learn which other files they refer to."""
+    for path in given.files():
+        note_input(path)
+    for file in files:
+        with suppress(Exception):  # the worker reports it as the result of that file
+            read(file)
 
 
 def _read(given: StackOptions, components: tuple[str, ...], file: str) -> Scenario:

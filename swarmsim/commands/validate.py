@@ -23,8 +23,9 @@ def validate(
 ) -> int:
     """Check files without running them, and report all mistakes."""
     from ..explore import suite
+    from ..scenario.shipped import found
 
-    scenarios, stacks = suite.collect(files)
+    scenarios, stacks = suite.collect([found(file) for file in files])
     if not scenarios and not stacks:
         raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
     bad = 0

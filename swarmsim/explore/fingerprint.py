@@ -23,7 +23,7 @@ from weakref import WeakKeyDictionary
 
 from ..compose.reader import STANDARD_INPUT, standard_input
 from ..errors import SwarmsimError, from_here
-from ..files import _inputs, tracking_inputs
+from ..files import tracking_inputs
 
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
@@ -61,10 +61,9 @@ def program() -> str:
 def fingerprint(loads: Iterable[Load], code: Iterable[Any] = ()) -> Fingerprint:
     """Of the scenarios that `loads` read. `code`: other classes or functions of the user's that the runs call."""
     found = Fingerprint({}, {}, {})
-    with tracking_inputs():
+    with tracking_inputs() as paths:
         for load in loads:
             _add_code(found, load().components)
-        paths = list(_inputs.get() or ())
     _add_code(found, code)
     for path in paths:
         with suppress(OSError):  # a missing file that `stand_in` replaces

@@ -10,6 +10,7 @@ from ..checks import verdicts_of
 from ..checks.raft_safety import RaftSafety
 from ..checks.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, State, Verdict, seconds
+from ..checks.violation import Violation
 from ..trace.recorder import Trace
 from ..trace.saved import SavedTrace, file_lines
 from ..version import __version__
@@ -27,6 +28,8 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "always": verdict.always,
         "broken": [one._asdict() for one in verdict.broken],
         "at": verdict.at,
+        "violations": [one.to_json() for one in verdict.violations],
+        "tolerated": [one.to_json() for one in verdict.tolerated],
     }
 
 
@@ -43,6 +46,8 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
             Broken(int(one["at"]), int(one["seq"]), str(one["property"]), str(one["text"])) for one in data["broken"]
         ),
         at=None if data["at"] is None else int(data["at"]),
+        violations=tuple(map(Violation.from_json, data["violations"])),
+        tolerated=tuple(map(Violation.from_json, data["tolerated"])),
     )
 
 

@@ -41,6 +41,12 @@ def contents() -> dict[Path, bytes]:
         "run app.yml --nodes hosts --trace hosts",
         "run tiny.yaml --with-component first_node:First --html first_node.py",
         "run tiny.yaml --with-component first_node:First --html first_node_index.py",
+        "test . --junit tiny.yaml",
+        "test . --junit key.pem",
+        "test deploys.yaml --junit next.stack",
+        "test tiny.yaml --with-component first_node:First --junit first_node_index.py",
+        "test needs-tag.yml --nodes missing --env-file vars --junit vars",
+        "explore app.yml --log api.env",
         "survive app.yml --json app.yml",
         "survive app.yml --junit api.env",
     ],
@@ -51,7 +57,8 @@ def test_an_input_is_refused_as_an_output_before_the_run(command: Command, line:
     code, out, err = command(line)
 
     assert (code, out) == (2, "")
-    assert err.startswith(f"{line.rsplit(maxsplit=1)[-1]}: is an input of this command and is not overwritten")
+    assert err.startswith(f"{line.rsplit(maxsplit=1)[-1]}: is ")
+    assert "and is not overwritten" in err
     assert contents() == before
 
 
@@ -111,6 +118,7 @@ def test_a_yaml_file_is_recognised_by_its_name_or_its_content(tmp_path: Path, na
         "run app.yml -q --trace",
         "run app.yml -q --record",
         "test tiny.yaml -j1 --junit",
+        "explore app.yml --seeds 1 -j1 --log",
         "test tiny.yaml -j1 --update-baseline --baseline",
         "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --json",
     ],
@@ -197,6 +205,24 @@ def test_a_scenario_gets_another_name_only_if_its_content_differs(tmp_path: Path
 
     assert names == ["found.yaml", "found.yaml", "found-2.yaml", "found-3.yaml", "found-2.yaml"]
     assert (tmp_path / "found.yaml").read_text() == "a"
+
+
+def test_explore_does_not_replace_a_scenario_that_was_edited(command: Command) -> None:
+    Path("nowhere.py").write_text(FILES["first_node.py"].replace("first_node_index.INDEX", "99"))
+    line = "explore app.yml --nodes hosts --with-component nowhere:First --seeds 1 -j1"
+    assert command(line).code == 1
+    found = Path("out/explore-1.yaml")
+    original = found.read_text()
+    found.write_text(original + "# my notes\n")
+
+    assert "swarmsim run out/explore-1-2.yaml" in command(line).out.replace(os.sep, "/")
+    assert (found.read_text(), Path("out/explore-1-2.yaml").read_text()) == (original + "# my notes\n", original)
+
+
+def test_a_baseline_that_is_only_read_is_an_input(command: Command) -> None:
+    command("test tiny.yaml -j1 --baseline times.json")
+
+    assert "is an input" in command("test tiny.yaml --baseline times.json --junit times.json").err
 
 
 def test_an_input_is_seen_by_every_enclosing_block() -> None:
