@@ -29,11 +29,13 @@ from ..trace.events import (
     NodeLeft,
     NodeStopped,
     RaftRestarted,
+    RoleTaken,
     SteppedDown,
     SwarmReady,
     VoteGranted,
 )
 from ..trace.recorder import Recorded
+from .group import Group
 from .step_function import StepFunction
 
 Handler = Callable[[Recorded], None]
@@ -78,6 +80,7 @@ class Nodes:
         self.by_name: dict[str, Node] = {}
         self.former: dict[str, NodeChanged] = {}  # by id: what hosts were before they joined anew
         self.leader: StepFunction[str] = StepFunction("")  # who is up and leads in the highest term; "": nobody
+        self.group = Group()  # the members of the Raft group, as its leader has them
         self.elected: list[Micros] = []  # when somebody became leader
         self._leading: dict[str, Node] = {}
         self._ids: dict[str, str] = {}  # host -> the id of the node that it is, or was last
@@ -94,6 +97,7 @@ class Nodes:
             VoteGranted: self._voted,
             RaftRestarted: self._restarted,
             MembershipChanged: self._members_changed,
+            RoleTaken: lambda recorded: self.group.certified(recorded.event.node, recorded.event.id),
             ManagerStopped: self._ended,
             NodeLeft: self._ended,
             NodeStopped: self._ended,
@@ -122,6 +126,7 @@ class Nodes:
 
     def _ready(self, recorded: Recorded) -> None:
         e: SwarmReady = recorded.event
+        self.group.begin(e.managers)
         for name in (*e.managers, *e.workers):
             self.get(name).state = StepFunction(NodeState.READY)
         for name in e.managers:
@@ -187,6 +192,7 @@ class Nodes:
     def _members_changed(self, recorded: Recorded) -> None:
         """What a server applies says whether it belongs to the group itself."""
         e: MembershipChanged = recorded.event
+        self.group.changed(e)
         node = self.get(e.node, recorded.at)
         node.member.put(recorded.at, e.node in e.members or e.node in e.outgoing)
         if node.role.now in (Role.FOLLOWER, Role.NONE) and node.on.now:
@@ -197,6 +203,7 @@ class Nodes:
         self._end(self.get(recorded.event.node, recorded.at), recorded.at)
 
     def _forced(self, recorded: Recorded) -> None:
+        self.group.begin([recorded.event.node])
         for name in recorded.event.former:
             self._end(self.get(name, recorded.at), recorded.at)
 
@@ -207,6 +214,7 @@ class Nodes:
     # -- as the managers see it --
     def _changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
+        self.group.node_changed(e)
         if e.id != e.node:
             self._rename(e)
         node = self.get(e.node, recorded.at)

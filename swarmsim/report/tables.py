@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from ..api.states import NodeRole, TaskState
+from ..api.states import TaskState
 from ..api.values import Micros
 from ..errors import NO_DAEMON
 from ..history import History
@@ -74,17 +74,21 @@ def refusal(history: History) -> str:
 
 
 def node_rows(history: History, nodes: Iterable[Node] | None = None) -> list[Row]:
-    """`nodes` (default: all) in docker's order, by hostname."""
-    asked = next((m.name for m in history.nodes.managers() if m.on.now), "")
+    """`nodes` (default: all) in docker's order, by hostname.
+
+    Exactly the members of the Raft group have a manager status, whatever their role (controlapi/node.go `ListNodes`).
+    """
+    group = history.nodes.group
+    asked = next((m.name for m in history.nodes.managers() if m.on.now and m.event and m.event.id in group), "")
     known = [n for n in (history.nodes.by_name.values() if nodes is None else nodes) if n.event is not None]
     rows = []
     for node in sorted(known, key=lambda n: natural(n.name)):
         event = node.event
         assert event is not None, f"{node.name} is not in the store"
-        status = manager_status(history, node.name) if event.role is NodeRole.MANAGER else ""
+        status = manager_status(history, node.name) if event.id in group else ""
         rows.append(_node_row(event, status, node.name == asked))
         former = [e for e in history.nodes.former.values() if e.node == node.name]
-        rows += [_node_row(e, "Unreachable" if e.role is NodeRole.MANAGER else "", False) for e in former]
+        rows += [_node_row(e, "Unreachable" if e.id in group else "", False) for e in former]
     return rows
 
 
