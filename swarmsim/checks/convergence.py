@@ -29,6 +29,7 @@ from ..trace.events import (
     ContainerStarted,
     EndlessLoopFound,
     NodeChanged,
+    NodeNotAllocated,
     RestartRefused,
     ServiceChanged,
     TaskChanged,
@@ -82,6 +83,7 @@ class ConvergenceWatch:
         self.roles = Roles()
         self.members = Members()
         self.unplaced: dict[str, str] = {}  # task id -> what the scheduler or the allocator says of it
+        self._unaddressed: dict[str, str] = {}  # node -> why it got no address on a network
         self._problems = Problems(self.nodes, self.unplaced)
         self.ended: tuple[ContainerExited, Micros] | None = None  # the latest container that ended, and when
         self._slots: dict[str, Slot] = {}  # task id -> its slot
@@ -102,6 +104,7 @@ class ConvergenceWatch:
             RestartRefused: self._refused,
             TaskNotPlaced: self._not_placed,
             TaskNotAllocated: self._not_placed,
+            NodeNotAllocated: self._no_address,
             TaskPlaced: self._placed,
         }
         self._hears = listen([self, self.leadership, self.roles, self.members])
@@ -239,6 +242,12 @@ class ConvergenceWatch:
         slot.changed = recorded
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
+            if e.now is task_state.RUNNING:
+                slot.service.interrupted.pop(slot, None)
+            elif e.now is task_state.REJECTED:
+                slot.service.interrupted[slot] = None
+            elif e.now is task_state.PREPARING and e.node in self._unaddressed:
+                self.unplaced[e.task] = self._unaddressed[e.node]
         if e.now > task_state.RUNNING:
             slot.left = True
             if e.error:
@@ -275,6 +284,10 @@ class ConvergenceWatch:
         if slot is not None and slot.containers.pop(recorded.event.task, None) is not None:
             slot.changed = recorded
             self._dirty[slot] = None
+            if recorded.event.why == "exited":
+                slot.service.interrupted.pop(slot, None)
+            elif not slot.containers:
+                slot.service.interrupted[slot] = None
 
     def _refused(self, recorded: Recorded) -> None:
         slot = self._slots.get(recorded.event.task)
@@ -288,7 +301,10 @@ class ConvergenceWatch:
         self.unplaced[e.task] = f"{e.explanation}; {held}" if held else e.explanation
         slot = self._slots.get(e.task)
         if slot is not None:
-            self._dirty[slot] = None
+            self._dirty[slot] = slot.service.interrupted[slot] = None
+
+    def _no_address(self, recorded: Recorded) -> None:
+        self._unaddressed[recorded.event.node] = recorded.event.explanation
 
     def _placed(self, recorded: Recorded) -> None:
         self.unplaced.pop(recorded.event.task, None)

@@ -46,7 +46,7 @@ class Problems:
             update = self._stalled_update(service)
             listed = (WRONG, EXCUSED) if tolerated and not _has_enough(service, event) else (WRONG,)
             yield from (self._of_slot(slot, event, update) for slot in slots if slot.state in listed)
-        if service.extra:
+        if service.extra and not _only_start_first(slots):
             yield _extra_containers(service, [slot for slot in slots if slot.extra])
         if event is not None and (tolerated or not service.counts[WRONG]):
             yield from _wrong_count(service, event)
@@ -125,6 +125,11 @@ class Problems:
         if known.availability is Availability.ACTIVE:
             return "excluded by the constraints"
         return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[known.availability]
+
+
+def _only_start_first(slots: Sequence[Slot]) -> bool:
+    """Are all extra containers old ones that are still wanted beside their replacements? Their slots report that."""
+    return all(slot.why == kinds.TOO_MANY and len(slot.containers) == 1 for slot in slots if slot.extra)
 
 
 def _has_enough(service: Watched, event: ServiceChanged) -> bool:

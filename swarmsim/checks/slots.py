@@ -56,7 +56,9 @@ class Slot:
 class Watched:
     """One service: what is wanted, its slots, and how many of them are what."""
 
-    __slots__ = ("changed", "counts", "event", "extra", "fine", "lost", "name", "slots", "unheard", "updating")
+    __slots__ = (
+        "changed", "counts", "event", "extra", "fine", "interrupted", "lost", "name", "slots", "unheard", "updating",
+    )  # fmt: skip
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -66,6 +68,7 @@ class Watched:
         self.counts = [0, 0, 0, 0]
         self.extra = 0
         self.fine = True
+        self.interrupted: dict[Slot, None] = {}  # slots that lack a container for another reason than its own exit
         self.updating = False
         self.unheard: dict[str, TaskChanged] = {}  # tasks that shall stop before they ran, and have not said so
         self.lost = ""  # the last task that was deleted before it ran: a rolling update may wait for it
@@ -76,5 +79,10 @@ class Watched:
 
     @property
     def is_exempt(self) -> bool:
-        """Do its containers exit by themselves? Then *convergence* does not require that all of them run at once."""
-        return self.event is not None and self.event.ends_alone and not self.event.mode.endswith("job")
+        """Do its containers exit by themselves? Then *convergence* does not require that all of them run at once.
+
+        If they are restarted whenever they exit, a slot that was interrupted must still run again.
+        """
+        if self.event is None or not self.event.ends_alone or self.event.mode.endswith("job"):
+            return False
+        return self.event.condition != "any" or not any(slot.state == WRONG for slot in self.interrupted)

@@ -74,7 +74,7 @@ class Source:
 
     def wrong(self, path: KeyPath, text: str) -> None:
         """Something is wrong at `path`: noted, once, on one line."""
-        if path in self.unset:
+        if path in self.unset and "required variable" not in text:  # that error already names the variable to set
             text = f"{text.rpartition('; ')[0] or text}; {self.unset[path]}"
         problem = Problem(self.file, self.line(path), _one_line(text))
         if problem not in self._noted:

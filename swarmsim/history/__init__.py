@@ -12,8 +12,9 @@
     tasks           a task's life in the store, and where its container runs
     entries         faults and steps: when, and whom they hit
     short           when fewer tasks of a service served than it owes: the only definition
+    downtime        how long each service was down or degraded: the figures that reports and sweeps show
     images          versions of images that have the same name
-    data            volumes and paths that stayed behind when a task moved
+    data            volumes and paths that stayed behind when a task moved; `writers` finds two tasks on one
     requests        clients, and how their requests fared; `traffic` has what decides about that
     logs            what each server's Raft log held
     tasks_by_node   what the tasks of each node are doing
@@ -32,6 +33,7 @@ from ..api.values import Micros
 from ..trace.events import ClusterChanged, FaultEnded, FaultStarted, HostsReady, StepSent, SwarmReady
 from ..trace.recorder import Recorded, Trace
 from .data import Data, read_data
+from .downtime import Downtime, read_downtime
 from .entries import Entries
 from .images import Images, read_images
 from .logs import Logs
@@ -71,6 +73,8 @@ class History:
             self.hear(recorded)
 
     def hear(self, recorded: Recorded) -> None:
+        if recorded.at != self.end:
+            self.services.advance(recorded.at)
         for handler in self._hears.get(type(recorded.event), ()):
             handler(recorded)
         self.end = recorded.at
@@ -102,6 +106,11 @@ class History:
         return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
 
     @cached_property
+    def downtime(self) -> dict[str, Downtime]:
+        """For each service, how long it was down and how long it was degraded."""
+        return read_downtime(self)
+
+    @cached_property
     def data(self) -> Data:
         """Where tasks keep what only one node has, and what stayed on a node when its task moved."""
         return read_data(self.trace)
@@ -119,13 +128,13 @@ class History:
     @property
     def worst_outage(self) -> tuple[str, Outage] | None:
         """The service and the time in which it missed most: how long, times the share of its tasks that was missing."""
-        found = [(name, outage) for name, outages in self.outages.items() for outage in outages]
+        found = [(name, outage) for name, downtime in self.downtime.items() for outage in downtime.outages]
         return max(found, key=lambda one: one[1].length * (1 - one[1].lowest / one[1].wanted), default=None)
 
     @property
     def longest_outage(self) -> float | None:
         """The longest time that a service was short, in seconds; None where none was."""
-        return max((one.length / 1e6 for found in self.outages.values() for one in found), default=None)
+        return max((one.longest / 1e6 for one in self.downtime.values() if one.outages), default=None)
 
     @cached_property
     def roots(self) -> list[int]:
@@ -145,4 +154,4 @@ def read(source: Trace | History) -> History:
     return source if isinstance(source, History) else History(source)
 
 
-__all__ = ["History", "Outage", "StepFunction", "outages", "read"]
+__all__ = ["Downtime", "History", "Outage", "StepFunction", "outages", "read"]

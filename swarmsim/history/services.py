@@ -3,18 +3,21 @@
 A task serves while Docker sends it traffic: once its container runs and, with a health check, is healthy; until its own
 node takes it out of the load balancers, which is 2 s before the container is told to stop, or until it ends by itself.
 It does not serve while its container is failing: because it hangs, or because a service that it needs is not serving.
+Nor does it serve before its program accepts connections (`x-sim: {listen}`), with or without a health check.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable
+from heapq import heappop, heappush
 from typing import NamedTuple
 
 from ..api import task_state
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
 from ..trace.events import (
+    ContainerBoots,
     ContainerExited,
     ContainerFailing,
     ContainerHealthChanged,
@@ -45,6 +48,15 @@ class Pending(NamedTuple):
     start: Micros
     end: Micros | None
     error: str
+
+
+class Served(NamedTuple):
+    """A time in which one task served. `until` None: to the end."""
+
+    service: str
+    node: str
+    since: Micros
+    until: Micros | None
 
 
 class Service:
@@ -87,11 +99,15 @@ class Service:
         i = bisect_right(self.levels, time, key=lambda level: level.at)
         return self.levels[i - 1] if i else Level(0, 0, 0, 0)
 
+    def spec_at(self, seq: int) -> ServiceChanged | None:
+        """What the store held of the service at that event."""
+        i = bisect_right(self.events, seq, key=lambda recorded: recorded.seq)
+        return self.events[i - 1].event if i else None
+
     def updating(self, seq: int) -> bool:
         """Was an update of it, or a rollback, under way at that event?"""
-        i = bisect_right(self.events, seq, key=lambda recorded: recorded.seq)
-        state = self.events[i - 1].event.update if i else None
-        return state in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+        spec = self.spec_at(seq)
+        return spec is not None and spec.update in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
     def pending(self, error: str = "") -> StepFunction[int]:
         """Tasks that are wanted and have no node; with `error`, those whose status says so."""
@@ -190,10 +206,13 @@ class Service:
             self._waiting[e.task] = (at, e.error)
 
     def _level(self, recorded: Recorded) -> None:
-        """Keep the level, if this event changed it. A job wants no number of containers at any one time."""
+        """Keep the level, if this event changed it. A job wants no number of containers at any one time.
+
+        A global service that has had tasks wants at least one: it is down, not complete, when its last node is gone.
+        """
         wanted = 0
         if self.event is not None and not self.removed and not self.is_job:
-            wanted = len(self._slots) if self.mode == "global" else self.event.replicas
+            wanted = (len(self._slots) or int(bool(self.tasks))) if self.mode == "global" else self.event.replicas
         level = Level(recorded.at, recorded.seq, self.serving.now, wanted)
         if not self.levels or self.levels[-1][2:] != level[2:]:
             self.levels.append(level)
@@ -210,12 +229,16 @@ class Services:
 
     def __init__(self) -> None:
         self.by_name: dict[str, Service] = {}
+        self.served: dict[str, list[Served]] = {}  # by task
         self._unproven: dict[str, None] = {}  # tasks whose health check has not decided yet
-        self._idle: dict[str, tuple[str, str]] = {}  # task -> its service and node, where it runs and does not serve
-        self._serving: dict[str, tuple[str, str]] = {}  # the same of tasks that get traffic
+        self._running: dict[str, ContainerStarted] = {}  # by task
+        self._routed: set[str] = set()  # tasks that get traffic
         self._failing: set[str] = set()  # tasks that get traffic in vain, or would
+        self._booting: dict[str, Micros] = {}  # tasks that accept no connections yet -> how long that takes
+        self._listens: list[tuple[Micros, int, Recorded]] = []  # a heap: when, and the start of the container
         self.handlers: dict[type, Handler] = {
             ServiceChanged: self._changed,
+            ContainerBoots: self._boots,
             ContainerStarted: self._started,
             ContainerExited: self._exited,
             ContainerHealthChanged: self._health,
@@ -234,39 +257,51 @@ class Services:
     def _changed(self, recorded: Recorded) -> None:
         self.get(recorded.event.service).changed(recorded)
 
+    def advance(self, to: Micros) -> None:
+        """Let programs begin to listen when it is time. No event marks that, so their start counts as the cause."""
+        while self._listens and self._listens[0][0] <= to:
+            at, _, started = heappop(self._listens)
+            if self._booting.pop(started.event.task, None) is not None:
+                self._update(started._replace(at=at))
+
+    def _boots(self, recorded: Recorded) -> None:
+        self._booting[recorded.event.task] = recorded.event.takes
+
     def _started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
         self.get(e.service).container(recorded, 1)
-        self._idle[e.task] = e.service, e.node
+        self._running[e.task] = e
+        if e.task in self._booting:
+            heappush(self._listens, (recorded.at + self._booting[e.task], recorded.seq, recorded))
         if e.task not in self._unproven:
-            self._serves(recorded)
+            self._routed.add(e.task)
+        self._update(recorded)
 
     def _exited(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
         self.get(e.service).container(recorded, -1)
-        self._serves_no_more(recorded)
-        self._idle.pop(e.task, None)
+        self._routed.discard(e.task)
+        self._update(recorded)
+        self._running.pop(e.task, None)
         self._unproven.pop(e.task, None)
+        self._booting.pop(e.task, None)
         self._failing.discard(e.task)
 
     def _fails(self, recorded: Recorded) -> None:
-        e: ContainerFailing = recorded.event
-        if e.task in self._serving and e.task not in self._failing:
-            self.get(e.service).serves(recorded, -1)
-        self._failing.add(e.task)
+        self._failing.add(recorded.event.task)
+        self._update(recorded)
 
     def _recovered(self, recorded: Recorded) -> None:
-        e: ContainerRecovered = recorded.event
-        self._failing.discard(e.task)
-        if e.task in self._serving:
-            self.get(e.service).serves(recorded, 1)
+        self._failing.discard(recorded.event.task)
+        self._update(recorded)
 
     def _health(self, recorded: Recorded) -> None:
         e: ContainerHealthChanged = recorded.event
         if e.health == "starting":
             self._unproven[e.task] = None
         elif e.health == "healthy" and self._unproven.pop(e.task, 0) is None:
-            self._serves(recorded)
+            self._routed.add(e.task)
+            self._update(recorded)
 
     def _task(self, recorded: Recorded) -> None:
         """A task that shall stop before it was healthy is never put into the load balancers."""
@@ -277,16 +312,20 @@ class Services:
     def _dropped(self, recorded: Recorded) -> None:
         """Other nodes' load balancers follow within moments, by gossip."""
         e: EndpointDropped = recorded.event
-        if self._serving.get(e.task, ("", ""))[1] == e.node:
-            self._serves_no_more(recorded)
+        if e.task in self._routed and self._running[e.task].node == e.node:
+            self._routed.discard(e.task)
+            self._update(recorded)
 
-    def _serves(self, recorded: Recorded) -> None:
+    def _update(self, recorded: Recorded) -> None:
+        """Record that the event's task has begun or ceased to serve, if it has."""
         task = recorded.event.task
-        self._serving[task] = found = self._idle.pop(task)
-        if task not in self._failing:
-            self.get(found[0]).serves(recorded, 1)
-
-    def _serves_no_more(self, recorded: Recorded) -> None:
-        found = self._serving.pop(recorded.event.task, None)
-        if found is not None and recorded.event.task not in self._failing:
-            self.get(found[0]).serves(recorded, -1)
+        serves = task in self._routed and task not in self._failing and task not in self._booting
+        times = self.served.get(task)
+        if times and times[-1].until is None:
+            if not serves:
+                times[-1] = times[-1]._replace(until=recorded.at)
+                self.get(times[-1].service).serves(recorded, -1)
+        elif serves:
+            started = self._running[task]
+            self.served.setdefault(task, []).append(Served(started.service, started.node, recorded.at, None))
+            self.get(started.service).serves(recorded, 1)

@@ -39,8 +39,13 @@ class Outage(NamedTuple):
 
 def outages(service: Service, end: Micros) -> list[Outage]:
     """All times in which it was short, in order, in a run that ended at `end`."""
-    levels = [level for level in _whole_microseconds(service.levels) if level.at < end]
-    if service.is_job or not levels:
+    return [] if service.is_job else outages_of_levels(service.levels, end)
+
+
+def outages_of_levels(levels: Sequence[Level], end: Micros) -> list[Outage]:
+    """The same for any series of levels."""
+    levels = [level for level in _whole_microseconds(levels) if level.at < end]
+    if not levels:
         return []
     found: list[Outage] = []
     since: Micros | None = None

@@ -7,6 +7,7 @@ pull, start, health check, and so on.
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 
 from ..api.states import NodeState, TaskState
 from ..api.values import Micros
@@ -20,11 +21,13 @@ from ..trace.events import (
     ContainerExited,
     ContainerHealthChanged,
     ContainerStarted,
+    FaultEnded,
     HeartbeatExpired,
     HostStarted,
     ImagePulled,
     LeadershipGained,
     NodeChanged,
+    NodeNotAllocated,
     NodeRegistered,
     RestartRefused,
     TaskChanged,
@@ -60,7 +63,13 @@ def why_still(history: History, service: Service) -> str:
             if e.error or (e.now is TaskState.NEW and e.task in unallocated)
         )
         said = ", ".join(f"{n} {state}" for state, n in states.items())
-        return f"{said}: {with_short_digests(next(iter(errors)))}" if errors else said
+        if errors:
+            return f"{said}: {with_short_digests(next(iter(errors)))}"
+        reason = lacks_address(history, waiting) or _failed_before(history, waiting)
+        return f"{said}: {reason}" if reason else said
+    if not wanted and service.mode == "global":
+        if not any(service_of(r.event.name) == service.name for r in history.trace.of(RestartRefused)):
+            return "no node that it may run on is available"
     unseen = sum(e.now is TaskState.RUNNING and e.task not in history.tasks.containers for e in wanted)
     if unseen:
         return f"{unseen} RUNNING by the store alone"
@@ -69,6 +78,34 @@ def why_still(history: History, service: Service) -> str:
         return ""
     refused = [r.event.reason for r in history.trace.of(RestartRefused) if service_of(r.event.name) == service.name]
     return f"{empty} not started again, by the restart policy" + (f": {refused[-1]}" if refused else "")
+
+
+def lacks_address(history: History, tasks: Sequence[TaskChanged]) -> str:
+    """Why one of these tasks stays PREPARING, if its node got no address on the task's network."""
+    nodes = {e.node for e in tasks if e.now is TaskState.PREPARING}
+    return next((r.event.explanation for r in history.trace.of(NodeNotAllocated) if r.event.node in nodes), "")
+
+
+def killed_while_starting(history: History, service: str) -> list[str]:
+    """The tasks of the service that were found unhealthy before they had ever been healthy."""
+    verdicts: dict[str, str] = {}
+    for recorded in history.trace.of(ContainerHealthChanged):
+        if recorded.event.service == service and recorded.event.health != "starting":
+            verdicts.setdefault(recorded.event.task, recorded.event.health)
+    return [task for task, health in verdicts.items() if health == "unhealthy"]
+
+
+def _failed_before(history: History, waiting: Sequence[TaskChanged]) -> str:
+    """How the task ended that one of these replaces, if it failed."""
+    for e in waiting:
+        restart = history.tasks.restarts.get(e.task)
+        before = history.tasks.by_id.get(restart.task) if restart is not None else None
+        if before is None or not before.last.error:
+            continue
+        if before.last.task in killed_while_starting(history, e.service):
+            return "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
+        return f"the task before it was {before.last.now.name}: {with_short_digests(before.last.error)}"
+    return ""
 
 
 # ---- of what it consists -----------------------------------------------------------------------------------
@@ -93,6 +130,8 @@ def parts(history: History, outage: Outage) -> list[tuple[str, Micros]]:
     if waiting and times:
         last = next(reversed(times))
         times[last] += waiting
+    if outage.is_over and outage.until > at:  # no event marks the moment at which a program begins to listen
+        times["startup"] = outage.until - at + (0 if times else waiting)
     return list(times.items())
 
 
@@ -103,6 +142,8 @@ def _part(recorded: Recorded, history: History) -> str | None:
         return _task_part(event, history)
     if type(event) is NodeChanged:
         return "registration" if event.state is NodeState.READY else "detection"
+    if type(event) is FaultEnded and not event.off:
+        return event.kind
     if type(event) is ContainerExited:
         return "stop" if event.why == "stopped" else "run"
     return _NAMES.get(type(event))

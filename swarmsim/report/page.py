@@ -76,7 +76,7 @@ def lines(result: Result, figure: str | None = None) -> list[Line]:
     blocks = [
         *head_and_timeline(result, history),
         verdicts(result.verdicts, result.scenario.file),
-        services(history),
+        services(history, result.scenario.services),
         requests(history),
         docker(history),
         closing(result, figure),

@@ -64,6 +64,7 @@ SENTENCES: dict[type, str] = {
     ev.RequestRefused: "{node} refuses {request}: {error}",
     ev.TaskPlaced: "{name} goes to {node}: {why}",
     ev.TaskNotPlaced: "{name} finds no node: {explanation}[; its old task on {holder} holds what it needs]",
+    ev.NodeNotAllocated: "{node} gets no address: {explanation}",
     ev.TaskNotAllocated: "{name} stays NEW: {explanation}",
     ev.RestartScheduled: "{name} is replaced ({reason}), to start after {delay:s}",
     ev.RestartRefused: "{name} is not replaced: {reason}",

@@ -6,15 +6,17 @@ Docker's tables are those of `tables`, cut to what has news: a page of thousands
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
+from ..api.specs import ServiceSpec
 from ..api.states import Availability, NodeState, TaskState
 from ..checks.verdict import seconds
-from ..history import History, Outage
+from ..history import Downtime, History
 from ..history.nodes import Node
 from ..history.services import Service
 from ..history.tasks import Task
 from ..history.traffic import service_of
+from ..history.writers import TwoWriters, two_writers
 from ..scenario.words import count_of
 from ..trace.events import TaskChanged
 from . import tables
@@ -33,25 +35,35 @@ MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
 # ---- services that fell short -------------------------------------------------------------------------------
 
 
-def services(history: History) -> list[Line]:
-    """How low each went, for how long, and of what that time consists; the others in one line."""
-    short = {name: found for name, found in history.outages.items() if found}
-    well = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in short]
-    lengths = {name: max(outage.length for outage in found) for name, found in short.items()}
-    shown = sorted(short, key=lambda name: -lengths[name])[:MAX_SHORT]
-    rows = [_short_row(history, name, found) for name, found in short.items() if name in shown]
-    heads = ("service", "wanted", "lowest", "below wanted", "back after")
+def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -> list[Line]:
+    """How long each service was down or degraded, and of what that time consists; the others in one line."""
+    short = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
+    others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in short]
+    well = [name for name in others if not history.outages[name]]
+    shown = sorted(short, key=lambda name: -short[name].longest)[:MAX_SHORT]
+    rows = [_short_row(history, name, downtime) for name, downtime in short.items() if name in shown]
+    heads = ("service", "wanted", "lowest", "down", "degraded", "back after")
     out: list[str] = []
     if rows:
-        widths = [max(len(row[i]) for row in [heads, *(r[:5] for r in rows)]) for i in range(5)]
+        widths = [max(len(row[i]) for row in [heads, *rows]) for i in range(len(heads))]
         out += [_aligned(heads, widths), *(line for row in rows for line in _with_parts(row, widths))]
     if len(short) > len(shown):
-        low, high = (seconds(pick(lengths[name] for name in short if name not in shown)) for pick in (min, max))
+        low, high = (seconds(pick(short[name].longest for name in short if name not in shown)) for pick in (min, max))
         out.append(f"and {count_of(len(short) - len(shown), 'more service')}, back after {low} to {high}")
+    if len(others) > len(well):
+        names = comma([name for name in others if name not in well], MAX_DATA)
+        out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
     if well:
         named = f": {', '.join(well)}" if short and len(well) <= 3 else ""
         out.append(f"{count_of(len(well), 'service')} untouched{named}")
-    return [Line(text) for text in [*out, *_data(history)]]
+    return [Line(text) for text in [*out, *_data(history, specs or {})]]
+
+
+def writers_said(overlap: TwoWriters) -> str:
+    """`the old and the new db.1 on w1 for 3.1 s (volume data)`."""
+    older, newer = overlap.names
+    who = f"the old and the new {newer}" if older == newer else f"{older} and {newer}"
+    return f"{who} on {both(list(dict.fromkeys(overlap.nodes)))} for {seconds(overlap.length)} ({overlap.source})"
 
 
 def left_behind(history: History) -> list[str]:
@@ -59,7 +71,7 @@ def left_behind(history: History) -> list[str]:
     return list(dict.fromkeys(f"{one.name} on {one.old} ({both(one.sources)})" for one in history.data.left))
 
 
-def _data(history: History) -> list[str]:
+def _data(history: History, specs: Mapping[str, ServiceSpec]) -> list[str]:
     """`data left behind: db.1 on w1 (volume data)`: it has to be fetched there. What has not moved yet may do so."""
     moved = {one.name for one in history.data.left}
     there: dict[tuple[str, str], list[str]] = {}
@@ -69,6 +81,7 @@ def _data(history: History) -> list[str]:
     only = [f"{name} on {node} ({both(sources)})" for (name, node), sources in there.items()]
     said = {
         "data left behind": left_behind(history),
+        "two writers on one volume": [writers_said(overlap) for overlap in two_writers(history, specs)],
         "data on one node only": only,
         "different versions of one image": mixed(history),
     }
@@ -80,19 +93,22 @@ def _data(history: History) -> list[str]:
     ]
 
 
-def _short_row(history: History, name: str, found: Sequence[Outage]) -> tuple[str, ...]:
-    """Its cells, and last what the longest outage consisted of, how often it was short, and why it still is."""
+def _short_row(history: History, name: str, downtime: Downtime) -> tuple[str, ...]:
+    """Its cells, and last what the longest outage consisted of, how many there were, and why the last is not over."""
+    found = downtime.outages
     longest, worst, last = max(found, key=lambda o: o.length), min(found, key=lambda o: o.lowest), found[-1]
     consists = rounded(parts(history, longest), longest.length) if longest.is_over else []
-    times = f"{len(found)} times short" if len(found) > 1 else ""
+    total = seconds(downtime.total_down + downtime.total_degraded)
+    times = f"{len(found)} outages, {total} in all" if len(found) > 1 else ""
     why = "" if last.is_over else why_still(history, history.services.by_name[name])
     still = "at the end: " * longest.is_over + why if why else ""
     return (
         name,
         str(worst.wanted),
         str(worst.lowest),
-        seconds(sum(outage.length for outage in found)),
-        seconds(longest.length) if longest.is_over else "never",
+        seconds(downtime.down) if downtime.down else "-",
+        seconds(downtime.degraded) if downtime.degraded else "-",
+        seconds(longest.length) if last.is_over else "never",
         "; ".join(filter(None, (", ".join(f"{tenths} {part}" for part, tenths in consists), times, still))),
     )
 
@@ -109,14 +125,14 @@ def rounded(parts: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
 
 def _aligned(cells: Sequence[str], widths: Sequence[int]) -> str:
     first = f"{cells[0]:<{widths[0]}}"
-    return first + "".join(f"   {cell:>{w}}" for cell, w in zip(cells[1:], widths[1:], strict=True))
+    return first + "".join(f"  {cell:>{w}}" for cell, w in zip(cells[1:], widths[1:], strict=True))
 
 
 def _with_parts(row: tuple[str, ...], widths: Sequence[int]) -> list[str]:
-    text = _aligned(row[:5], widths)
-    if len(text) + 3 + len(row[5]) <= WIDTH:
-        return [f"{text}   {row[5]}".rstrip()]
-    return [text, *wrap(row[5], WIDTH, "    ", "    ")]
+    text = _aligned(row[:-1], widths)
+    if len(text) + 3 + len(row[-1]) <= WIDTH:
+        return [f"{text}   {row[-1]}".rstrip()]
+    return [text, *wrap(row[-1], WIDTH, "    ", "    ")]
 
 
 # ---- docker's tables at the end -----------------------------------------------------------------------------

@@ -24,9 +24,7 @@ class Required(NamedTuple):
 _LABELS = {"*": object}
 _NODE = {
     "ID": str,
-    "Spec": Required(
-        {"Role": {"manager", "worker"}, "Availability": {"active", "pause", "drain"}, "Labels": _LABELS}
-    ),
+    "Spec": Required({"Role": {"manager", "worker"}, "Availability": {"active", "pause", "drain"}, "Labels": _LABELS}),
     "Description": Required(
         {
             "Hostname": str,

@@ -5,6 +5,9 @@ platforms, generic resources, plugins, cpus and memory, so that each service fit
 and one more that takes over when a node is lost; where services exclude each other, workers are added. What it assumed
 comes back as command-line options, to be copied and changed. What the user has said is never changed: a label that she
 gives to any node is hers on all of them.
+
+One replica with local data and a label constraint is how data is pinned to a node. Such a label is assumed on one node
+only, unless another service needs it on more nodes to place its replicas.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from itertools import count
 from typing import Any
 
 from ..api.constraints import Constraint, ConstraintError, matches, parse_constraints
+from ..api.mounts import local_data
 from ..api.objects import BUILT_IN, LINUX
 from ..api.specs import GenericResource, Global, NetworkSpec, Platform, PublishMode, Replicated, ServiceSpec
 from .placeable import ENGINE_LABEL, LABEL, subject_of
@@ -69,7 +73,18 @@ class Wish:
     @property
     def movable(self) -> bool:
         """Could a task of it go on elsewhere?"""
-        return not isinstance(self.spec.mode, Global) and not self.equal(_HOSTNAME)
+        return not isinstance(self.spec.mode, Global) and not self.equal(_HOSTNAME) and not self.pins
+
+    @property
+    def labels(self) -> frozenset[tuple[str, str]]:
+        """The node labels and engine labels that it requires."""
+        required = (c for c in self.constraints if c.equal and c.key.lower().startswith((LABEL, ENGINE_LABEL)))
+        return frozenset((c.key, c.value.lower()) for c in required)
+
+    @property
+    def pins(self) -> bool:
+        """Do its labels tie its only replica to the node that has its data?"""
+        return self.spec.mode == Replicated(1) and bool(self.labels) and bool(local_data(self.spec.task.container))
 
     @property
     def for_managers(self) -> bool:
@@ -158,6 +173,7 @@ class Suiting:
     """One search: hosts change until each wish fits as many as it needs, or nothing can be changed any more."""
 
     def __init__(self, hosts: Sequence[HostWords], given: Mapping[str, Any], grows: bool) -> None:
+        self.pinning: list[Wish] = []  # services whose labels mark the one node that has their data
         self.hosts = {host.name: host for host in hosts}
         self.known = {host.name: host for host in hosts}  # as they were
         self.given = given  # what the user has said: `labels` and `engine_labels` by key, other words by name
@@ -183,7 +199,8 @@ class Suiting:
     def spare(self, wish: Wish) -> None:
         """One node more than it needs, if need be a manager: so the loss of one is no loss of the service."""
         fitting = self.fits(wish)
-        if len(fitting) == wish.least and wish.movable:
+        beside_data = any(pinned.labels <= wish.labels for pinned in self.pinning)
+        if len(fitting) == wish.least and wish.movable and not beside_data:
             changed = self._changed(wish, fitting, managers=True)
             if changed is None and self.grows and self._add(wish):
                 changed = self._changed(wish, fitting)
@@ -339,6 +356,7 @@ def suit(
     """`hosts` are those of `assumed`, with what the user has said of them, `given`."""
     search = Suiting(hosts, given, grows=said.workers is None)
     found = wishes(services)
+    search.pinning = [wish for wish in found if wish.pins]
     for wish in found:
         search.fulfil(wish)
     for wish in found:

@@ -660,6 +660,14 @@ class TaskNotAllocated(NamedTuple):
     explanation: str
 
 
+class NodeNotAllocated(NamedTuple):
+    """A node gets no address for its load balancer on a network, so its tasks on that network stay PREPARING."""
+
+    node: str
+    network: str
+    explanation: str
+
+
 class RestartScheduled(NamedTuple):
     """The restart supervisor replaced `task` by `replacement`, to start after `delay` (restart/restart.go)."""
 

@@ -69,10 +69,11 @@ class Page:
                     known[name] = "", 0  # off, or no member any more
             yield Moment(at, dict(known))
 
-    def short(self) -> dict[str, float]:
-        """Service -> seconds below what was wanted."""
+    def short(self) -> dict[str, tuple[float, float]]:
+        """Service -> the longest time that it was down, and that it was degraded, in seconds."""
         table = self.text.partition("\nservice ")[2].partition("\n\n")[0]
-        return {row[1]: float(row[2]) for row in re.finditer(r"^(\S+) +\d+ +\d+ +([\d.]+) s ", table, re.MULTILINE)}
+        rows = re.finditer(r"^(\S+) +\d+ +\d+ +(?:([\d.]+) s|\d+ ms|-) +(?:([\d.]+) s|\d+ ms|-) ", table, re.MULTILINE)
+        return {row[1]: (float(row[2] or 0), float(row[3] or 0)) for row in rows}
 
 
 def drawn_roles(axes: Axes, names: list[str]) -> dict[str, list[tuple[float, float, str]]]:
@@ -146,4 +147,12 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
     axes = replicas(result.trace, end=end / 1e6)
     short = page.short()
     for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
-        assert seconds == pytest.approx(short.get(service.name, 0), abs=0.06 + 4 * end / DOTS / 1e6), service.name
+        outages, downtime = history.outages[service.name], history.downtime[service.name]
+        below = sum(outage.length for outage in outages) / 1e6
+        assert seconds == pytest.approx(below, abs=0.06 + 4 * end / DOTS / 1e6), service.name
+        printed = short.get(service.name, (0, 0))
+        assert printed == pytest.approx((downtime.down / 1e6, downtime.degraded / 1e6), abs=0.1), service.name
+        if not any(entry.verb == "partition" for entry in result.scenario.timeline) and not service.event.ends_alone:
+            # The report merges outages that are less than a second apart.
+            total = (downtime.total_down + downtime.total_degraded) / 1e6
+            assert total == pytest.approx(below, abs=max(len(outages) - 1, 0.001)), service.name

@@ -21,16 +21,24 @@ def explain(
     """`reasons`: why networks, services and tasks are not allocated, by their ids, in the original's words."""
     store = networks.store
     for attachment in attachments:
-        pools = networks.networks.get(attachment.network_id)
         network = store.networks.get(attachment.network_id)
         name = network.spec.name if network is not None else attachment.network_id
         if not networks.is_allocated(attachment.network_id):
             return f"network {name} is not set up: {reasons.get(attachment.network_id, 'it waits for its turn')}"
-        if pools is not None and not any(pool.has_room() for pool in pools.pools):
-            subnets = ", ".join(str(pool.subnet) for pool in pools.pools)
-            users = _users(store, [owner for pool in pools.pools for owner in pool.owners()])
-            return f"network {name} ({subnets}) has no address left: its gateway{users}"
+        if full := explain_full(attachment.network_id, networks):
+            return full
     return reasons.get(task.service_id) or reasons[task.id]
+
+
+def explain_full(network_id: str, networks: NetworkAllocator) -> str:
+    """Who uses the addresses of a network that has none left; "" if it has some."""
+    pools, network = networks.networks.get(network_id), networks.store.networks.get(network_id)
+    if pools is None or any(pool.has_room() for pool in pools.pools):
+        return ""
+    subnets = ", ".join(str(pool.subnet) for pool in pools.pools)
+    users = _users(networks.store, [owner for pool in pools.pools for owner in pool.owners()])
+    name = network.spec.name if network is not None else network_id
+    return f"network {name} ({subnets}) has no address left: its gateway{users}"
 
 
 def _users(store: MemoryStore, owners: Sequence[Owner]) -> str:
@@ -58,4 +66,4 @@ def _name(store: MemoryStore, owner: Owner) -> str:
     return id if node is None else node.hostname
 
 
-__all__ = ["explain"]
+__all__ = ["explain", "explain_full"]

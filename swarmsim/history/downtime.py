@@ -1,0 +1,242 @@
+"""How long each service was down or degraded: the one measure that `run`, `survive` and sweeps report.
+
+A service is *down* while none of its tasks serves, and *degraded* while some do, but fewer than desired. `services`
+says when a task serves and `short` when a service is under-replicated. This measure adds what a user of the service
+would notice:
+
+* A task on a node that is partitioned from all other nodes does not count, although its container runs.
+* A container that exits by itself with code 0 has done its work. Its slot counts as available until the restart policy
+  is due to start the next one, which is forever for a one-off task.
+* Outages less than a second apart are one outage, because a container that dies as soon as it starts serves nobody.
+* Outages while the services are starting for the first time, before any fault or step, are not counted.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import TYPE_CHECKING, NamedTuple
+
+from ..api.values import Micros
+from ..trace.events import ContainerExited, ContainerStarted, FaultEnded, FaultStarted, PortBlocked
+from .services import Level, Service
+from .short import Outage, outages_of_levels
+from .step_function import together
+
+if TYPE_CHECKING:
+    from . import History
+
+#: A service that is back for less than this, between two outages, was not back.
+MIN_BACK: Micros = 1_000_000
+#: What the managers need to replace a task, on top of the restart delay, the pull and the start.
+RESTART_MARGIN: Micros = 1_000_000
+#: Replicas that stop or start within this time of each other do so at once: the service is not degraded in between.
+AT_ONCE: Micros = 50_000
+FOREVER: Micros = 1 << 62
+
+
+class Period(NamedTuple):
+    since: Micros
+    until: Micros
+
+    @property
+    def length(self) -> Micros:
+        return self.until - self.since
+
+
+class Downtime(NamedTuple):
+    """The outages of one service, each divided into periods in which it was down and periods in which it was degraded.
+
+    `down`, `degraded` and `longest` are the longest uninterrupted times; the totals are their sums over the run.
+    """
+
+    outages: tuple[Outage, ...] = ()
+    down_periods: tuple[Period, ...] = ()
+    degraded_periods: tuple[Period, ...] = ()
+
+    @property
+    def down(self) -> Micros:
+        return max((period.length for period in self.down_periods), default=0)
+
+    @property
+    def degraded(self) -> Micros:
+        return max((period.length for period in self.degraded_periods), default=0)
+
+    @property
+    def longest(self) -> Micros:
+        """The longest time until all replicas were back, whether the service was down or degraded meanwhile."""
+        return max((outage.length for outage in self.outages), default=0)
+
+    @property
+    def total_down(self) -> Micros:
+        return sum(period.length for period in self.down_periods)
+
+    @property
+    def total_degraded(self) -> Micros:
+        return sum(period.length for period in self.degraded_periods)
+
+    @property
+    def recovered(self) -> bool:
+        """Were all replicas back when the run ended?"""
+        return not self.outages or self.outages[-1].is_over
+
+    @property
+    def ends_down(self) -> bool:
+        """Did nothing serve when the run ended?"""
+        return not self.recovered and bool(self.down_periods) and self.down_periods[-1].until == self.outages[-1].until
+
+
+class Correction(NamedTuple):
+    """From `at` on, `change` more tasks are available than serve. `seq`: the event that caused it."""
+
+    at: Micros
+    seq: int
+    change: int
+
+
+def read_downtime(history: History) -> dict[str, Downtime]:
+    """The downtime of every service, by name."""
+    corrections: dict[str, list[Correction]] = {}
+    for name, correction in (*_partitioned(history), *_finished(history)):
+        corrections.setdefault(name, []).append(correction)
+    services = history.services.by_name
+    started = _started(history)
+    return {
+        name: Downtime() if service.is_job else _downtime(service, corrections.get(name, []), started, history.end)
+        for name, service in services.items()
+    }
+
+
+def _downtime(service: Service, corrections: Sequence[Correction], started: Micros, end: Micros) -> Downtime:
+    levels = _levels(service, corrections)
+    found = [one for one in outages_of_levels(levels, end) if not one.is_over or one.until > started]
+    exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_BACK
+    found = joined(found, end if exits_soon else FOREVER)
+    empty = [
+        Period(level.at, following.at)
+        for level, following in pairwise([*levels, Level(end, 0, 0, 0)])
+        if not level.serving and level.at < following.at
+    ]
+    down: list[Period] = []
+    degraded: list[Period] = []
+    for outage in found:
+        periods = _down_during(outage, empty)
+        if exits_soon and periods and end - periods[-1].until < MIN_BACK:
+            periods[-1] = Period(periods[-1].since, end)
+        down += periods
+        edges = [outage.since, *(at for period in periods for at in period), outage.until]
+        between = (Period(a, b) for a, b in zip(edges[::2], edges[1::2], strict=True))
+        degraded += [period for period in between if not periods or period.length >= AT_ONCE]
+    return Downtime(tuple(found), tuple(down), tuple(degraded))
+
+
+def joined(found: Sequence[Outage], end: Micros) -> list[Outage]:
+    """Merge outages that are less than a second apart; one that ends within the last second of the run is not over."""
+    merged: list[Outage] = []
+    for outage in found:
+        if merged and outage.since - merged[-1].until < MIN_BACK:
+            before = merged.pop()
+            outage = outage._replace(since=before.since, lowest=min(before.lowest, outage.lowest))
+        merged.append(outage)
+    if merged and merged[-1].is_over and end - merged[-1].until < MIN_BACK:
+        merged[-1] = merged[-1]._replace(until=end, seq=0)
+    return merged
+
+
+def _down_during(outage: Outage, empty: Sequence[Period]) -> list[Period]:
+    """`empty`: all periods in which nothing served, in order."""
+    periods: list[Period] = []
+    for i in range(bisect_right(empty, outage.since, key=lambda period: period.until), len(empty)):
+        since, until = max(empty[i].since, outage.since), min(empty[i].until, outage.until)
+        if since >= until:
+            break
+        if periods and since - periods[-1].until < MIN_BACK:
+            since = periods.pop().since
+        periods.append(Period(since, until))
+    return periods
+
+
+def _started(history: History) -> Micros:
+    """The end of the first start: when all services were complete or the first entry began, otherwise 0."""
+    first = history.entries.acts[0].at if history.entries.acts else None
+    steady = history.entries.steady_at
+    if steady is None or (first is not None and first <= steady):
+        return first or 0
+    complete = steady
+    for service in history.services.by_name.values():
+        spans = together(steady, first or history.end, service.serving, service.wanted)
+        complete = max(complete, next((at for at, _, (serving, wanted) in spans if serving >= wanted), steady))
+    return complete
+
+
+def _levels(service: Service, corrections: Sequence[Correction]) -> Sequence[Level]:
+    """The service's levels with the number of available tasks in the place of `serving`."""
+    if not corrections:
+        return service.levels
+    changes: list[Level | Correction] = [*service.levels, *corrections]
+    levels, last, offset = [], Level(0, 0, 0, 0), 0
+    for change in sorted(changes, key=lambda change: change.at):
+        if isinstance(change, Level):
+            last = change
+        else:
+            offset += change.change
+        levels.append(Level(change.at, change.seq, last.serving + offset, last.wanted))
+    return levels
+
+
+def _partitioned(history: History) -> Iterator[tuple[str, Correction]]:
+    """Tasks that serve on a node which no node outside its minority can reach."""
+    for node, periods in _isolated(history).items():
+        for task, serves in history.services.served.items():
+            for one in serves if serves[0].node == node else ():
+                for began, since, ended, until in periods:
+                    a, b = max(since, one.since), min(until, FOREVER if one.until is None else one.until)
+                    if a < b and task not in history.services.by_name[one.service].former:
+                        yield one.service, Correction(a, began, -1)
+                        if b < FOREVER:
+                            yield one.service, Correction(b, ended or began, 1)
+
+
+def _isolated(history: History) -> dict[str, list[tuple[int, Micros, int, Micros]]]:
+    """For each node, the partitions that separated it from most nodes: (seq, time) of the beginning and of the end."""
+    one_port = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
+    active: dict[str, Sequence[str]] = {}
+    found: dict[str, list[tuple[int, Micros, int, Micros]]] = {}
+    for recorded in history.trace.of(FaultStarted, FaultEnded):
+        e = recorded.event
+        before = {node for nodes in active.values() for node in nodes}
+        if type(e) is FaultEnded:
+            ended = active.pop(e.entry, ())
+            for node in ended:
+                if not any(node in nodes for nodes in active.values()):
+                    found[node][-1] = (*found[node][-1][:2], recorded.seq, recorded.at)
+        elif e.kind == "partition" and e.entry not in one_port and len(e.nodes) <= len(e.peers):
+            present = {name for name, node in history.nodes.by_name.items() if node.since <= recorded.at}
+            if present <= {*e.nodes, *e.peers}:
+                active[e.entry] = e.nodes
+                for node in e.nodes:
+                    if node not in before:
+                        found.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
+    return found
+
+
+def _finished(history: History) -> Iterator[tuple[str, Correction]]:
+    """Slots between a container that exited by itself with code 0 and the next one."""
+    resting: dict[str, tuple[str, Correction, Micros]] = {}  # task name -> service, the exit, when the next is due
+    for recorded in history.trace.of(ContainerStarted, ContainerExited):
+        e = recorded.event
+        if type(e) is ContainerStarted and e.name in resting:
+            service, _, due = resting.pop(e.name)
+            serves = history.services.served.get(e.task)
+            until = due if due < recorded.at else serves[0].since if serves else recorded.at
+            yield service, Correction(until, recorded.seq, -1)
+        elif type(e) is ContainerExited and e.why == "exited" and not e.code and e.name not in resting:
+            spec = history.services.by_name[e.service].spec_at(recorded.seq)
+            if spec is not None and spec.ends_alone:
+                wait = spec.restart_delay + spec.start_time + RESTART_MARGIN if spec.condition == "any" else FOREVER
+                resting[e.name] = e.service, Correction(recorded.at, recorded.seq, 1), recorded.at + wait
+                yield resting[e.name][:2]
+    for service, exited, due in resting.values():
+        if due < history.end:
+            yield service, Correction(due, exited.seq, -1)

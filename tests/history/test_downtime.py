@@ -1,0 +1,118 @@
+"""How long a service is down or degraded, and when two containers write to one volume."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import swarmsim
+from swarmsim.history import Downtime, History
+from swarmsim.history.writers import two_writers
+from swarmsim.report.page import lines
+from swarmsim.trace.events import RunEnded
+from tests.history.levels import service_with
+
+S = 1_000_000
+ONLY_W1 = {"placement": {"constraints": ["node.hostname == w1"]}}
+NFS = {"driver_opts": {"type": "nfs", "device": ":/db", "o": "addr=10.0.0.1"}}
+
+
+def run(service: dict[str, Any], *timeline: dict[str, Any], **more: Any) -> swarmsim.Result:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 2, "nodes": {"m1": {"availability": "drain"}}},
+        services={"app": {"image": "app:1", **service}},
+        volumes={"data": {}, "nfs": NFS},
+        timeline=list(timeline),
+        **more,
+    )
+    return swarmsim.run(scenario, seed=1)
+
+
+def downtime_of(levels: tuple[tuple[float, int, int], ...], end: int) -> Downtime:
+    trace = service_with(levels)
+    trace.record(RunEnded("duration"), end * S, 0)
+    return History(trace).downtime["web"]
+
+
+def test_an_outage_is_divided_into_down_and_degraded() -> None:
+    found = downtime_of(((1, 2, 2), (10, 1, 2), (12, 0, 2), (20, 1, 2), (25, 2, 2)), 60)
+
+    assert (found.down, found.degraded, found.total_degraded, found.longest) == (8 * S, 5 * S, 7 * S, 15 * S)
+    assert found.recovered
+
+
+def test_a_container_that_lives_for_less_than_a_second_does_not_end_an_outage() -> None:
+    found = downtime_of(((1, 1, 1), (10, 0, 1), (15, 1, 1), (15.2, 0, 1)), 60)
+
+    assert (found.down, found.degraded, found.ends_down) == (50 * S, 0, True)
+
+
+@settings(derandomize=True, max_examples=50, deadline=None)
+@given(st.lists(st.integers(0, 3), min_size=1, max_size=12))
+def test_the_totals_equal_a_count_of_the_seconds(counts: list[int]) -> None:
+    found = downtime_of(((1, 3, 3), *((2 + 2 * i, count, 3) for i, count in enumerate(counts))), 2 + 2 * len(counts))
+
+    assert found.total_down == 2 * S * counts.count(0)
+    assert found.total_degraded == 2 * S * (counts.count(1) + counts.count(2))
+    assert (found.recovered, found.ends_down) == (counts[-1] == 3, counts[-1] == 0)
+
+
+@pytest.mark.parametrize(
+    "check", [{}, {"healthcheck": {"test": "probe", "start_period": "1m", "start_interval": "1s"}}]
+)
+def test_a_container_does_not_serve_before_it_listens(check: dict[str, Any]) -> None:
+    result = run({"x-sim": {"listen": "40s"}, **check}, {"at": "60s", "kill": "app.1"}, duration="3m")
+
+    assert result.history.downtime["app"].down / S == pytest.approx(46.5, abs=1.5)
+
+
+def test_a_global_service_is_down_when_its_last_node_is_gone() -> None:
+    result = run({"deploy": {"mode": "global", **ONLY_W1}}, {"at": "10s", "crash": "w1"})
+
+    assert result.history.downtime["app"].ends_down
+    assert "no node that it may run on is available" in "\n".join(line.text for line in lines(result))
+
+
+def test_a_task_on_a_partitioned_node_is_not_available() -> None:
+    found = run({"deploy": ONLY_W1}, {"at": "10s", "partition": "w1", "for": "5s"}).history.downtime["app"]
+
+    assert (found.down, found.recovered) == (5 * S, True)
+
+
+def test_a_closed_management_port_leaves_a_task_available() -> None:
+    result = run({"deploy": ONLY_W1}, {"at": "10s", "partition": "w1", "port": 2377, "for": "5s"})
+
+    assert result.history.downtime["app"] == Downtime()
+
+
+@pytest.mark.parametrize(("code", "is_down"), [(0, False), (1, True)])
+def test_the_pause_after_a_successful_run_is_not_an_outage(code: int, is_down: bool) -> None:
+    service = {"deploy": {"restart_policy": {"delay": "1m"}}, "x-sim": {"run": "5s", "exit": code}}
+
+    assert bool(run(service, duration="3m").history.downtime["app"].down) is is_down
+
+
+def test_a_service_that_is_restarted_after_every_exit_must_come_back_like_any_other() -> None:
+    result = run({"deploy": ONLY_W1, "x-sim": {"run": "1h"}}, {"at": "10s", "crash": "w1"})
+
+    assert (result.state, result.history.downtime["app"].ends_down) == ("FAIL", True)
+
+
+@pytest.mark.parametrize(("order", "overlaps"), [("start-first", 1), ("stop-first", 0)])
+def test_start_first_puts_two_writers_on_a_local_volume(order: str, overlaps: int) -> None:
+    service = {"volumes": ["data:/data"], "deploy": {"update_config": {"order": order}, **ONLY_W1}}
+
+    result = run(service, {"at": "10s", "update": "app", "image": "app:2"})
+
+    assert len(two_writers(result.history, result.scenario.services)) == overlaps
+    assert sum("two writers on one volume: the old and the new app.1" in one.text for one in lines(result)) == overlaps
+
+
+@pytest.mark.parametrize(("volume", "overlaps"), [("nfs:/data", 1), ("data:/data", 0), ("nfs:/data:ro", 0)])
+def test_a_partition_puts_two_writers_on_a_shared_volume(volume: str, overlaps: int) -> None:
+    result = run({"volumes": [volume]}, {"at": "10s", "partition": "node running app.1", "for": "1m"})
+
+    assert len(two_writers(result.history, result.scenario.services)) == overlaps
