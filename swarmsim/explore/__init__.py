@@ -6,9 +6,18 @@
     scenario = swarmsim.load("scenarios/leader-crash.yaml")
     times = sweep(scenario, range(1, 1001), partial(Span, HostCrashed, BecameLeader))
 
-`sweep` runs a scenario under many seeds on all processors and measures each run; `measure` holds the measures.
-`shrink` makes a scenario smaller as long as it fails. `distributions` compares what was measured with what was
-published. `experiments` are published ones with Raft and gossip.
+The modules, by the job that they belong to:
+
+    running in parallel     in_order (the one loop), processes, dask_pool, time_limit
+    resuming                log, fingerprint (hashes of code and files, also for Dask)
+    `swarmsim test`         suite, baseline
+    `swarmsim survive`      survive, failures
+    `swarmsim explore`      search, smallest, matrix
+    generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:
+                            sequence, after_election, comeback, objects, outage, phases, rollouts, rush
+    `swarmsim shrink`       shrink
+    measuring from Python   sweep (one scenario on many seeds), measure
+    `swarmsim experiment`   experiments, distributions (comparison with published results)
 """
 
 from .measure import Measure, Span

@@ -1,6 +1,6 @@
 """Skipped heartbeats change nothing: drawn scenarios end alike, and well, whether they are sent or not.
 
-`python -m swarmsim.explore.both_ways 1..5000 2` does the same for thousands.
+`python -m tests.explore.both_ways 1..5000 2` does the same for thousands.
 """
 
 from __future__ import annotations
@@ -9,13 +9,13 @@ import pytest
 
 import swarmsim
 from swarmsim.api.states import TaskState
-from swarmsim.explore.both_ways import judge
 from swarmsim.explore.draw import draw, verbs
 from swarmsim.explore.objects import Objects
 from swarmsim.faults import FAULTS
 from swarmsim.invariants.ends import end_of, faults_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.workload import STEPS
+from tests.explore.both_ways import judge
 
 
 @pytest.mark.parametrize("number", range(3, 13))

@@ -1,6 +1,5 @@
 """In the real driver and network: why did this happen? Chains of causes end at the fault."""
 
-from swarmsim.agent.load_balancer import LoadBalancer
 from swarmsim.gossip import AddEndpoint, Gossip, JoinNetwork
 from swarmsim.machine import SECOND, Address
 from swarmsim.sim.clock import Clock
@@ -15,6 +14,7 @@ from swarmsim.trace.events import (
     PeerSuspected,
 )
 from swarmsim.trace.recorder import Trace
+from tests.gossip.load_balancer import LoadBalancer
 
 from .world import endpoint
 

@@ -1,7 +1,7 @@
 """The node's load balancer (libnetwork service_linux.go; IPVS round robin)."""
 
-from swarmsim.agent.load_balancer import LoadBalancer
 from swarmsim.api.specs import PortConfig
+from tests.gossip.load_balancer import LoadBalancer
 
 from .world import endpoint
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from swarmsim.agent.load_balancer import LoadBalancer
 from swarmsim.gossip import (
     AddEndpoint,
     DisableEndpoint,
@@ -17,6 +16,7 @@ from swarmsim.gossip.network_db import rows_to_sync
 from swarmsim.gossip.state import State
 from swarmsim.machine import SECOND, Address, RecordingOutbox
 from swarmsim.trace.events import EndpointDropped, EndpointLearned
+from tests.gossip.load_balancer import LoadBalancer
 
 from .world import World, drive, endpoint
 

@@ -8,7 +8,6 @@ from typing import Any
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.agent.load_balancer import LoadBalancer
 from swarmsim.gossip.messages import EndpointRecord
 from swarmsim.history import History
 from swarmsim.history.requests import Client
@@ -28,6 +27,7 @@ from swarmsim.trace.events import (
     RunEnded,
 )
 from swarmsim.trace.recorder import Trace
+from tests.gossip.load_balancer import LoadBalancer
 
 NODES = ("n1", "n2", "n3")
 MS = 1000

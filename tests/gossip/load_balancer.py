@@ -8,8 +8,8 @@ counts them by the same rules from the trace, and its test sends each of them th
 
 from __future__ import annotations
 
-from ..api.specs import PortConfig
-from ..gossip.messages import EndpointRecord
+from swarmsim.api.specs import PortConfig
+from swarmsim.gossip.messages import EndpointRecord
 
 
 class Destinations:

@@ -1,6 +1,6 @@
 """Skipped heartbeats change nothing: drawn scenarios end alike whether healthy ticks, heartbeats and probes are sent.
 
-    python -m swarmsim.explore.both_ways 1..5000 2
+    python -m tests.explore.both_ways 1..5000 2
 
 runs the scenarios of these numbers (`draw`) in two processes, with `probes: lazy`, the default, and `probes: exact`.
 Each run must end well by itself (`faults_of`), and both in the same way (`End`). What chance decides may differ: who
@@ -12,15 +12,15 @@ from __future__ import annotations
 
 import sys
 
-from ..bugs import bug_said
-from ..invariants.ends import End, end_of, faults_of
-from ..runner.run import run
-from ..scenario.loader import Scenario
-from ..scenario.writer import as_file
-from .begin import Words
-from .draw import draw
-from .processes import pool_of
-from .time_limit import limited
+from swarmsim.bugs import bug_said
+from swarmsim.explore.begin import Words
+from swarmsim.explore.draw import draw
+from swarmsim.explore.processes import pool_of
+from swarmsim.explore.time_limit import limited
+from swarmsim.invariants.ends import End, end_of, faults_of
+from swarmsim.runner.run import run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.writer import as_file
 
 #: Other seeds under which the exact way may show that an end is chance's.
 CHANCES = 12
