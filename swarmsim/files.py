@@ -66,7 +66,7 @@ KINDS = {
     "markup": "an HTML, XML or SVG file",
 }
 _BEGINNINGS = {
-    "trace": r'\{(?=[^\n]*"ev": ?"[A-Z])(?=[^\n]*"cause": ?\d)',
+    "trace": r'\[?\s*\{(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)',
     "recording": r'\{"t": ?\d',
     "log": r'\{[^\n]*("explored": ?[n{]|"log": ?"[a-z]+", ?"(subject|swarmsim|inputs)")',
     "baseline": r'\{\s*"seconds short":',

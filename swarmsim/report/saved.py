@@ -127,7 +127,7 @@ def _recorded(trace: SavedTrace) -> SavedResult | None:
             question=str(data["question"]),
             again=str(data["again"]),
         )
-    except (KeyError, TypeError, ValueError):
+    except (KeyError, TypeError, ValueError, OverflowError):
         return None
     return found if all(0 < one.seq <= len(trace) for v in found.verdicts for one in v.broken) else None
 

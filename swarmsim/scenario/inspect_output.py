@@ -73,7 +73,7 @@ def inspected_nodes(text: str, file: str) -> list[Any] | None:
 def _json_documents(text: str) -> list[_Document]:
     """Empty if the text is not JSON."""
     documents: list[_Document] = []
-    decoder, end, lines, start = json.JSONDecoder(), 0, 0, 0
+    decoder, end, lines, start = json.JSONDecoder(parse_float=_number), 0, 0, 0
     while (space := _SPACE.match(text, end)) and space.end() < len(text):
         lines, start = lines + text.count("\n", start, space.end()), space.end()
         try:
@@ -82,6 +82,12 @@ def _json_documents(text: str) -> list[_Document]:
             return []
         documents.append(_Document(data, text[start:end], lines))
     return documents
+
+
+def _number(text: str) -> float:
+    """Some tools write whole numbers as 2.0 or 2e9."""
+    number = float(text)
+    return int(number) if number.is_integer() else number
 
 
 def _entries(data: Any) -> list[tuple[KeyPath, Any]]:
@@ -122,8 +128,6 @@ def _mismatches(value: Any, shape: Any, path: KeyPath) -> Iterator[tuple[KeyPath
     elif isinstance(shape, set):
         if not isinstance(value, str) or value not in shape:
             yield path, f"is {found}; expected one of {', '.join(sorted(shape))}"
-    elif shape is int and isinstance(value, float) and value.is_integer():
-        return  # some tools write large numbers as 2e9
     elif shape is not object and type(value) is not shape:
         yield path, f"is {found}; expected {_EXPECTED[shape]}"
 

@@ -70,7 +70,7 @@ def _words(node: Mapping[str, Any]) -> dict[str, Any]:
     if resources.get("NanoCPUs"):
         words["cpus"] = resources["NanoCPUs"] / 1e9
     if resources.get("MemoryBytes"):
-        words["memory"] = f"{int(resources['MemoryBytes'])}B"
+        words["memory"] = f"{resources['MemoryBytes']}B"
     generic = [one for item in resources.get("GenericResources") or () for one in item.values()]
     if generic:
         words["generic_resources"] = [f"{one['Kind']}={one['Value']}" for one in generic]

@@ -5,7 +5,9 @@ from __future__ import annotations
 import gzip
 import io
 import json
+import math
 import os
+import re
 import zlib
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
@@ -22,6 +24,7 @@ from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
 
 _KINDS = {kind.__name__: kind for kind in EVENTS}
 _UNREADABLE = (OSError, EOFError, zlib.error, UnicodeError)
+_NO_EVENT = "no event of a trace"
 _HOW = "write one with swarmsim run --trace"
 
 
@@ -90,9 +93,7 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
 
 def _record(trace: SavedTrace, words: dict[str, Any], where: str) -> None:
     event = _event(words)
-    seq, at, cause = words["seq"], words["at"], words["cause"]
-    if not all(type(number) is int for number in (seq, at, cause)):
-        raise TypeError
+    seq, at, cause = (int(_number(words[key])) for key in ("seq", "at", "cause"))
     if seq == 1 and len(trace):
         raise SwarmsimError(f"{where}: a second trace begins here; keep each trace in a file of its own")
     if seq != len(trace) + 1 or not 0 <= cause < seq:
@@ -103,10 +104,12 @@ def _record(trace: SavedTrace, words: dict[str, Any], where: str) -> None:
 def _not_an_event(line: str, trace: SavedTrace) -> str:
     if trace.version not in ("", __version__):
         return f"swarmsim {__version__} cannot read this event; open the trace with swarmsim {trace.version}"
+    if not len(trace) and re.match(r"\s*([\[{]\s*$|\[\s*\{)", line):
+        return f"{_NO_EVENT}, which has one event on each line; undo any reformatting with jq -c, or {_HOW}"
     kind = output_kind(line)
     if not len(trace) and kind and kind != "trace":
         return f"this is {KINDS[kind]}, not a trace; {_HOW}"
-    return f"no event of a trace; {_HOW}"
+    return f"{_NO_EVENT}; {_HOW}"
 
 
 def _event(words: dict[str, Any]) -> Any:
@@ -119,7 +122,8 @@ def _event(words: dict[str, Any]) -> Any:
 @cache
 def _converters(kind: type) -> dict[str, Callable[[Any], Any]]:
     hints = get_type_hints(kind)
-    return {field: _converter(hints[field]) for field in kind._fields}  # type: ignore[attr-defined]
+    checked = {int: _number, str: _text}
+    return {field: checked.get(hints[field]) or _converter(hints[field]) for field in kind._fields}  # type: ignore[attr-defined]
 
 
 def _converter(hint: Any) -> Callable[[Any], Any]:
@@ -135,3 +139,17 @@ def _converter(hint: Any) -> Callable[[Any], Any]:
             return lambda value: tuple(map(parts[0], value))
         return lambda value: tuple(part(one) for part, one in zip(parts, value, strict=True))
     return lambda value: value
+
+
+def _number(value: Any) -> Any:
+    if isinstance(value, int):
+        return value
+    if not math.isfinite(value):
+        raise ValueError(value)
+    return int(value) if value.is_integer() else value  # some tools write 5 as 5.0
+
+
+def _text(value: Any) -> str:
+    if not isinstance(value, str):
+        raise TypeError(value)
+    return value

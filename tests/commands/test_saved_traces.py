@@ -167,6 +167,21 @@ def test_a_damaged_line_in_the_middle_is_an_error(command: Command, text: str) -
     assert "a second trace begins here" in command("replay twice").err
 
 
+@pytest.mark.parametrize(("old", "new"), [('"at":5000000', '"at":Infinity'), ('"node":"w1"', '"node":1')])
+def test_a_field_of_the_wrong_type_is_an_error_with_its_line(text: str, old: str, new: str) -> None:
+    line = text[: text.index(old)].count("\n") + 1
+
+    with pytest.raises(SwarmsimError, match=f"t.jsonl:{line}: no event of a trace"):
+        read_trace(text.replace(old, new, 1).splitlines(), "t.jsonl")
+
+
+@pytest.mark.parametrize("indent", [None, 2])
+def test_a_trace_that_was_reformatted_is_recognised(command: Command, text: str, indent: int | None) -> None:
+    Path("t.json").write_text(json.dumps([json.loads(line) for line in text.splitlines()], indent=indent))
+
+    assert "one event on each line" in command("why t.json w1").err
+
+
 def test_why_refuses_options_that_cannot_change_a_trace(command: Command, text: str) -> None:
     Path("t.jsonl").write_text(text)
 

@@ -140,3 +140,11 @@ def test_nodes_may_be_saved_one_by_one(tmp_path: Path, form: str) -> None:
 def test_other_output_of_docker_gets_the_command_that_saves_the_nodes(tmp_path: Path, text: str) -> None:
     with pytest.raises(ScenarioError, match=r"this is .*; run: docker node inspect"):
         on(tmp_path, text)
+
+
+def test_whole_numbers_may_be_written_with_a_decimal_point(tmp_path: Path) -> None:
+    text = json.dumps([node("m", "manager")]).replace('"Value": 2', '"Value": 2.0').replace("2000000000", "2e9")
+
+    [host] = on(tmp_path, text).hosts
+
+    assert (host.cpus, host.generic_resources[0].count) == (2.0, 2)
