@@ -82,6 +82,26 @@ def format_duration(us: Micros) -> str:
     return text + (_number(us, UNITS["s"]) + "s" if us else "")
 
 
+_SIZE = re.compile(r"(\d+(?:\.\d+)?)\s?([kKmMgGtTpP])?(i?[bB])?")
+_POWERS = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4, "p": 5}
+
+
+def parse_size(value: Any) -> int:
+    """SIZE: Docker's sizes, powers of 1024 (github.com/docker/go-units `RAMInBytes`)."""
+    if isinstance(value, int) and not isinstance(value, bool):
+        raise ValueError(f"`{value}` has no unit; write {value}GiB or {value}M")
+    found = _SIZE.fullmatch(value) if isinstance(value, str) else None
+    if found is None or not (found[2] or found[3]):
+        raise ValueError(f"`{value}` is no size; write 512M or 8GiB")
+    return int(float(found[1]) * 1024 ** _POWERS[(found[2] or "").lower()])
+
+
+def format_size(size: int) -> str:
+    """`512MiB`, `1.5GiB`: rounded, for reports."""
+    power = min(max(size.bit_length() - 1, 0) // 10, 5)
+    return f"{size / 1024**power:.4g}{('B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB')[power]}"
+
+
 def _number(us: Micros, unit: Micros) -> str:
     whole, rest = divmod(us, unit)
     decimals = str(rest).rjust(len(str(unit)) - 1, "0").rstrip("0") if rest else ""

@@ -16,6 +16,7 @@ the run's `History`, where everything that they can be about is a value over tim
     violation         what is wrong, as data; `slots` and `problems`: what *convergence* tracks and reports
     raft_safety task_transitions timeline convergence   the checks that always run (docs/checks.md)
     secrets_stay nothing_in_clear   those that run where there is a secret, or somebody who listens
+    applications      runs where a container fails its requests, runs out of memory, or crashes after an update
     bound leadership  the bound of convergence, part by part; who leads, as *convergence* reads it
     expectations binding    evaluating expectations; from a scenario's words to them
 
@@ -31,6 +32,7 @@ from typing import Any
 
 from ..history import History
 from ..trace.recorder import Recorded, Trace
+from .applications import Applications, FailingContainers
 from .binding import Binding, ScenarioLike
 from .bound import Bound
 from .convergence import Convergence, ConvergenceWatch
@@ -52,6 +54,7 @@ CHECKS: tuple[type[Any], ...] = (
     Timeline,
     SecretsStay,
     NothingInClear,
+    Applications,
 )
 
 
@@ -61,7 +64,10 @@ def judge(
     """Everything that a scenario's run must satisfy: its expectations in file order, then the checks."""
     history = History(trace) if history is None else history
     binding = Binding(scenario, history)
-    return _verdicts(binding.expectations(), binding.entries(), history, limits)
+    found = _verdicts(binding.expectations(), binding.entries(), history, limits)
+    if getattr(scenario, "by_invariants", False):  # these judge the swarm, which is not to blame for an application
+        return [verdict for verdict in found if verdict.name != Applications.name]
+    return found
 
 
 def verdicts_of(trace: Trace, expectations: Sequence[Expectation] = (), entries: Sequence[Entry] = ()) -> list[Verdict]:
@@ -127,12 +133,14 @@ __all__ = [
     "FAIL",
     "PASS",
     "UNKNOWN",
+    "Applications",
     "Binding",
     "Bound",
     "Convergence",
     "ConvergenceWatch",
     "Entry",
     "Expectation",
+    "FailingContainers",
     "History",
     "NothingInClear",
     "RaftSafety",

@@ -11,6 +11,8 @@ from ..trace.events import (
     HARMLESS,
     ClientSaid,
     ClusterChanged,
+    ContainerBoots,
+    ContainerFailing,
     FaultEnded,
     FaultStarted,
     HostCrashed,
@@ -50,6 +52,8 @@ class Bound:
         self.updated: dict[str, None] = {}
         self.services: dict[str, ServiceChanged] = {}
         self.nodes = 0
+        self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
+        self._reactions: dict[str, Micros] = {}  # by needed service ("": a hang): the longest time to exit or be killed
         self.heartbeat: Micros = 5 * SECOND
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
@@ -66,6 +70,8 @@ class Bound:
             NodeLeft: self._node_left,
             ClientSaid: self._client_said,
             StepAnswered: self._disturbance,
+            ContainerBoots: self._booting,
+            ContainerFailing: self._failing,
             **({RestartScheduled: self._restart} if limits.own_restart_delay else {}),
         }
 
@@ -96,6 +102,14 @@ class Bound:
     def _restart(self, recorded: Recorded) -> None:
         if recorded.event.delay <= LONGEST_WAIT:
             self._own_delay = max(self._own_delay, recorded.event.delay)
+
+    def _booting(self, recorded: Recorded) -> None:
+        service = recorded.event.name.partition(".")[0]
+        self._boots[service] = max(self._boots.get(service, 0), recorded.event.takes)
+
+    def _failing(self, recorded: Recorded) -> None:
+        e: ContainerFailing = recorded.event
+        self._reactions[e.needs] = max(self._reactions.get(e.needs, 0), e.within)
 
     def _disturbance(self, recorded: Recorded) -> None:
         self.last = recorded.at
@@ -168,9 +182,18 @@ class Bound:
         jobs = max((_run(service) for service in services if service.mode.endswith("job")), default=0)
         if jobs:
             out.append(("jobs", jobs))
+        if self._reactions:
+            out.append(("applications", self._applications()))
         out.append(("restart delay", max([self._own_delay, *(s.restart_delay for s in services)])))
         out.append(("pull and start", max((s.start_time for s in services), default=0)))
         return [*out, ("always", ALWAYS)]
+
+    def _applications(self) -> Micros:
+        """In the worst case the needed services form one chain, and each link is replaced once more."""
+        replace = max(
+            (_stopping(s.stop_grace) + s.restart_delay + s.start_time for s in self.services.values()), default=0
+        )
+        return sum(self._boots.get(needed, 0) + within + replace for needed, within in self._reactions.items())
 
     def _update(self, service: ServiceChanged) -> Micros:
         """Batches × (delay + monitor + stopping and starting one task)."""

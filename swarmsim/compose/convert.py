@@ -90,6 +90,10 @@ class Naming:
         return dict(sorted({**(given or {}), **own}.items()))
 
 
+def external_warning(kind: str, name: str) -> str:
+    return f"{kind} {name} is external: taken to be there" + ", an attachable overlay network" * (kind == "network")
+
+
 @dataclass
 class Converter:
     """Converts one configuration; `tell` and `warn` take what is wrong and what should be said."""
@@ -102,6 +106,7 @@ class Converter:
     external: dict[str, dict[str, None]] = field(
         default_factory=lambda: {kind: {} for kind in ("network", "secret", "config")}
     )
+    depends_on_as_needs: bool = False
 
     def services(self) -> tuple[ServiceSpec, ...]:
         return tuple(self.service(name) for name in self.config.services)
@@ -165,7 +170,7 @@ class Converter:
             text = f'network "{called}" is declared as external, but it is not in the right scope: "local"'
             self.tell(("networks", name), f'{text} instead of "swarm"; write a network of driver overlay')
         self.external["network"][called] = None
-        self.warn(f"network {called} is external: taken to be there, an attachable overlay network")
+        self.warn(external_warning("network", called))
         return NetworkSpec(called, attachable=True)
 
     # -- secrets and configs --
@@ -203,7 +208,7 @@ class Converter:
             if words.get("external"):
                 if name in used and called not in found:
                     self.external[noun][called] = None
-                    self.warn(f"{noun} {called} is external: taken to be there")
+                    self.warn(external_warning(noun, called))
                     found[called] = (called, words, STAND_IN)
                 continue
             data = b"" if words.get("driver") else self.content(section, name, words)
@@ -262,6 +267,14 @@ class _Service:
         """A stack file that was not written for a simulation does not say that a job ends, but it does."""
         assumed = {"run": parse_times(JOB_RUN)} if self.runs_for_ever and self.all.naming.stack else {}
         return ContainerBehaviour(**{**assumed, **(self.words.get("x-sim") or {})})
+
+    def needs(self) -> tuple[tuple[str, str], ...]:
+        """By full names. A name that is not in this file is taken to be the full name of another stack's service."""
+        own = self.all.config.services
+        implied = self.words.get("depends_on") or () if self.all.depends_on_as_needs else ()
+        found = {name: "exit" for name in implied if name in own}
+        found |= dict((self.words.get("x-sim") or {}).get("needs", ()))
+        return tuple((self.all.naming.scope(name) if name in own else name, how) for name, how in found.items())
 
     def spec(self) -> ServiceSpec:
         labels = self.all.naming.labels(self.deploy.get("labels"))

@@ -17,7 +17,7 @@ from typing import Any
 from ..api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from ..errors import Problem, ScenarioError
 from . import schema
-from .convert import Converter, Naming
+from .convert import Converter, Naming, external_warning
 from .decode import Config, Decoder
 from .interpolation import interpolate, set_with
 from .merge import merge
@@ -30,12 +30,17 @@ class Stack:
     `external` are the names, by kind, of what some service uses and the stack does not make: it is in the lists all the
     same, for it is taken to be there. The stack keeps its words, so that `update` can tell what a service becomes with
     more of them.
+
+    After `beside` it stands for several stacks: the lists hold the objects of all, and `parts` are the stacks.
     """
 
     def __init__(self, loaded: Loaded, naming: Naming) -> None:
         self._loaded = loaded
         self._naming = naming
         self.name = naming.stack
+        self.others: tuple[Stack, ...] = ()
+        self._alone: Stack | None = None  # this stack without the others
+        self._depends_on_as_needs = False
         if naming.stack:
             # `docker stack deploy` reads it and does not send it, as recorded; `docker service create` and `update` do.
             for body in loaded.config.services.values():
@@ -49,6 +54,77 @@ class Stack:
         self.external: dict[str, tuple[str, ...]] = {kind: tuple(names) for kind, names in converter.external.items()}
         stop(loaded.sources)
 
+    def beside(self, others: Sequence[Stack]) -> Stack:
+        """This stack and others on one cluster. What one of them creates is not external to the whole."""
+        if not others:
+            return self
+        whole = copy.copy(self)
+        whole._alone, whole.others = self, tuple(others)
+        parts = (self, *others)
+        whole.services = tuple(spec for part in parts for spec in part.services)
+        whole.external, shared = {}, set()
+        for kind in self.external:
+            made = {spec.name: spec for part in parts for spec in part._objects(kind, external=False)}
+            wanted = {spec.name: spec for part in parts for spec in part._objects(kind, external=True)}
+            setattr(whole, f"{kind}s", tuple((wanted | made).values()))
+            whole.external[kind] = tuple(name for name in wanted if name not in made)
+            shared |= {external_warning(kind, name) for name in wanted if name in made}
+        whole.warnings = list(dict.fromkeys(text for part in parts for text in part.warnings if text not in shared))
+        return whole
+
+    def _objects(self, kind: str, external: bool) -> list[Any]:
+        return [spec for spec in getattr(self, f"{kind}s") if (spec.name in self.external[kind]) == external]
+
+    @property
+    def parts(self) -> list[Stack]:
+        """The single stacks in the order of their deployment: each after those that create what it calls external."""
+        waiting = [self._alone or self, *self.others]
+        ordered = []
+        while waiting:
+            ready = (one for one in waiting if not any(one._uses(other) for other in waiting))
+            ordered.append(next(ready, waiting[0]))
+            waiting.remove(ordered[-1])
+        return ordered
+
+    def _uses(self, other: Stack) -> bool:
+        made = ((kind, spec.name) for kind in self.external for spec in other._objects(kind, external=False))
+        return any(name in self.external[kind] for kind, name in made)
+
+    def of(self, service: str) -> Stack:
+        """The single stack that defines a service, given by its full name."""
+        found = (other for other in self.others if any(spec.name == service for spec in other.services))
+        return next(found, self._alone or self)
+
+    def treat_depends_on_as_needs(self) -> None:
+        """A service then exits while one that it `depends_on` is not serving, unless its `needs` say otherwise."""
+        if self._alone is not None:
+            for part in self.parts:
+                part.treat_depends_on_as_needs()
+            self.services = tuple(spec for part in (self._alone, *self.others) for spec in part.services)
+        elif not self._depends_on_as_needs:
+            self._depends_on_as_needs = True
+            self.services = self._converter(self._loaded).services()
+
+    def ignored_depends_on(self) -> list[tuple[str, str]]:
+        """Pairs of a service and one that it `depends_on`, where that has no effect on the run."""
+        return [
+            (name, needed)
+            for part in self.parts
+            if not part._depends_on_as_needs
+            for name, body in part._loaded.config.services.items()
+            if "needs" not in (body.get("x-sim") or {})
+            for needed in body.get("depends_on") or ()
+        ]
+
+    def problem_with_needs(self, service: str, text: str) -> Problem:
+        """A problem at the line that says what the service needs."""
+        part = self.of(service)
+        name = part.short(service)
+        written = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
+        path = ("services", name, *(("x-sim", "needs") if written else ("depends_on",)))
+        source = max(reversed(part._loaded.sources), key=lambda source: source.depth(path))
+        return Problem(source.file, source.line(path), text)
+
     def without(self, services: Iterable[str]) -> Stack:
         """The same stack, without these services (by their full names)."""
         left_out = set(services)
@@ -57,7 +133,7 @@ class Stack:
         return rest
 
     def short(self, name: str) -> str:
-        """What the file calls a service."""
+        """What the file calls a service. Services of the `others` keep their full names."""
         return next((n for n in self._loaded.config.services if self._naming.scope(n) == name), name)
 
     def update(self, name: str, patch: Mapping[str, Any]) -> ServiceSpec:
@@ -65,6 +141,8 @@ class Stack:
 
         Problems have no line: the caller knows where the patch stands.
         """
+        if self._alone is not None:
+            return self.of(name).update(name, patch)
         before = self._loaded
         short = self.short(name)
         if short not in before.config.services:
@@ -85,7 +163,9 @@ class Stack:
         return spec
 
     def _converter(self, loaded: Loaded) -> Converter:
-        return Converter(loaded.config, self._naming, loaded.stand_in, loaded.tell, self._say)
+        converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.tell, self._say)
+        converter.depends_on_as_needs = self._depends_on_as_needs
+        return converter
 
     def _say(self, *texts: str) -> None:
         self.warnings += [text for text in texts if text not in self.warnings]

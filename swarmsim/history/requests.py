@@ -14,8 +14,10 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from ..api.values import Micros
-from ..trace.events import ClientStarted
+from ..trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from ..trace.recorder import Trace
+from .proxy import TaskLists
+from .step_function import StepFunction
 from .traffic import REFUSED, SERVED, TIMED_OUT, Fate, TableStep, Traffic
 
 #: Lost requests that are no further apart are told together.
@@ -48,6 +50,9 @@ class Client:
         self.since = since
         self.until = end if event.until is None else min(end, event.until)
         self.counts: dict[Fate, int] = dict.fromkeys(Fate, 0)
+        self.proxy: ProxyListsTasks | None = None  # if it keeps its own list of tasks
+        self.idle_limit: Micros = 0  # if it reuses connections that the load balancer forgets
+        self.lost_when_idle = 0
         self._lost: list[Span] = []
         self._overheard: dict[int, Overheard] = {}
 
@@ -81,38 +86,73 @@ class Client:
         link = min(asked, node), max(asked, node)
         found.links[link] = found.links.get(link, 0) + count
 
+    def sent_at(self, number: int) -> Micros:
+        return self.since + number * self.event.per // self.event.count
+
     def sent_before(self, at: Micros) -> int:
         """How many by then. Number i, from 0, is sent i × `per` / `count` after the first."""
         return -(-(at - self.since) * self.event.count // self.event.per)
 
 
 class Askers(NamedTuple):
-    """From `since` on, requests start at these nodes by turns; a node may stand there several times."""
+    """From `since` on, requests start at these nodes by turns; a node may stand there several times.
+
+    For a proxy with its own lists they are its tasks instead, because each of its containers has a list of its own.
+    """
 
     since: Micros
     nodes: tuple[str, ...]
 
 
-def clients(trace: Trace, end: Micros) -> list[Client]:
-    """All clients of a run that ended at `end`, in the order in which they began."""
+def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) -> list[Client]:
+    """All clients of a run that ended at `end`, in the order in which they began. `leader`: who leads when."""
     found = [Client(recorded.event, recorded.at, end) for recorded in trace.of(ClientStarted)]
     if found:
         traffic = Traffic(trace)
+        proxies = {r.event.entry: r.event for r in trace.of(ProxyListsTasks)}
+        limits = {r.event.entry: r.event.limit for r in trace.of(ConnectionsIdle)}
         for client in found:
-            _count(client, traffic)
+            client.proxy, client.idle_limit = proxies.get(client.event.entry), limits.get(client.event.entry, 0)
+            lists = (
+                None if client.proxy is None else TaskLists(trace, traffic, leader or StepFunction(""), client.proxy)
+            )
+            _count(client, traffic, lists)
     return found
 
 
-def _count(client: Client, traffic: Traffic) -> None:
+def _count(client: Client, traffic: Traffic, lists: TaskLists | None) -> None:
     phases = _askers(client, traffic)
     changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
-    for node in dict.fromkeys(node for phase in phases for node in phase.nodes):
-        table = Table(traffic.table(node, client.event))
+    if _may_idle(client):
+        changes |= {client.sent_at(i) + more for i in range(client.sent_before(client.until)) for more in (0, 1)}
+    open_: dict[str, Micros] = {}  # by asker: when its connection was last used
+    for asker in dict.fromkeys(node for phase in phases for node in phase.nodes):
+        node = asker if lists is None else traffic.containers[asker].node
+        table = Table(traffic.table(node, client.event) if lists is None else lists.table(asker))
         for span in _spans({*changes, *(step.at for step in table.steps)}, client.since, client.until):
             phase = phases[bisect_right(phases, span.since, key=lambda phase: phase.since) - 1]
             first, last = client.sent_before(span.since), client.sent_before(span.until)
             table.forward(span.since)
-            _share(client, traffic, node, table, turns(first, last, phase.nodes, node), span)
+            count = turns(first, last, phase.nodes, asker)
+            if count and _may_idle(client) and _is_forgotten(client, open_, asker, span.since):
+                client.lost_when_idle += count
+                client.add(TIMED_OUT, count, span)
+            else:
+                _share(client, traffic, node, table, count, span)
+
+
+def _may_idle(client: Client) -> bool:
+    """Can a connection be idle for too long, between two requests or while it waits for an answer?"""
+    e = client.event
+    return 0 < client.idle_limit < max(e.per // e.count, e.takes)
+
+
+def _is_forgotten(client: Client, open_: dict[str, Micros], asker: str, at: Micros) -> bool:
+    """Has the load balancer forgotten the connection of this request? The next request then opens a new one."""
+    forgotten = max(at - open_.pop(asker, at), client.event.takes) > client.idle_limit
+    if not forgotten:
+        open_[asker] = at + client.event.takes
+    return forgotten
 
 
 def _share(client: Client, traffic: Traffic, node: str, table: Table, count: int, span: Span) -> None:
@@ -135,10 +175,11 @@ def _askers(client: Client, traffic: Traffic) -> list[Askers]:
     """Clients outside of the swarm ask the nodes that they were given; a service's clients are its containers."""
     if not client.event.source:
         return [Askers(client.since, client.event.nodes)]
-    lives = [traffic.containers[task] for task in traffic.tasks.get(client.event.source, ())]
-    times = {at for life in lives for at in (life.started, life.ended) if client.since < at < client.until}
+    tasks = {task: traffic.containers[task] for task in traffic.tasks.get(client.event.source, ())}
+    lives = [(task if client.proxy else life.node, life) for task, life in tasks.items()]
+    times = {at for _, life in lives for at in (life.started, life.ended) if client.since < at < client.until}
     return [
-        Askers(at, tuple(life.node for life in lives if life.started <= at < life.ended))
+        Askers(at, tuple(asker for asker, life in lives if life.started <= at < life.ended))
         for at in sorted({client.since, *times})
     ]
 

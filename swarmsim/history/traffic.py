@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
 
@@ -12,6 +13,8 @@ from ..trace.events import (
     ClientStarted,
     ContainerBoots,
     ContainerExited,
+    ContainerFailing,
+    ContainerRecovered,
     ContainerStarted,
     EndpointDropped,
     EndpointLearned,
@@ -37,9 +40,10 @@ class Fate(StrEnum):
     REFUSED = "refused"  # nobody listens there
     CUT = "cut"  # the connection was reset before the answer came
     TIMED_OUT = "timed out"  # nothing came back
+    FAILED = "failed"  # the container took it and could not serve it
 
 
-SERVED, REFUSED, CUT, TIMED_OUT = Fate
+SERVED, REFUSED, CUT, TIMED_OUT, FAILED = Fate
 
 
 @dataclass
@@ -50,6 +54,7 @@ class Container:
     started: Micros
     listens: Micros
     ended: Micros = NEVER
+    failing: list[Micros] = field(default_factory=list)  # when it began to fail, when it recovered, and so on
 
 
 @dataclass
@@ -100,6 +105,7 @@ class Traffic:
         self._cuts: dict[str, list[Closed]] = {}  # links, by entry
         self._taps: dict[str, list[Tapped]] = {}  # by entry
         self._boots: dict[str, Micros] = {}
+        self._failing: dict[str, list[Micros]] = {}  # by task; it may begin just before the container starts
         handlers: dict[type, Callable[[Recorded], None]] = {
             ObjectChanged: self._object,
             EndpointLearned: self._endpoint,
@@ -107,6 +113,8 @@ class Traffic:
             ContainerBoots: self._boots_first,
             ContainerStarted: self._started,
             ContainerExited: self._exited,
+            ContainerFailing: self._fails_or_recovers,
+            ContainerRecovered: self._fails_or_recovers,
             HostCrashed: self._crashed,
             HostStarted: self._host_started,
             NodeLeft: self._cleared,
@@ -136,8 +144,14 @@ class Traffic:
 
     def _started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
-        self.containers[e.task] = Container(e.node, recorded.at, recorded.at + self._boots.get(e.task, 0))
+        listens = recorded.at + self._boots.get(e.task, 0)
+        self.containers[e.task] = Container(e.node, recorded.at, listens, NEVER, self._failing.setdefault(e.task, []))
         self.tasks.setdefault(e.service, []).append(e.task)
+
+    def _fails_or_recovers(self, recorded: Recorded) -> None:
+        times = self._failing.setdefault(recorded.event.task, [])
+        if len(times) % 2 == (type(recorded.event) is ContainerRecovered):
+            times.append(recorded.at)
 
     def _exited(self, recorded: Recorded) -> None:
         self.containers[recorded.event.task].ended = recorded.at
@@ -215,7 +229,7 @@ class Traffic:
         if not container.listens <= sent < container.ended:
             return REFUSED
         if answered < min(silent, container.ended):
-            return SERVED
+            return FAILED if bisect_right(container.failing, sent) % 2 else SERVED
         return CUT if container.ended < silent else TIMED_OUT
 
     def taps(self, node: str, task: str, sent: Micros, client: ClientStarted) -> list[Tapped]:
@@ -239,6 +253,14 @@ class Traffic:
             closed += [one for one in cuts if one.between(a, b)]
         return min((one.since for one in closed if sent < one.until), default=NEVER)
 
+    def reaches_manager(self, node: str, manager: str, at: Micros) -> bool:
+        return at < self._silent_from(node, manager, at, "2377")
+
+    def link_changes(self) -> list[Micros]:
+        """When a host went off or came back, and when a partition began or ended."""
+        closed = (one for found in (*self._off.values(), *self._cuts.values()) for one in found)
+        return [at for one in closed for at in (one.since, one.until) if at != NEVER]
+
     def changes(self, client: ClientStarted) -> set[Micros]:
         """All moments at which `fate` may become another for requests to the service.
 
@@ -247,7 +269,7 @@ class Traffic:
         containers = [self.containers[task] for task in self.tasks.get(client.service, ())]
         every: list[list[Closed] | list[Tapped]] = [*self._off.values(), *self._cuts.values(), *self._taps.values()]
         ways = [one for found in every for one in found]
-        times = [at for container in containers for at in (container.listens, container.ended)]
+        times = [at for container in containers for at in (container.listens, container.ended, *container.failing)]
         times += [at for one in ways for at in (one.since, one.until)]
         return {*times, *(at - client.takes for at in times)}
 

@@ -13,7 +13,7 @@ else. SimPy sorts events of one time by priority, then by order of scheduling; e
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
@@ -23,7 +23,7 @@ import simpy
 from ..api.values import Micros, format_duration
 from ..errors import ApiError
 from ..faults.base import Fault, Hit
-from ..scenario.deploys import first_deploy, own_objects, taken_to_be_there
+from ..scenario.deploys import first_deploy, own_objects, stack_items, taken_to_be_there
 from ..scenario.moments import STEADY, Moment
 from ..scenario.schema import Entry
 from ..scenario.selectors import NODE_OF_EVENT
@@ -127,14 +127,16 @@ class Timeline:
             with suppress(ApiError):
                 yield from CreateObject(create=spec).ask(self.cluster, Order("", (spec.name,), book=self.book))
 
-    def _first_steps(self) -> list[tuple[Step, str]]:
+    def _first_steps(self) -> Iterator[tuple[Step, str]]:
         """The commands that the scenario begins with, and what each is about."""
-        stack, later = self.scenario.stack, self.scenario.later
-        if stack.name:
-            self.book.deploys[""] = stack.without(later)
-            return [(first_deploy(self.scenario.words["stack"]), stack.name)]
-        objects: list[tuple[Step, str]] = [(CreateObject(create=spec), spec.name) for spec in own_objects(stack)]
-        return objects + [(Create(create=name), name) for name in self.book.services if name not in later]
+        items, later = stack_items(self.scenario.words, self.scenario.stack), self.scenario.later
+        for stack in self.scenario.stack.parts:
+            if stack.name:
+                self.book.deploys[""] = stack.without(later)  # the client reads it when the command is sent
+                yield first_deploy(items[stack.name]), stack.name
+            else:
+                yield from ((CreateObject(create=spec), spec.name) for spec in own_objects(stack))
+                yield from ((Create(create=spec.name), spec.name) for spec in stack.services if spec.name not in later)
 
     # -- one entry --
     def _live(self, entry: Entry) -> Life:
@@ -267,13 +269,12 @@ class Timeline:
             if drawn:
                 draws.append(("target", ", ".join(name for _, _, name in hit.tasks)))
             self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in hit.tasks))
-            return hit
-        hit.nodes = self._nodes(entry.aims[entry.verb], dice, draws)
+        else:
+            hit.nodes = self.targets[entry.label] = self._nodes(entry.aims[entry.verb], dice, draws)
         if "peers" in fault.aims:
             hit.peers = self._peers(entry, fault, hit.nodes, dice, draws)
         if fault.lasts is not None:
             hit.duration = self._draw(dice, "for", *fault.lasts, draws)
-        self.targets[entry.label] = hit.nodes
         return hit
 
     def _peers(

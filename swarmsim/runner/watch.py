@@ -13,6 +13,7 @@ import simpy
 
 from ..api.states import NodeState, UpdateState
 from ..api.values import Micros, format_duration
+from ..checks import FailingContainers
 from ..sim.clock import trigger
 from ..trace.events import NodeChanged, ServiceChanged, SteadyReached
 from ..trace.recorder import Recorded
@@ -48,7 +49,8 @@ class Watch:
         self.converged_since: Micros | None = None
         self.ended = simpy.Event(self.env)
         self._updating: dict[str, None] = {}
-        self._heeds = {NodeChanged, ServiceChanged, *bound.handlers, *convergence.heeds}
+        self._failing = FailingContainers()
+        self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.heeds}
         self._asked = False
         self._changed = simpy.Event(self.env)
 
@@ -71,6 +73,8 @@ class Watch:
             self._node(event)
         elif kind is ServiceChanged:
             self._service(event)
+        elif kind in self._failing.handlers:
+            self._container(recorded)
         self._feed(recorded)
         if not self._asked and self.convergence.touched:
             self._ask()
@@ -86,6 +90,13 @@ class Watch:
         if event.update in UNDER_WAY and event.action != "REMOVE":
             self._updating[event.service] = None
         elif self._updating.pop(event.service, True) is None:
+            self._ask()
+
+    def _container(self, recorded: Recorded) -> None:
+        """The swarm is not steady while a container fails its requests, whatever the managers believe."""
+        before = bool(self._failing.by_task)
+        self._failing.handlers[type(recorded.event)](recorded)
+        if before != bool(self._failing.by_task):
             self._ask()
 
     def _feed(self, recorded: Recorded) -> None:
@@ -104,7 +115,7 @@ class Watch:
 
     def _look(self, event: simpy.Event) -> None:
         self._asked = False
-        converged = self.timeline.created and self.convergence.converged
+        converged = self.timeline.created and self.convergence.converged and not self._failing.by_task
         if converged and self.converged_since is None:
             self.converged_since = self.env.now
         elif not converged:

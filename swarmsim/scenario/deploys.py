@@ -59,7 +59,9 @@ def read_deploys(
 
 def _name(entry: Wanted, own: Any, problems: Problems) -> str | None:
     step = entry.step
-    default = own.name if own is not None and own.name else stack_name(step.deploy[0])
+    default = stack_name(step.deploy[0])
+    if own is not None and own.name and default not in [other.name for other in own.others]:
+        default = own.name
     path = ("timeline", entry.at, "stack")
     name: str | None = problems.check(path, lambda: check_stack_name(default if step.stack is None else step.stack))
     return name
@@ -80,9 +82,9 @@ def _words(
 ) -> dict[str, Any]:
     """What `load_stack` is asked. Over the scenario's own stack its Compose keys lie again."""
     mine = own is not None and own.name == name
-    words = data.get("stack")
-    stand_in = mine and isinstance(words, Mapping) and words.get("stand_in") is True
-    sections = {key: data[key] for key in COMPOSE_KEYS if key in data} if mine else {}
+    item = stack_items(data, own).get(name, {}) if own is not None else {}
+    stand_in = item.get("stand_in") is True
+    sections = {key: (data if mine else item)[key] for key in COMPOSE_KEYS if key in (data if mine else item)}
     return {
         "files": [str(Path(file).parent / one) for one in step.deploy],
         "name": name,
@@ -107,7 +109,7 @@ def stacks(own: Any, deploys: Mapping[str, Any]) -> list[Any]:
 
 
 def stack_names(own: Any, deploys: Mapping[str, Any]) -> list[str]:
-    return list(dict.fromkeys(stack.name for stack in stacks(own, deploys) if stack.name))
+    return list(dict.fromkeys(stack.name for one in stacks(own, deploys) for stack in one.parts if stack.name))
 
 
 def known_stack(name: Any, names: Sequence[str]) -> str:
@@ -159,13 +161,21 @@ def files_deployed(scenario: str) -> set[Path]:
         return set()
     timeline = words.get("timeline")
     entries = [entry for entry in timeline if isinstance(entry, Mapping)] if isinstance(timeline, list) else []
-    own = words.get("stack")
-    named = [own.get("file") if isinstance(own, Mapping) else own, *(entry.get("deploy") for entry in entries)]
+    others = words.get("stacks")
+    first = [words.get("stack"), *(others if isinstance(others, list) else ())]
+    named = [*(one.get("file") if isinstance(one, Mapping) else one for one in first)]
+    named += [entry.get("deploy") for entry in entries]
     files = [file for one in named for file in (one if isinstance(one, list) else [one]) if isinstance(file, str)]
     return {(Path(scenario).parent / file).resolve() for file in files}
 
 
-def first_deploy(words: Any) -> Deploy:
-    """The `deploy` step that the top-level key `stack:` stands for."""
-    files = words.get("file") if isinstance(words, Mapping) else words
-    return Deploy(deploy=files)
+def stack_items(data: Mapping[str, Any], own: Any) -> dict[str, Mapping[str, Any]]:
+    """What `stack:` and `stacks:` say of each stack that is deployed at 0s, by its name."""
+    items = {own.name: data["stack"]} if own.name else {}
+    items |= {other.name: item for other, item in zip(own.others, data.get("stacks") or (), strict=False)}
+    return {name: item if isinstance(item, Mapping) else {"file": item} for name, item in items.items()}
+
+
+def first_deploy(item: Mapping[str, Any]) -> Deploy:
+    """The `deploy` step that one of them stands for."""
+    return Deploy(deploy=item["file"])

@@ -50,6 +50,7 @@ from .schema import (
 )
 from .selectors import Known
 from .size import check_size
+from .stacks import apply_depends_on, check_needs, needs_warnings, stack_words, with_other_stacks
 from .suited import Assumed, Said, names, suit
 from .words import VERBS, did_you_mean
 
@@ -252,6 +253,8 @@ def load_stack_file(
     stand_in: bool = False,
     over: Sequence[str] = (),
     stack: str = "",
+    private_images: Sequence[str] = (),
+    with_registry_auth: bool = False,
     **changes: Any,
 ) -> Scenario:
     """A stack file by itself (`swarmsim run shop.yml`), on the `cluster` that is given, or else on one that suits it.
@@ -266,7 +269,10 @@ def load_stack_file(
     # Paths start at the file itself.
     files = [beside(file, path) for file in (path, *over)]
     words["stack"] = {"file": files, "name": called, "stand_in": stand_in}
+    if with_registry_auth:
+        words["stack"]["with_registry_auth"] = True
     own = _read_stack(path, [path, *over], called, words["env"], stand_in)
+    own = with_other_stacks(own, words, path, words["env"], Problems(path, lambda at: 0)) or own
     assumed: tuple[str, ...] = ()
     if cluster is not None:
         words["cluster"] = {**cluster, "nodes": {**cluster.get("nodes", {}), **(nodes or {})}}
@@ -275,6 +281,8 @@ def load_stack_file(
         paths = [[str(Path(path).parent / one) for one in files] for files in later]
         stacks = [own, *(_read_stack(path, some, called, words["env"], stand_in) for some in paths)]
         words["cluster"], assumed = _suited([one for one in stacks if one], Said(managers, workers), nodes or {}, path)
+    if private_images:
+        words["cluster"] = {**words["cluster"], "private_images": list(private_images)}
     made = Scenario._of(words, path, lambda at: 0, "", own)
     made.assumed = assumed
     made.warnings += unmet(made.stack.services, made.hosts)
@@ -416,9 +424,13 @@ def _build(
     cluster = problems.model(ClusterWords, data["cluster"], ("cluster",), "`cluster`") if "cluster" in data else None
     hosts = _hosts(cluster, problems) if cluster else []
     stack = _stack(data, file, problems) if own is None else own
+    stack = with_other_stacks(stack, data, file, _env(data, problems), problems)
     drafts, ordered = entries.drafts(data.get("timeline"), problems)
     wanted = [Wanted(d.index, d.label, d.what) for d in drafts if isinstance(d.what, Deploy)]
     deploys = read_deploys(wanted, data, file, _env(data, problems), stack, problems)
+    apply_depends_on(data, stacks(stack, deploys), problems)
+    if stack is not None and len(deploys) == len(wanted):
+        check_needs(stacks(stack, deploys), problems)
     known = _known(hosts, stack, deploys)
     known.bare = cluster is not None and not cluster.swarm.ready
     known.images = [image for image in _images(stacks(stack, deploys), [d.what for d in drafts]) if "@" not in image]
@@ -460,6 +472,7 @@ def _build(
     made.source = said_at_top.get("source", "")
     # Last: updates may have added some.
     made.warnings = [*large, *dict.fromkeys(text for one in stacks(stack, deploys) for text in one.warnings)]
+    made.warnings[len(large) : len(large)] = needs_warnings(stacks(stack, deploys), options=own is not None)
     if own is None and not any(entry.verb in _CHANGES_NODES for entry in built):
         made.warnings += unmet(_global(made.services), hosts, options=False)
     made.words = dict(data)
@@ -626,7 +639,7 @@ def _only_raft(
     """`only: raft`: there is no swarm to run services, to ask or to look at."""
     if cluster.workers:
         problems.add(("cluster", "workers"), "`only: raft` has managers alone; leave `workers` out")
-    for key in ("stack", *COMPOSE_KEYS):
+    for key in ("stack", "stacks", *COMPOSE_KEYS):
         if data.get(key):
             problems.add((key,), f"`only: raft` runs no services; leave `{key}` out")
     for entry in built:
@@ -706,7 +719,7 @@ def _stack(data: Mapping[Any, Any], file: str, problems: Problems) -> Any:
     env = _env(data, problems)
     sections = {key: data[key] for key in COMPOSE_KEYS if key in data}
     before = len(problems.found)
-    words = _stack_words(data, file, problems)
+    words = stack_words(data["stack"], ("stack",), file, problems) if "stack" in data else None
     if len(problems.found) > before:
         return None
     base = Path(file).parent
@@ -736,32 +749,6 @@ def _plain(value: Any) -> str:
     if value is None:
         return ""
     return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _stack_words(data: Mapping[Any, Any], file: str, problems: Problems) -> dict[str, Any] | None:
-    """`stack:` as {files, name, stand_in}; paths start at the scenario file."""
-    if "stack" not in data:
-        return None
-    words = data["stack"]
-    if isinstance(words, str):
-        words = {"file": words}
-    if not isinstance(words, Mapping):
-        problems.add(("stack",), f"`stack` must be a file, not {said(words)}; write stack: shop.yml")
-        return None
-    for key in words:
-        if key not in ("file", "name", "stand_in"):
-            problems.add(("stack", key), unknown_key(key, words, ("file", "name", "stand_in"), "`stack`"))
-    files = words.get("file")
-    files = files if isinstance(files, list) else [files]
-    if not files or not all(isinstance(f, str) and f for f in files):
-        problems.add(("stack",), "`file` is missing in `stack`; write stack: {file: shop.yml}")
-        return None
-    if not isinstance(words.get("stand_in", False), bool):
-        problems.add(("stack", "stand_in"), f"`stand_in`: {said(words['stand_in'])} is no boolean; write true or false")
-    name = words.get("name", stack_name(files[0]))
-    problems.check(("stack", "name"), lambda: keyed("name", lambda: check_stack_name(name)))
-    base = Path(file).parent
-    return {"files": [str(base / f) for f in files], "name": name, "stand_in": words.get("stand_in", False)}
 
 
 def _services(stack: Any) -> dict[str, ServiceSpec]:

@@ -19,7 +19,7 @@ from ..api.dataclass import dataclass
 from ..api.objects import LINUX
 from ..api.specs import GenericResource, Platform, read_platform, read_platforms
 from ..api.states import TaskState, UpdateState
-from ..api.values import Micros, format_duration, parse_duration
+from ..api.values import Micros, format_duration, parse_duration, parse_size
 from ..compose.images import sent
 from ..errors import said
 from ..faults.base import Fault, Times, format_times
@@ -82,20 +82,6 @@ def format_counts(counts: Counts) -> str:
     return str(low) if low == high else f"{low or ''}..{high}"
 
 
-_SIZE = re.compile(r"(\d+(?:\.\d+)?)\s?([kKmMgGtTpP])?(i?[bB])?")
-_POWERS = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4, "p": 5}
-
-
-def parse_size(value: Any) -> int:
-    """SIZE: Docker's sizes, powers of 1024 (github.com/docker/go-units `RAMInBytes`)."""
-    if isinstance(value, int) and not isinstance(value, bool):
-        raise ValueError(f"`{value}` has no unit; write {value}GiB or {value}M")
-    found = _SIZE.fullmatch(value) if isinstance(value, str) else None
-    if found is None or not (found[2] or found[3]):
-        raise ValueError(f"`{value}` is no size; write 512M or 8GiB")
-    return int(float(found[1]) * 1024 ** _POWERS[(found[2] or "").lower()])
-
-
 def _cpus(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 < value <= 100_000:
         raise ValueError(f"`{value}` is no number of CPUs; write for instance 4 or 0.5")
@@ -109,6 +95,23 @@ def _labels(value: Any) -> dict[str, str]:
         if isinstance(item, dict | list) or item is None:
             raise ValueError(f"label `{key}` needs a text; write {{{key}: a}}")
     return {str(k): str(v).lower() if isinstance(v, bool) else str(v) for k, v in value.items()}
+
+
+def _image_names(value: Any) -> list[str]:
+    names = list(value) if isinstance(value, list | tuple) else [value]
+    for name in names:
+        if not isinstance(name, str) or not name:
+            raise ValueError(f'{said(name)} is not an image; write a list such as ["shop/web:1"]')
+    return names
+
+
+def _cached(value: Any) -> tuple[str, ...]:
+    return tuple(map(sent, _image_names(value)))
+
+
+def _private(value: Any) -> tuple[str, ...]:
+    """Images, or prefixes of their names, without the `docker.io` that the client leaves out."""
+    return tuple(name.rstrip("/").removeprefix("docker.io/").removeprefix("library/") for name in _image_names(value))
 
 
 def _images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
@@ -204,6 +207,9 @@ GenericWord = Annotated[
 PluginsWord = Annotated[
     tuple[Any, ...], BeforeValidator(_plugins), WithJsonSchema({"type": "array", "items": {"type": "string"}})
 ]
+_TEXTS = {"type": ["string", "array"], "items": {"type": "string"}}
+CachedWord = Annotated[tuple[str, ...], BeforeValidator(_cached), WithJsonSchema(_TEXTS)]
+PrivateWord = Annotated[tuple[str, ...], BeforeValidator(_private), WithJsonSchema(_TEXTS)]
 ServiceWord = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
 NodesWord = Annotated[Any, WithJsonSchema({"anyOf": [{"type": "string"}, {"type": "array"}]})]
 _POOLS = {"type": ["string", "array"], "items": {"type": "string"}, "examples": ["10.0.0.0/8"]}
@@ -230,6 +236,7 @@ class NodeWords(Words):
     generic_resources: GenericWord | None = None
     engine_labels: LabelsWord | None = None
     plugins: PluginsWord | None = None
+    images: CachedWord | None = None
 
 
 def _cert_expiry(value: Any) -> int:
@@ -308,6 +315,7 @@ class ClusterWords(Words):
     raft: RaftWords = RaftWords()
     only: Literal["raft"] | None = None  # the managers are a Raft group and nothing else
     images: ImagesWord = Field(default_factory=dict)  # what the registry has, where that is not all
+    private_images: PrivateWord = ()  # images, repositories or registries that need credentials
     probes: Literal["lazy", "exact"] = "lazy"  # whether gossip sends probes that cannot fail
 
     @model_validator(mode="after")
@@ -338,6 +346,7 @@ class HostWords:
     generic_resources: tuple[GenericResource, ...] = ()
     engine_labels: dict[str, str] = field(default_factory=dict)
     plugins: tuple[tuple[str, str], ...] = ()  # besides those that every engine brings
+    images: tuple[str, ...] = ()  # that it has at 0s
 
     def under(self, words: NodeWords) -> HostWords:
         """Later lines win, labels are merged."""
@@ -352,6 +361,7 @@ class HostWords:
             self.generic_resources if words.generic_resources is None else words.generic_resources,
             {**self.engine_labels, **(words.engine_labels or {})},
             self.plugins if words.plugins is None else words.plugins,
+            self.images if words.images is None else words.images,
         )
 
 
@@ -614,6 +624,8 @@ def json_schema() -> dict[str, Any]:
         "properties": {
             "cluster": of(ClusterWords),
             "stack": {"type": ["string", "object"], "description": "a stack file, deployed at 0s"},
+            "stacks": {"type": "array", "items": {"type": ["string", "object"]}, "description": "more stack files"},
+            "depends_on": {"enum": ["ignored", "needs"], "description": "needs: treat depends_on as x-sim needs"},
             "env": {"type": "object", "description": "variables for the stack file"},
             **{key: {"type": "object", "description": "Compose"} for key in COMPOSE_KEYS},
             "timeline": {"type": "array", "items": {"oneOf": [_entry_schema(of, verb) for verb in VERBS]}},

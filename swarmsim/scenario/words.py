@@ -51,6 +51,7 @@ _OTHERS = [
 _FREE = (
     "ca", "eavesdrop", "create_network", "remove_network", "create_volume", "update_volume", "remove_volume",
     "init_swarm", "join_token", "push", "registry", "request", "rotate_ca", "stop_engine", "unlock_key", "unlock_swarm",
+    "memory", "oom", "unhealthy",
 )  # fmt: skip
 LANGUAGE = frozenset([*VERBS, *KEYS_NOT_YET, *GROUPS, *_OTHERS]) - {*_FREE}
 

@@ -68,9 +68,11 @@ def test_the_checks_run_always_and_are_named_as_the_report_names_them() -> None:
     verdicts = verdicts_of(run(crash=False))
 
     assert [v.name for v in verdicts] == ["convergence", "raft safety", "task transitions", "timeline"]
-    assert {check.name for check in CHECKS} == {v.name for v in verdicts} | {"secrets stay", "nothing in clear"}, (
-        "no secret, no ear"
-    )
+    assert {check.name for check in CHECKS} == {v.name for v in verdicts} | {
+        "secrets stay",
+        "nothing in clear",
+        "applications",
+    }, "no secret, no ear"
     assert all(v.always and v.state is PASS for v in verdicts)
 
 
@@ -211,7 +213,7 @@ def test_convergence_with_another_bound_adds_no_verdict_of_its_own(words: dict[s
 
     verdicts = judge(scenario(words), story.end(300))
 
-    assert len(verdicts) == len(CHECKS) - 2, "there is no secret here, and nobody listens"
+    assert len(verdicts) == len(CHECKS) - 3, "there is no secret here, nobody listens, and no container fails"
     assert verdicts[0].state is state
 
 

@@ -1,0 +1,221 @@
+"""*applications*: at the end of the run, the programs in the containers work (docs/checks.md#applications).
+
+The swarm can be exactly as its spec says while a service is useless: a container hangs and nothing checks its health, a
+restart policy has run out while a database was away, or a new version crashes after its update was declared complete.
+"""
+
+from __future__ import annotations
+
+from ..api.states import TaskState, UpdateState
+from ..api.values import Micros, format_duration
+from ..trace.events import (
+    ContainerExited,
+    ContainerFailing,
+    ContainerRecovered,
+    ContainerStarted,
+    OutOfMemory,
+    RestartRefused,
+    RestartScheduled,
+    ServiceChanged,
+    TaskChanged,
+)
+from ..trace.recorder import Recorded
+from .bound import Bound
+from .problems import MAX_REASONS
+from .verdict import FAIL, PASS, UNKNOWN, Broken, Handlers, Verdict, listen, seconds
+from .violation import Violation, violation
+
+
+class FailingContainers:
+    """The containers that run and fail their requests. The runner waits for them, too."""
+
+    def __init__(self) -> None:
+        self.by_task: dict[str, Recorded] = {}
+        self.handlers: Handlers = {
+            ContainerFailing: self._add,
+            ContainerRecovered: self._drop,
+            ContainerExited: self._drop,
+        }
+
+    def _add(self, recorded: Recorded) -> None:
+        self.by_task.setdefault(recorded.event.task, recorded)
+
+    def _drop(self, recorded: Recorded) -> None:
+        self.by_task.pop(recorded.event.task, None)
+
+
+class Release:
+    """A version whose containers exit by themselves, of a service whose first version kept running."""
+
+    def __init__(self, event: ServiceChanged) -> None:
+        self.event = event
+        self.started: dict[str, Micros] = {}  # by task
+        self.exits = 0
+        self.crashes: list[Recorded] = []
+
+
+class Applications:
+    """No container is left failing, no service is given up because of another, and no release keeps crashing."""
+
+    name = "applications"
+
+    def __init__(self) -> None:
+        self._failing = FailingContainers()
+        self._bound = Bound()
+        self._troubles: dict[str, Recorded] = {}  # by task: what it was last failing for, or its death by the kernel
+        self._given_up: dict[str, Recorded] = {}  # by the name of a slot
+        self._replacing: dict[str, Recorded] = {}  # by a new task that has not started: its predecessor's trouble
+        self._troubled = False
+        self._steady: set[str] = set()  # services that were created to keep running
+        self._releases: dict[str, Release] = {}
+        self._templates: dict[str, str] = {}  # of the tasks that were created while their service had such a release
+        self.handlers: Handlers = {
+            ContainerFailing: self._trouble,
+            OutOfMemory: self._trouble,
+            ContainerRecovered: self._recovered,
+            RestartRefused: self._refused,
+            RestartScheduled: self._replaced,
+            ServiceChanged: self._service,
+            TaskChanged: self._task,
+            ContainerStarted: self._started,
+            ContainerExited: self._exited,
+        }
+        self._hears = listen([self, self._failing, self._bound])
+        self.handlers = dict.fromkeys(self._hears, self._heard)
+
+    def _heard(self, recorded: Recorded) -> None:
+        for handler in self._hears[type(recorded.event)]:
+            handler(recorded)
+
+    @property
+    def concerned(self) -> bool:
+        return self._troubled or bool(self._crashing() or self._untried())
+
+    # -- what happens --
+    def _trouble(self, recorded: Recorded) -> None:
+        self._troubled = True
+        self._troubles[recorded.event.task] = recorded
+
+    def _recovered(self, recorded: Recorded) -> None:
+        self._troubles.pop(recorded.event.task, None)
+
+    def _refused(self, recorded: Recorded) -> None:
+        if recorded.event.task in self._troubles:
+            self._given_up[recorded.event.name] = recorded
+
+    def _replaced(self, recorded: Recorded) -> None:
+        if recorded.event.task in self._troubles:
+            self._replacing[recorded.event.replacement] = self._troubles[recorded.event.task]
+
+    def _service(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        release = self._releases.pop(e.service, None)
+        if e.action == "REMOVE" or (e.mode == "replicated" and not e.replicas):
+            self._given_up = {name: r for name, r in self._given_up.items() if name.partition(".")[0] != e.service}
+        if e.action == "REMOVE":
+            self._steady.discard(e.service)
+        elif not e.ends_alone:
+            self._steady.add(e.service)
+        elif e.service in self._steady and not e.mode.endswith("job"):
+            same = release is not None and release.event.template == e.template
+            self._releases[e.service] = release = release if release is not None and same else Release(e)
+            release.event = e
+
+    def _task(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
+            self._replacing.pop(e.task, None)
+        if e.action == "CREATE":
+            self._given_up.pop(e.name, None)
+            if e.service in self._releases:
+                self._templates[e.task] = e.template
+
+    def _started(self, recorded: Recorded) -> None:
+        self._replacing.pop(recorded.event.task, None)
+        release = self._releases.get(recorded.event.service)
+        if release is not None and self._templates.get(recorded.event.task) == release.event.template:
+            release.started[recorded.event.task] = recorded.at
+
+    def _exited(self, recorded: Recorded) -> None:
+        e: ContainerExited = recorded.event
+        release = self._releases.get(e.service)
+        if release is not None and e.task in release.started and e.why == "exited":
+            release.exits += 1
+            release.crashes += [recorded] if e.code else []
+
+    # -- the verdict --
+    def _completed(self) -> list[Release]:
+        """An update that is paused or rolled back has noticed the crash, and says so itself."""
+        return [one for one in self._releases.values() if one.event.update is UpdateState.COMPLETED]
+
+    def _crashing(self) -> list[Release]:
+        return [one for one in self._completed() if one.crashes]
+
+    def _untried(self) -> list[Release]:
+        return [one for one in self._completed() if one.started and not one.exits]
+
+    def verdict(self, end: Micros) -> Verdict:
+        certain = [*map(self._not_restarted, self._given_up.values()), *map(_crashes, self._crashing())]
+        failing = [*map(_still_failing, self._failing.by_task.values()), *map(_restarting, self._replacing.values())]
+        found = [*certain, *failing]
+        if found:
+            first, *more = (one.message for one in found[:MAX_REASONS])
+            more += [f"and {len(found) - MAX_REASONS} more"] * (len(found) > MAX_REASONS)
+            if not certain and end < self._bound.last + self._bound.total:
+                early = f"the run ended before the bound of {seconds(self._bound.total)}: {first}"
+                return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)
+            broken = (Broken(found[0].at or end, found[0].cause, self.name, first),)
+            return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(found))
+        for release in self._untried():
+            after = format_duration(release.event.run_time)
+            text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
+            return Verdict(self.name, UNKNOWN, f"{text}; set a longer `duration`", always=True)
+        return Verdict(self.name, PASS, "all containers work at the end", always=True)
+
+    def _not_restarted(self, recorded: Recorded) -> Violation:
+        e: RestartRefused = recorded.event
+        trouble = self._troubles[e.task].event
+        template = "{name} {why}, and is not started again: {reason}"
+        about = {"name": e.name, "why": _what_happened(trouble), "reason": e.reason}
+        return violation(
+            "not-restarted", template, service=trouble.service, at=recorded.at, cause=recorded.seq, **about
+        )
+
+
+def _what_happened(trouble: ContainerFailing | OutOfMemory) -> str:
+    if isinstance(trouble, OutOfMemory):
+        return "ran out of memory"
+    return f"failed while {trouble.needs} was not serving" if trouble.needs else "hung"
+
+
+def _restarting(recorded: Recorded) -> Violation:
+    e = recorded.event
+    about = {"name": e.name, "why": _what_happened(e)}
+    template = "{name} {why}, and its replacement does not run yet"
+    return violation("container-restarting", template, service=e.service, at=recorded.at, cause=recorded.seq, **about)
+
+
+def _still_failing(recorded: Recorded) -> Violation:
+    e: ContainerFailing = recorded.event
+    why = f"{e.needs} is not serving" if e.needs else "it hangs"
+    if e.reaction == "fail":
+        why += ", and no health check notices"
+    template = "{name} runs and fails its requests: {why}"
+    return violation(
+        "container-failing", template, service=e.service, at=recorded.at, cause=recorded.seq, name=e.name, why=why
+    )
+
+
+def _crashes(release: Release) -> Violation:
+    e, first = release.event, release.crashes[0]
+    ran = first.at - release.started[first.event.task]
+    why = "its update_config tolerates failures"
+    if ran > e.monitor:
+        why = f"an update watches each task only for `monitor` ({format_duration(e.monitor)})"
+    times = "once" if len(release.crashes) == 1 else f"{len(release.crashes)} times"
+    template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
+    about = {"times": times, "ran": seconds(ran), "why": why}
+    return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **about)
+
+
+__all__ = ["Applications", "FailingContainers"]

@@ -1,0 +1,45 @@
+"""Short ways to run a small scenario and look at it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import swarmsim
+from swarmsim.report.page import lines
+from swarmsim.runner.result import Result
+
+SECOND = 1_000_000
+SHIPPED = Path(__file__).parents[2] / "scenarios" / "everyday"
+
+
+def on(node: str, **deploy: Any) -> dict[str, Any]:
+    return {"placement": {"constraints": [f"node.hostname == {node}"]}, **deploy}
+
+
+def service(deploy: dict[str, Any] | None = None, more: dict[str, Any] | None = None, **sim: Any) -> dict[str, Any]:
+    return {"image": "app:1", "deploy": deploy or {}, "x-sim": sim, **(more or {})}
+
+
+def run(services: dict[str, Any], *timeline: dict[str, Any], **words: Any) -> Result:
+    words = {"cluster": {"managers": 1, "workers": 2}, **words}
+    return swarmsim.run(swarmsim.Scenario(services=services, timeline=list(timeline), **words))
+
+
+def serving(result: Result, name: str, at: float | None = None) -> int:
+    counts = result.history.services.by_name[name].serving
+    return counts.now if at is None else counts.at(int(at * SECOND))
+
+
+def times(result: Result, kind: type, **fields: Any) -> list[float]:
+    found = result.trace.of(kind)
+    return [r.at / SECOND for r in found if all(getattr(r.event, key) == value for key, value in fields.items())]
+
+
+def verdict(result: Result, name: str = "applications") -> Any:
+    return next(one for one in result.verdicts if one.name == name)
+
+
+def page(result: Result) -> str:
+    """The printed report as one line, so that line breaks do not matter."""
+    return " ".join(word for line in lines(result) for word in line.text.split() if word not in "│┊")
