@@ -10,6 +10,11 @@
     services        wanted, listed by the store, running, serving; updates, tasks by state
     members         members of the Raft group that are gone and still count
     tasks           a task's life in the store, and where its container runs
+    stages          which stage made each write: API, orchestrator, allocator, scheduler, dispatcher
+    pipeline        each task's way through the stages
+    elections       which candidacies began with an election timeout
+    reachability    who can reach whom on which port, as a networkx graph; who is cut off by a partition
+    gossip          which nodes gossip suspects or has declared dead
     entries         faults and steps: when, and whom they hit
     short           when fewer tasks of a service served than it owes: the only definition
     downtime        how long each service was down or degraded: the figures that reports and sweeps show
@@ -34,13 +39,17 @@ from ..trace.events import ClusterChanged, FaultEnded, FaultStarted, HostsReady,
 from ..trace.recorder import Recorded, Trace
 from .data import Data, read_data
 from .downtime import Downtime, read_downtime
+from .elections import Timeout, read_timeouts
 from .entries import Entries
 from .images import Images, read_images
 from .logs import Logs
 from .nodes import Nodes
+from .pipeline import Pipeline
+from .reachability import Reachability
 from .requests import Client, clients
 from .services import Services
 from .short import Outage, outages
+from .stages import Action, read_actions
 from .step_function import StepFunction
 from .tasks import Tasks
 from .tasks_by_node import NodeTasks, tasks_by_node
@@ -95,6 +104,24 @@ class History:
     @cached_property
     def logs(self) -> Logs:
         return Logs(self.trace, self.end)
+
+    @cached_property
+    def actions(self) -> dict[int, Action]:
+        """The stage behind each event that has one, and what it changed, by seq."""
+        return read_actions(self.trace)
+
+    @cached_property
+    def pipeline(self) -> Pipeline:
+        return Pipeline(self.trace, self.actions)
+
+    @cached_property
+    def election_timeouts(self) -> dict[int, Timeout]:
+        """By the seq of the candidacy that each one started."""
+        return read_timeouts(self.trace)
+
+    @cached_property
+    def reachability(self) -> Reachability:
+        return Reachability(self.trace, self.nodes)
 
     @cached_property
     def tasks_by_node(self) -> dict[str, NodeTasks]:

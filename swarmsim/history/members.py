@@ -6,11 +6,40 @@ demoted or removed, also where its host has joined anew.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from typing import NamedTuple
 
 from ..api.states import NodeRole
-from ..trace.events import DiskWiped, MembershipChanged, NodeLeft, RoleTaken, SwarmReady
+from ..trace.events import DiskWiped, MembershipChanged, NewClusterForced, NodeLeft, RoleTaken, SwarmReady
 from ..trace.recorder import Recorded, Trace
+from .step_function import StepFunction
+
+
+class Membership(NamedTuple):
+    """The Raft configuration. A host is listed twice if it joined again and its old identity still counts."""
+
+    members: tuple[str, ...] = ()
+    outgoing: tuple[str, ...] = ()  # the old members, while the configuration is a joint one
+
+    def is_quorum(self, names: Collection[str]) -> bool:
+        halves = [half for half in (self.members, self.outgoing) if half]
+        return bool(halves) and all(2 * len({name for name in half if name in names}) > len(half) for half in halves)
+
+
+def read_membership(trace: Trace) -> StepFunction[Membership]:
+    """The latest configuration that any server has applied, over time."""
+    found, index = StepFunction(Membership()), 0
+    for recorded in trace.of(SwarmReady, MembershipChanged, NewClusterForced):
+        e = recorded.event
+        if type(e) is SwarmReady:
+            found.put(recorded.at, Membership(e.managers))
+        elif type(e) is NewClusterForced:
+            index = 0  # the new cluster may start from a shorter log
+            found.put(recorded.at, Membership((e.node,)))
+        elif e.index > index:
+            index = e.index
+            found.put(recorded.at, Membership(e.members, e.outgoing))
+    return found
 
 
 class Members:

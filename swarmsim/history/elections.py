@@ -1,0 +1,74 @@
+"""Which candidacies began with an election timeout, and what the server was waiting for.
+
+The trace links a candidacy directly to the event that silenced the leader. A server knows nothing of that event: it
+only notices that heartbeats stay away. Candidacies that a `campaign` step, a leadership transfer or a won pre-vote
+started are not timeouts.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from ..api.values import Micros
+from ..trace import events as ev
+from ..trace.recorder import Recorded, Trace
+from .members import read_membership
+
+#: Causes of a candidacy that only a timer can lead from.
+_WAITED_SINCE = (
+    ev.HostCrashed,
+    ev.MessageDropped,
+    ev.FaultStarted,
+    ev.ProcessPanicked,
+    ev.ManagerStopped,
+    ev.NodeStopped,
+    ev.NodeLeft,
+    ev.BecameCandidate,
+    ev.BecamePreCandidate,
+    ev.BecameFollower,
+    ev.BecameLeader,
+    ev.RaftRestarted,
+)
+_ROLES = (ev.BecameCandidate, ev.BecamePreCandidate, ev.BecameFollower, ev.BecameLeader, ev.RaftRestarted)
+
+
+class Timeout(NamedTuple):
+    """An election timeout that expired."""
+
+    node: str
+    leader: str = ""  # the leader that the server followed, if it knew one
+    silent: Micros = 0  # a lower bound for the time without a heartbeat; 0: unknown
+    failed_term: int = 0  # the term of the server's own election that produced no leader
+
+
+def read_timeouts(trace: Trace) -> dict[int, Timeout]:
+    """The timeouts, by the seq of the candidacy that each one started."""
+    found: dict[int, Timeout] = {}
+    previous: dict[str, Any] = {}  # server -> the event that gave it its role
+    membership = read_membership(trace)
+    for recorded in trace.of(ev.SwarmReady, *_ROLES):
+        e = recorded.event
+        if type(e) is ev.SwarmReady:
+            previous = {name: ev.BecameFollower(name, 0, e.leader) for name in e.managers if name != e.leader}
+            continue
+        before = previous.get(e.node)
+        if recorded.at:
+            previous[e.node] = e
+        if type(e) not in (ev.BecameCandidate, ev.BecamePreCandidate) or not recorded.cause:
+            continue
+        cause = trace[recorded.cause]
+        won_pre_vote = type(before) is ev.BecamePreCandidate
+        alone = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
+        if isinstance(cause.event, _WAITED_SINCE) and not won_pre_vote and not alone:
+            found[recorded.seq] = _timeout(recorded, cause, before)
+    return found
+
+
+def _timeout(candidacy: Recorded, cause: Recorded, before: Any) -> Timeout:
+    node, e = candidacy.event.node, cause.event
+    if type(before) is ev.BecameCandidate:
+        return Timeout(node, failed_term=before.term)
+    leader = before.leader if type(before) is ev.BecameFollower else ""
+    crashed = type(e) is ev.HostCrashed and e.node == leader
+    dropped = type(e) is ev.MessageDropped and (e.src, e.dst) == (leader, node)
+    return Timeout(node, leader, candidacy.at - cause.at if crashed or dropped else 0)

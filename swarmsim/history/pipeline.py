@@ -1,0 +1,98 @@
+"""Each task's way through the stages: the events from the API's write of its service to the end of its container."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Mapping
+from operator import attrgetter
+
+from ..api.states import TaskState
+from ..trace import events as ev
+from ..trace.recorder import Recorded, Trace
+from .stages import Action, Change, Stage
+
+_SEQ = attrgetter("seq")
+#: Events that name their task and are not writes to the store.
+_OF_TASKS = (
+    ev.TaskNotAllocated,
+    ev.TaskNotPlaced,
+    ev.RestartRefused,
+    ev.TaskAccepted,
+    ev.ContainerStarted,
+    ev.ContainerHealthChanged,
+    ev.ContainerExited,
+)
+
+
+class Pipeline:
+    """`steps`: for each task id, the seqs of its events in order.
+
+    `via`: for some events, the seq of the step that lies between the event and its recorded cause. The trace gives an
+    agent's action the store's write as its cause; the dispatcher's message that carried the write is found here.
+    """
+
+    def __init__(self, trace: Trace, actions: Mapping[int, Action]) -> None:
+        self.steps: dict[str, list[int]] = {}
+        self.via: dict[int, int] = {}
+        self._trace = trace
+        self._sent: dict[str, list[Recorded]] = {}  # by node
+        self._complete: dict[str, list[Recorded]] = {}  # by node: the first message of each session
+        for recorded in trace.of(ev.AssignmentsSent):
+            self._sent.setdefault(recorded.event.node, []).append(recorded)
+            if recorded.event.complete:
+                self._complete.setdefault(recorded.event.node, []).append(recorded)
+        self._read_writes(actions)
+        for recorded in trace.of(*_OF_TASKS):
+            self._read_event(recorded)
+        self.steps = {task: sorted(set(seqs)) for task, seqs in self.steps.items()}
+
+    def _read_writes(self, actions: Mapping[int, Action]) -> None:
+        specs: dict[str, int] = {}  # service -> the latest write of its spec
+        restarts = {r.event.replacement: r for r in self._trace.of(ev.RestartScheduled)}
+        for recorded in self._trace.of(ev.ServiceChanged, ev.TaskChanged):
+            e, (stage, change) = recorded.event, actions[recorded.seq]
+            if type(e) is ev.ServiceChanged:
+                if stage is Stage.API or change is Change.ROLLED_BACK:
+                    specs[e.service] = recorded.seq
+                continue
+            restart = restarts.get(e.task)
+            steps = self.steps.get(e.task)
+            if steps is None:
+                steps = self.steps[e.task] = [specs[e.service]] if e.service in specs else []
+                steps += [restart.seq] if restart is not None else []
+            steps.append(recorded.seq)
+            released = change is Change.DESIRED_STATE and e.desired in (TaskState.RUNNING, TaskState.COMPLETE)
+            if released and restart is not None and restart.cause == recorded.cause and restart.seq < recorded.seq:
+                self.via[recorded.seq] = restart.seq
+            if change in (Change.ASSIGNED, Change.DESIRED_STATE) and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
+                sent = self._first_message(e.node, recorded.seq)
+                steps += [sent.seq] if sent is not None else []
+
+    def _read_event(self, recorded: Recorded) -> None:
+        e = recorded.event
+        steps = self.steps.setdefault(e.task, [])
+        steps.append(recorded.seq)
+        cause = self._trace[recorded.cause] if recorded.cause else None
+        if cause is not None and type(cause.event) is ev.ImagePulled:
+            steps.append(cause.seq)
+            recorded, cause = cause, self._trace[cause.cause] if cause.cause else None
+        if cause is None or type(cause.event) is not ev.TaskChanged or cause.event.task != e.task:
+            return
+        if type(e) in (ev.TaskAccepted, ev.ContainerStarted, ev.ContainerExited):
+            sent = self._delivered(e.node, cause.seq, recorded.seq)
+            if sent is not None:
+                self.via[recorded.seq] = sent.seq
+                steps.append(sent.seq)
+
+    def _first_message(self, node: str, write: int) -> Recorded | None:
+        """The first message to the node that includes the write. A message's cause is the latest write in it."""
+        sent = self._sent.get(node, [])
+        later = (sent[i] for i in range(bisect_left(sent, write, key=_SEQ), len(sent)))
+        return next((one for one in later if one.event.complete or one.cause >= write), None)
+
+    def _delivered(self, node: str, write: int, acted: int) -> Recorded | None:
+        """The message on which the agent acted. If it opened a new session in between, earlier messages were lost."""
+        complete = self._complete.get(node, [])
+        last = bisect_left(complete, acted, key=_SEQ) - 1
+        sent = complete[last] if last >= 0 and complete[last].seq > write else self._first_message(node, write)
+        return sent if sent is not None and sent.seq < acted else None
