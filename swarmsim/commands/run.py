@@ -42,6 +42,10 @@ def run(
         list[str] | None,
         typer.Option(metavar="WHAT", help="First explain a task's placement (web.3, or an id), or a node's state."),
     ] = None,
+    pipeline: Annotated[
+        list[str] | None,
+        typer.Option(metavar="SERVICE", help="First print the stages of each task of a service, or of one (web.3)."),
+    ] = None,
 ) -> int:
     """Run a scenario or a stack file, and report what happened."""
     scenario = changes.load(file, given)
@@ -64,6 +68,7 @@ def run(
     if html is not None:
         write(html, [result.html()])
     _say_why(result, why or [])
+    _print_pipelines(result, pipeline or [])
     _report(result, figure, quiet)
     return result.exit_code
 
@@ -87,6 +92,14 @@ def _say_why(result: Result, subjects: list[str]) -> None:
             )
             raise SwarmsimError(f"--why: there is no task `{given}` in this run; {instead}")
         say(f"{why(result.trace, task)}\n")
+
+
+def _print_pipelines(result: Result, subjects: list[str]) -> None:
+    from ..report.pipeline import pipeline
+    from ..report.why import full_name
+
+    for subject in subjects:
+        say("\n".join((*pipeline(result.history, full_name(result.history, result.scenario.stack.name, subject)), "")))
 
 
 def _report(result: Result, figure: str | None, quiet: bool) -> None:

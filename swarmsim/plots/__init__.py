@@ -3,6 +3,7 @@
     figure = plots.save_run_figure(result, "out/run.svg")       # or result.plot()
     axes = plots.lanes(trace)                                   # one panel by itself
     axes = plots.replicas(trace, axes, end=60)                  # into axes of your own, up to 60 s
+    axes = plots.topology(trace, at=30, port=7946)              # who can reach whom; it has no time axis
 
 One file a panel, and each reads the trace in its upper half and draws in its lower half (what `logs` reads, a page by
 itself, is in `log_lives`); `run_figure` puts the panels below each other. Every panel takes a trace, the axes to draw
@@ -27,6 +28,7 @@ from .replicas import replicas
 from .run_figure import Heading, run_figure, save_run_figure
 from .style import Picture
 from .tasks_by_node import tasks_by_node
+from .topology import topology
 
 #: Every figure, the whole one first.
 FIGURES: dict[str, Callable[..., Any]] = {
@@ -36,6 +38,7 @@ FIGURES: dict[str, Callable[..., Any]] = {
     "logs": logs,
     "replicas": replicas,
     "tasks-by-node": tasks_by_node,
+    "topology": topology,
 }
 
 __all__ = [
@@ -49,4 +52,5 @@ __all__ = [
     "run_figure",
     "save_run_figure",
     "tasks_by_node",
+    "topology",
 ]

@@ -43,10 +43,10 @@ LABEL = SMALL + 0.5
 BAR = "#F6D5BD"  # a pale vermillion
 FAULT = Key("fault", BAR, VERMILLION)
 SIGNS = {
-    "fault": Key("fault, over at once", VERMILLION, marker="X"),
-    "step": Key("operator's step", BLUE, marker="v"),
-    "steady": Key("all has converged", "white", marker="D"),
-    "missed": Key("did not fire", YELLOW, marker="X"),
+    "fault": Key("instant fault", VERMILLION, marker="X"),
+    "step": Key("operator command", BLUE, marker="v"),
+    "steady": Key("converged", "white", marker="D"),
+    "missed": Key("skipped", YELLOW, marker="X"),
 }
 
 
@@ -62,7 +62,7 @@ class Window(NamedTuple):
 
 
 #: As the faults themselves say it.
-_HOW = {"power": "power off", "process": "process killed", "engine": "engine killed", "stopped": "in good order"}
+_HOW = {"power": "power off", "process": "process killed", "engine": "engine killed", "stopped": "stopped gracefully"}
 
 
 def windows(history: History, end: Micros) -> list[Window]:
@@ -73,7 +73,7 @@ def windows(history: History, end: Micros) -> list[Window]:
         if type(recorded.event) is SteadyReached:
             found.append(Window(recorded.at, None, "steady", "steady"))
         else:
-            found.append(Window(recorded.at, None, "missed", f"{recorded.event.entry} did not fire"))
+            found.append(Window(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
     return sorted((w for w in found if w.start <= end), key=lambda w: w.start)
 
 
@@ -195,7 +195,7 @@ def strip_height(found: Sequence[Window], end: Micros, width: float) -> float:
 
 @styled
 def entries(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
-    """Faults and operators' steps over time, each with its name."""
+    """Faults and operator commands over time."""
     history = read(trace)
     until = end_of(history, end)
     found = windows(history, until)
@@ -203,7 +203,7 @@ def entries(trace: Trace | History, axes: Axes | None = None, end: float | None 
     draw(axes, found, until)
     time_axis(axes, history, until, labels)
     axes.grid(visible=labels)
-    head(axes, "What was done", _keys(found))
+    head(axes, "Faults and commands", _keys(found))
     return axes
 
 
@@ -226,9 +226,7 @@ def draw(axes: Axes, found: Sequence[Window], end: Micros) -> None:
     for p in placed:
         _draw_one(axes, p, end / 1e6 / width)
     if left_out:
-        axes.text(
-            0, count - 0.5, f"and {left_out} more that find no room here", size=LABEL, va="center", style="italic"
-        )
+        axes.text(0, count - 0.5, f"and {left_out} more, not shown", size=LABEL, va="center", style="italic")
 
 
 def _draw_one(axes: Axes, p: Place, inch: float) -> None:

@@ -62,7 +62,7 @@ KEYS = (
     Key("follower", SKY, height=0.35),
 )
 OFF_KEY = Key("off", OFF, OFF)
-CUT_KEY = Key("links disturbed", VERMILLION, line="--")
+CUT_KEY = Key("network fault", VERMILLION, line="--")
 
 
 class Stretch(NamedTuple):
@@ -110,7 +110,7 @@ def lanes_height(managers: int) -> float:
 
 @styled
 def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
-    """Managers: Raft role and term over time, a lane for each."""
+    """Managers: Raft role and term over time, one lane per manager."""
     history = read(trace)
     until = end_of(history, end)
     found = shown(history)
@@ -129,7 +129,7 @@ def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = 
     seen = {bar.role for lane in bars.values() for bar in lane}
     hit = any(w.of_links and name in w.nodes for name in bars for w in disturbed)
     keys = [k for k in KEYS if k.label in seen] + [OFF_KEY] * (None in seen) + [CUT_KEY] * hit
-    head(axes, "Managers: role, and term as a number", keys)
+    head(axes, "Managers: Raft role and term", keys)
     return axes
 
 
@@ -186,7 +186,7 @@ def _texts(s: Stretch) -> list[str]:
     if s.role is Role.LEADER:
         return [f"leader, term {number}", number]
     if s.role is Role.CANDIDATE:
-        return [f"asks for votes, terms {number}" if s.first != s.last else f"asks for votes, term {number}", number]
+        return [f"candidate, terms {number}" if s.first != s.last else f"candidate, term {number}", number]
     return [number]
 
 

@@ -71,7 +71,7 @@ SIGNS = {
     LOST: Key("loses a committed entry", YELLOW, marker="<"),
 }
 KEYS = {
-    "not told": Key("term not told", PALE),
+    "unknown": Key("term unknown", PALE),
     "not yet": Key("not applied", "white", hatch=NOT_YET),
     "applied": Key("applied", GREY),
     "snapshot": Key("snapshot", GREY, hatch=SNAPSHOT),
@@ -209,7 +209,7 @@ def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = N
     time_axis(axes, history, until, labels)
     shade(axes, windows(history, until))
     if not found.ends:
-        nothing(axes, "no entries in this run")
+        nothing(axes, "no log entries in this run")
         head(axes, TITLE)
         return axes
     short = short_names(history)
@@ -235,7 +235,7 @@ def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = N
 def _keys(found: Shown, off: bool) -> list[Key]:
     lives = [bar.life for mine in found.bars.values() for bar in mine]
     seen = {
-        "not told": any(not life.term for life in lives),
+        "unknown": any(not life.term for life in lives),
         "not yet": any(life.term and life.applied != life.start for life in lives),
         "applied": any(life.term and life.applied is not None for life in lives),
         "snapshot": any(life.snapshot for life in lives),

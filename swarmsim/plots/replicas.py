@@ -53,8 +53,8 @@ DOTTED, DASHED = (0, (1, 0.7)), (0, (3, 2))
 KEYS = (
     Key("serving", FILL, GREEN),
     Key("desired", BLACK, line=DASHED),
-    Key("running, says the store", PURPLE, line=DOTTED),
-    Key("short", "white", VERMILLION, hatch="//////"),
+    Key("RUNNING in the store", PURPLE, line=DOTTED),
+    Key("under-replicated", "white", VERMILLION, hatch="//////"),
 )
 
 
@@ -76,7 +76,7 @@ def levels(service: Service, end: Micros) -> list[Span]:
 def label(outage: Outage) -> str:
     """`4 of 6 for 16.3 s`."""
     number = f"{outage.lowest} of {outage.wanted} for {said(outage.length)}"
-    return number if outage.is_over else f"{number}, to the end"
+    return number if outage.is_over else f"{number}, until the end"
 
 
 def chosen(services: Sequence[Service], end: Micros, most: int = MAX_STRIPS) -> list[Service]:
@@ -90,14 +90,14 @@ def chosen(services: Sequence[Service], end: Micros, most: int = MAX_STRIPS) -> 
 
 
 def rest(services: Sequence[Service], shown: Sequence[Service], end: Micros) -> str:
-    """`24 other services: never short`."""
+    """`24 other services: never under-replicated`."""
     names = {s.name for s in shown}
     others = [s for s in services if s.name not in names]
     if not others:
         return ""
     short = sum(bool(outages(s, end)) for s in others)
     plural = "s" if len(others) > 1 else ""
-    so = "never short" if not short else "short at some time, too" if short == len(others) else f"{short} of them short"
+    so = f"{short} under-replicated at some time" if short else "never under-replicated"
     return f"{len(others)} other service{plural}: {so}"
 
 
@@ -113,7 +113,7 @@ def replicas_height(services: int) -> float:
 
 @styled
 def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
-    """Services: tasks that serve against how many are desired, and what the store says."""
+    """Services: serving tasks, desired tasks, and tasks that are RUNNING in the store."""
     history = read(trace)
     until = end_of(history, end)
     services = list(history.services.by_name.values())
@@ -122,7 +122,7 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     shade(axes, windows(history, until))
     shown = chosen(services, until)
     if not shown:
-        nothing(axes, "no service in this run")
+        nothing(axes, "no services in this run")
         head(axes, "Services")
         return axes
     rows(axes, [s.name for s in shown], max(text_width(str(_top(s)), SCALE) for s in shown) + 0.04)
@@ -131,7 +131,7 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     _others(axes, rest(services, shown, until), len(shown))
     lying = any(_lies(service, until) for service in shown)
     keys = [*KEYS[:2], *([KEYS[2]] if lying else []), *([KEYS[3]] if any(short) else [])]
-    head(axes, "Services: serving against desired", keys)
+    head(axes, "Services: serving and desired tasks", keys)
     return axes
 
 
@@ -242,7 +242,7 @@ def _labels(found: Sequence[Outage]) -> list[tuple[float, str]]:
     """(the moment in the middle, the words), the longest outage first; very many are summed up."""
     if len(found) > MAX_LABELS:
         longest, worst = max(o.length for o in found), min(found, key=lambda o: o.lowest)
-        text = f"short {len(found)} times, for {said(longest)} at most, lowest {worst.lowest} of {worst.wanted}"
+        text = f"under-replicated {len(found)} times: longest {said(longest)}, lowest {worst.lowest} of {worst.wanted}"
         return [((found[0].since + found[-1].until) / 2, text)]
     ranked = sorted(found, key=lambda o: -o.length)
     return [((o.since + o.until) / 2, label(o)) for o in ranked]

@@ -34,6 +34,8 @@ from .style import (
 )
 from .tasks_by_node import arranged, tasks_by_node, tasks_height
 from .time_axis import end_of, said
+from .topology import HEIGHT as TOPOLOGY_HEIGHT
+from .topology import topology
 
 #: In inches: between the panels (with their heads), below the last, at the edges.
 HEAD, FOOT, EDGE = 0.36, 0.42, 0.12
@@ -97,13 +99,14 @@ def heading(result: Run) -> Heading:
 
 @styled
 def run_figure(trace: Trace | History, heading: Heading | None = None, end: float | None = None) -> Picture:
-    """The whole run: what was done, managers, services and nodes (of a Raft group alone: logs), on one time axis."""
+    """The whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster."""
     history = read(trace)
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = end_of(history, end)
     panels = _panels(history, until)
     top = _heading_height(heading)
-    total = top + sum(HEAD + p.height for p in panels) + FOOT
+    partitioned = any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
+    total = top + sum(HEAD + p.height for p in panels) + FOOT + partitioned * (HEAD + TOPOLOGY_HEIGHT)
     figure = Picture(figsize=(WIDTH, total), dpi=100)
     figure.said = _in_words(heading, until)
     _draw_heading(figure, heading, total)
@@ -112,6 +115,9 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
         y -= HEAD + one.height
         axes = figure.add_axes((LEFT / WIDTH, y / total, 1 - (LEFT + RIGHT) / WIDTH, one.height / total))
         one.draw(history, axes, until / 1e6, labels=i == len(panels) - 1)
+    if partitioned:
+        box = (LEFT / WIDTH, 0, 1 - (LEFT + RIGHT) / WIDTH, TOPOLOGY_HEIGHT / total)
+        topology(history, figure.add_axes(box), until / 1e6)
     return figure
 
 

@@ -53,9 +53,9 @@ NEVER: Micros = 1 << 62
 KEYS = {
     Doing.RUNNING: Key("running", GREEN),
     Doing.STALE: Key("RUNNING in the store only", "white", VERMILLION, hatch="xxxxxx"),
-    Doing.STOPPING: Key("shall stop", "#A8A8A8", hatch="------"),
+    Doing.STOPPING: Key("stopping", "#A8A8A8", hatch="------"),
     Doing.STARTING: Key("starting", YELLOW, hatch="//////"),
-    Doing.WAITING: Key("no node yet", "white", hatch="||||||"),
+    Doing.WAITING: Key("unassigned", "white", hatch="||||||"),
 }
 FAILED = Key("failed", VERMILLION, marker="X")
 COMPLETED = Key("completed", "white", marker="o")
@@ -162,7 +162,7 @@ def tasks_height(count: int) -> float:
 def tasks_by_node(
     trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True
 ) -> Axes:
-    """Nodes: their tasks by state over time, and what befell each node."""
+    """Nodes: their tasks by state over time, and changes of each node's status."""
     history = read(trace)
     until = end_of(history, end)
     found = arranged(history)
@@ -197,7 +197,7 @@ def scale_of(found: Sequence[Row], end: Micros) -> int:
 def _title(peak: int) -> str:
     if not peak:
         return "Nodes: no tasks"
-    return f"Nodes: tasks by state (a full row: {peak} task{'s' if peak > 1 else ''})"
+    return f"Nodes: tasks by state (full height: {peak} task{'s' if peak > 1 else ''})"
 
 
 def _keys(found: list[Row], end: Micros) -> list[Key]:

@@ -33,7 +33,7 @@ def time_axis(axes: Axes, history: History, end: Micros, labels: bool = True) ->
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     axes.set_axisbelow(True)
     if labels:
-        since = "the hosts were on" if type(history.ready) is HostsReady else "the swarm was ready"
+        since = "the hosts started" if type(history.ready) is HostsReady else "the swarm was ready"
         axes.set_xlabel(f"{unit(seconds)} since {since}", labelpad=2)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from typing import Any
 
@@ -10,11 +9,14 @@ from ..api.values import Micros
 from ..checks.verdict import Verdict, seconds
 from ..errors import SwarmsimError
 from ..history import History
+from ..history.stages import Stage
 from ..scenario.words import did_you_mean, listed
 from ..trace import events as ev
 from ..trace.recorder import Recorded
-from .columns import wrap
-from .sentences import FIELD, sentence
+from .chain import chain
+from .columns import WIDTH, wrap
+from .partitions import explain_partitions
+from .pipeline import task_table
 
 #: Events that make a node what it is, a task, and a service.
 OF_NODES = (
@@ -40,7 +42,6 @@ OF_TASKS = (
 )
 OF_SERVICES = (ev.ServiceChanged, ev.ContainerStarted, ev.ContainerExited)
 OF_LEADERS = (ev.SwarmReady, ev.BecameLeader, ev.SteppedDown, ev.HostCrashed, ev.ManagerStopped, ev.NodeLeft)
-_OPTIONAL = re.compile(r"\[([^\[\]]*)\]")
 
 
 def causes(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros | None = None) -> list[str]:
@@ -48,13 +49,18 @@ def causes(history: History, verdicts: Iterable[Verdict], subject: str, at: Micr
     at = history.end if at is None else at
     found = _of_check(history, verdicts, subject) or _latest(history, subject, at)
     if found is None:
-        raise SwarmsimError(_unknown(history, verdicts, subject))
-    first, *before = history.trace.chain(found.seq)
-    lines = [f"{subject} at {seconds(at)}: {told(first.event)}, {seconds(first.at)}"]
+        raise SwarmsimError(_unknown(history, verdicts, subject, at))
+    first, *before = chain(history, found.seq)
+    lines = [f"{subject} at {seconds(at)}: {first.text} (at {seconds(first.at)})"]
     for one in before:
-        lines += wrap(told(one.event), 100, f"{one.at / 1e6:9.3f}  because ", " " * 19)
+        lines += wrap(one.text, WIDTH, f"{one.at / 1e6:9.3f}  because ", " " * 19)
     if not before:
-        lines.append("           nothing recorded led to this: a chain of causes begins here")
+        lines.append("           the trace records no earlier cause")
+    for text in explain_partitions(history, at):
+        lines += wrap(f"network at {seconds(at)}: {text}", WIDTH, then="  ")
+    task = history.tasks.by_id.get(getattr(found.event, "task", ""))
+    if task is not None and subject in (task.last.name, task.last.task):
+        lines += ["", *task_table(history, task, at)]
     return lines
 
 
@@ -67,7 +73,7 @@ def _latest(history: History, subject: str, at: Micros) -> Recorded | None:
         newest = max(tasks, key=lambda task: (task.created_at, task.last.generation)).last.task
         return _last(history, OF_TASKS, at, lambda e: e.task == newest)
     if subject in history.nodes.by_name:
-        return _last(history, OF_NODES, at, lambda e: e.node == subject)
+        return _of_node(history, subject, at)
     if subject in history.services.by_name:
         return _last(history, OF_SERVICES, at, lambda e: e.service == subject)
     return None
@@ -75,6 +81,13 @@ def _latest(history: History, subject: str, at: Micros) -> Recorded | None:
 
 def _last(history: History, kinds: tuple[type, ...], at: Micros, fits: Any) -> Recorded | None:
     return next((r for r in reversed(list(history.trace.of(*kinds))) if r.at <= at and fits(r.event)), None)
+
+
+def _of_node(history: History, name: str, at: Micros) -> Recorded | None:
+    """A write that changed nothing visible explains nothing, unless it is all that is known of the node."""
+    found = [r for r in history.trace.of(*OF_NODES) if r.at <= at and r.event.node == name]
+    changes = [r for r in found if r.seq not in history.actions or history.actions[r.seq].stage is not Stage.STORE]
+    return next(reversed(changes or found[:1]), None)
 
 
 def _of_leader(history: History, at: Micros) -> Recorded | None:
@@ -91,32 +104,14 @@ def _of_check(history: History, verdicts: Iterable[Verdict], subject: str) -> Re
     return history.trace[min(broken, key=lambda one: one.seq).seq] if broken else None
 
 
-def _unknown(history: History, verdicts: Iterable[Verdict], subject: str) -> str:
+def _unknown(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros) -> str:
     if any(verdict.name == subject for verdict in verdicts):
-        return f"`{subject}`: no event broke it; ask for a task, a node, a service or leader"
+        return f"`{subject}`: no event violated this check; ask about a task, a node, a service or `leader`"
     tasks = [life.last.name for life in history.tasks.by_id.values()]
     known = ["leader", *history.nodes.by_name, *history.services.by_name, *dict.fromkeys(tasks)]
+    if subject in known or subject in history.tasks.by_id:
+        return f"nothing has happened to `{subject}` by {seconds(at)}; ask about a later time"
     close = did_you_mean(subject, known)
-    return f"`{subject}` is not in this run; " + (f"did you mean `{close}`?" if close else f"there are {listed(known)}")
-
-
-def told(event: Any) -> str:
-    """An event in a few words."""
-
-    def filled(pattern: str) -> str:
-        return FIELD.sub(lambda field: _value(getattr(event, field[1]), field[2]), pattern)
-
-    def optional(part: re.Match[str]) -> str:
-        values = [getattr(event, name) for name, _ in FIELD.findall(part[1])]
-        return filled(part[1]) if all(value not in (None, "", (), 0) for value in values) else ""
-
-    kind: Any = type(event)
-    return filled(_OPTIONAL.sub(optional, sentence(kind)))
-
-
-def _value(value: Any, unit: str | None) -> str:
-    if unit == "s":
-        return seconds(value)
-    if isinstance(value, tuple):
-        return ", ".join(_value(one, None) for one in value)
-    return str(getattr(value, "name", "" if value is None else value))
+    return f"`{subject}` is not in this run; " + (
+        f"did you mean `{close}`?" if close else f"choose from {listed(known)}"
+    )

@@ -11,10 +11,9 @@ def renewed(history: History, root: int) -> list[str]:
     found: dict[str, list[str]] = {}
     for one in history.images.renewed.get(root, ()):
         if one.before and one.after:
-            what = f"{one.image} means another version now, {one.after}"
+            what = f"{one.image} now resolves to a different version, {one.after}"
         else:
-            what = f"all tasks are replaced, for their image {'had a' if one.before else 'has a'} digest"
-            what += " before" if one.before else " now"
+            what = f"all tasks are replaced because their image {'no longer' if one.before else 'now'} has a digest"
         found.setdefault(what, []).append(one.service)
     return [with_short_digests(f"{comma(services, 3)}: {what}") for what, services in found.items()]
 

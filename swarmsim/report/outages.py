@@ -50,7 +50,7 @@ def main_part(history: History, outage: Outage) -> str:
 def why_still(history: History, service: Service) -> str:
     """What its missing containers wait for at the end, by the store."""
     if not history.nodes.leader.now:
-        return "nobody leads, so nothing is replaced"
+        return "there is no leader, so no task is replaced"
     tasks = (task.last for task in history.tasks.by_id.values())
     wanted = [e for e in tasks if e.service == service.name and is_wanted(e)]
     waiting = [e for e in wanted if e.now < TaskState.RUNNING]
@@ -72,12 +72,12 @@ def why_still(history: History, service: Service) -> str:
             return "no node that it may run on is available"
     unseen = sum(e.now is TaskState.RUNNING and e.task not in history.tasks.containers for e in wanted)
     if unseen:
-        return f"{unseen} RUNNING by the store alone"
+        return f"{unseen} RUNNING in the store, but without a container"
     empty = service.wanted.now - len({e.name for e in wanted})
     if empty <= 0:
         return ""
     refused = [r.event.reason for r in history.trace.of(RestartRefused) if service_of(r.event.name) == service.name]
-    return f"{empty} not started again, by the restart policy" + (f": {refused[-1]}" if refused else "")
+    return f"{empty} not restarted because of the restart policy" + (f": {refused[-1]}" if refused else "")
 
 
 def lacks_address(history: History, tasks: Sequence[TaskChanged]) -> str:
@@ -104,7 +104,7 @@ def _failed_before(history: History, waiting: Sequence[TaskChanged]) -> str:
             continue
         if before.last.task in killed_while_starting(history, e.service):
             return "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
-        return f"the task before it was {before.last.now.name}: {with_short_digests(before.last.error)}"
+        return f"the previous task was {before.last.now.name}: {with_short_digests(before.last.error)}"
     return ""
 
 

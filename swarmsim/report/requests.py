@@ -6,6 +6,7 @@ from ..checks.verdict import seconds
 from ..history import History
 from ..history.requests import Client, Span
 from ..history.traffic import SERVED, Fate
+from ..scenario.words import count_of
 from ..trace.events import ClientStarted
 from .columns import WIDTH, Line, wrap
 
@@ -52,7 +53,7 @@ def when_lost(client: Client) -> str:
     if not spans:
         return ""
     shown = sorted(sorted(spans, key=lambda span: span.since - span.until)[:MAX_TIMES])
-    more = f" and {len(spans) - len(shown)} times more" if len(spans) > len(shown) else ""
+    more = f" and {count_of(len(spans) - len(shown), 'more time')}" if len(spans) > len(shown) else ""
     return f"lost {', '.join(_time(span) for span in shown)}{more}"
 
 

@@ -1,113 +1,191 @@
-"""What each event says, in a few words: a pattern for each class, which the browser fills in.
+"""One sentence for each event, as a pattern that both Python and the browser fill in.
 
-`{node}` is a field, `{silent:s}` a duration; a part in brackets is left out where a field in it is empty or 0. An event
-without a pattern is told by its name and its fields.
+`{node}` is a field and `{silent:s}` a duration. A part in brackets is left out if a field in it is empty or 0. An event
+without a pattern is printed as its name and its fields. The pattern of an event that a stage caused has no subject:
+the stage is put in front of it, as in "the scheduler assigns web.2 to w2".
 """
 
 from __future__ import annotations
 
 import re
+from enum import Enum
 from functools import cache
 from typing import Any, get_type_hints
 
 from ..api.values import Micros
+from ..checks.verdict import seconds
+from ..history.stages import Action, Change
 from ..trace import events as ev
 
 SENTENCES: dict[type, str] = {
-    ev.SwarmReady: "the cluster is ready; {leader} leads",
+    ev.SwarmReady: "the cluster is ready; {leader} is the leader",
     ev.HostsReady: "the hosts are on, and none is in a swarm yet: {hosts}",
-    ev.SteadyReached: "steady: all that was created runs",
-    ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s}, and never ran",
+    ev.SteadyReached: "steady: every service has converged",
+    ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s} and never ran",
     ev.RunEnded: "the run ends: {why}",
-    ev.DrawMade: "{entry}: {what} {value}, drawn from the seed",
-    ev.EntryNotFired: "{entry} does not fire: {reason}",
-    ev.StepSent: "operator: {verb} {target}[ ({detail})][, sent to {via}]",
-    ev.StepAnswered: "{verb} {target} is answered[: {error}]",
+    ev.DrawMade: "{entry}: {what} {value}, chosen at random from the seed",
+    ev.EntryNotFired: "{entry} is skipped: {reason}",
+    ev.StepSent: "the operator runs {verb} {target}[ ({detail})][ on {via}]",
+    ev.StepAnswered: "the command {verb} {target} returns[: {error}]",
     ev.ClientSaid: "the client prints: {text}",
-    ev.ClientStarted: "clients[ in {source}] begin to send requests to {service}",
+    ev.ClientStarted: "clients[ in {source}] start sending requests to {service}",
     ev.NodeLeft: "{node} leaves the swarm",
-    ev.RoleTaken: "{node} has a certificate as {role}",
-    ev.FaultStarted: "{kind} {nodes}[, tasks {tasks}][ from {peers}][: {detail}] begins[, for {duration:s}]",
-    ev.PortBlocked: "only what goes to port {port} is lost",
-    ev.FaultEnded: "{kind} {nodes} ends",
-    ev.HostCrashed: "{node} goes off ({how})",
-    ev.HostStarted: "{node} starts again",
+    ev.RoleTaken: "{node} gets a certificate for the role {role}",
+    ev.FaultStarted: "a fault starts: {kind} {nodes}[, tasks {tasks}][ from {peers}][ ({detail})][ for {duration:s}]",
+    ev.PortBlocked: "only packets to port {port} are dropped",
+    ev.FaultEnded: "the fault ends: {kind} {nodes}",
+    ev.HostCrashed: "{node} goes down ({how})",
+    ev.HostStarted: "{node} restarts",
+    ev.WriteTorn: "{node} loses power during a disk write, which is left incomplete",
+    ev.DiskWiped: "the disk of {node} is wiped ({machines})",
     ev.ProcessPanicked: "{node}'s engine panics: {why}",
-    ev.MessageDropped: "messages from {src} to {dst} are lost: {why}",
-    ev.NewClusterForced: "{node} goes on alone, as a new cluster[; {former} are no members any more]",
-    ev.ConnectionRefused: "{peer} refuses {node}: {why}",
+    ev.MessageDropped: "messages from {src} to {dst} are dropped by `{why}`",
+    ev.NewClusterForced: "{node} forces a new cluster[, without {former}]",
+    ev.ConnectionRefused: "{peer} refuses a connection from {node}: {why}",
     ev.BecameCandidate: "{node} asks for votes in term {term}",
-    ev.BecamePreCandidate: "{node} asks whether it could win an election, in term {term}",
+    ev.BecamePreCandidate: "{node} starts a pre-vote in term {term}",
     ev.BecameLeader: "{node} becomes leader in term {term}",
-    ev.BecameFollower: "{node} is a follower in term {term}[, of {leader}]",
-    ev.SteppedDown: "{node} leads no more in term {term}: {why}",
+    ev.BecameFollower: "{node} becomes a follower[ of {leader}] in term {term}",
+    ev.SteppedDown: "{node} steps down as leader of term {term}: {why}",
     ev.VoteGranted: "{node} votes for {candidate} in term {term}",
-    ev.VoteRefused: "{node} refuses {candidate} its vote in term {term}: {why}",
-    ev.EntriesAppended: "{node} has written entries from index {first} on, of terms {terms}",
-    ev.EntriesApplied: "{node} applies entries from index {first} on, of terms {terms}",
+    ev.VoteRefused: "{node} refuses to vote for {candidate} in term {term}: {why}",
+    ev.EntriesAppended: "{node} appends log entries starting at index {first} (terms {terms})",
+    ev.EntriesApplied: "{node} applies log entries starting at index {first} (terms {terms})",
     ev.SnapshotInstalled: "{node} installs a snapshot up to index {index}",
-    ev.RaftRestarted: "{node} is back with a log up to index {last_index}, in term {term}[; it voted for {voted_for}]",
+    ev.RaftRestarted: "{node} loads its Raft state: term {term}, log up to index {last_index}[, voted for {voted_for}]",
+    ev.LogRepaired: "{node} truncates a torn record from its log: {lost}",
+    ev.SnapshotBroken: "{node} cannot read its snapshot at index {index}",
     ev.MembershipChanged: "{node} applies index {index}: the members are {members}",
-    ev.LeaderUnknown: "{node} stays behind: the leader of term {term} joined without its knowledge",
-    ev.ManagerStopped: "{node}'s manager ends: {why}",
-    ev.LeadershipGained: "{node} has applied its whole log and starts the leader's work",
-    ev.LeadershipEnded: "{node} ends the leader's work",
-    ev.NodeStopped: "{node} is on and takes no part in the swarm: {why}",
-    ev.TaskChanged: "store: {name}[ on {node}] is {now}, shall be {desired}[: {message}][ ({error})]",
-    ev.ServiceChanged: "store: service {service}, {action}[, {replicas} replicas][, {image}][, update {update}]",
-    ev.NodeChanged: "store: node {node} is {state}, {availability}, {role}[: {message}]",
-    ev.ClusterChanged: "store: the cluster's settings, {action}",
-    ev.SecretsUsed: "store: that task mounts {secrets}",
-    ev.SecretsHeld: "{node} has [the secrets {secrets} ]in its memory",
-    ev.ObjectChanged: "store: {kind} {name}, {action}",
-    ev.StoreTurnedBack: "store: back to what {node} knew, index {index}",
-    ev.RequestRefused: "{node} refuses {request}: {error}",
-    ev.TaskPlaced: "{name} goes to {node}: {why}",
-    ev.TaskNotPlaced: "{name} finds no node: {explanation}[; its old task on {holder} holds what it needs]",
-    ev.NodeNotAllocated: "{node} gets no address: {explanation}",
-    ev.TaskNotAllocated: "{name} stays NEW: {explanation}",
-    ev.RestartScheduled: "{name} is replaced ({reason}), to start after {delay:s}",
-    ev.RestartRefused: "{name} is not replaced: {reason}",
-    ev.NodeRegistered: "{node} opens a session with {leader}",
-    ev.HeartbeatExpired: "no heartbeat of {node} for {silent:s}; {grace:s} are allowed",
-    ev.SessionFailed: "{node} loses its session with {manager}: {why}",
-    ev.AssignmentsSent: "{node} is sent its tasks: {tasks}[, {removed} removed]",
-    ev.TaskAccepted: "{node} accepts {name}",
-    ev.ImagePulled: "{node} has pulled {image}",
-    ev.TagFollowed: "{name} runs {image}, which the tag means on {node}",
-    ev.ContainerStarted: "the container of {name} runs on {node}",
-    ev.ContainerBoots: "{name}'s program on {node} will accept connections {takes:s} after its start",
-    ev.DataMounted: "{name} uses data that only {node} has: {sources}",
+    ev.ReadAsked: "{node} receives read request {request}",
+    ev.ReadAnswered: "{node} answers read request {request} at index {index}",
+    ev.StoreWedged: "{node}'s store has been locked for more than 30 s[; it transfers leadership to {to}]",
+    ev.LeaderUnknown: "{node} cannot catch up: the leader of term {term} is not in its member list",
+    ev.TicksDiffer: "{node} uses tick settings that differ from the cluster's",
+    ev.ManagerStopped: "{node}'s manager stops: {why}",
+    ev.LeadershipGained: "{node} has applied its whole log and starts the components that run on the leader",
+    ev.LeadershipEnded: "{node} stops the components that run on the leader",
+    ev.NodeStopped: "{node} is on but not active in the swarm: {why}",
+    ev.SecretsUsed: "the new task mounts the secrets {secrets}",
+    ev.SecretsHeld: "the secrets in {node}'s memory change[ to {secrets}]",
+    ev.StoreTurnedBack: "the store goes back to {node}'s state at index {index}",
+    ev.TagFollowed: "the image tag of {name} resolves to {image} on {node}",
+    ev.ContainerBoots: "{name} on {node} will accept connections {takes:s} after it starts",
+    ev.DataMounted: "{name} mounts data that exists only on {node}: {sources}",
     ev.ContainerHealthChanged: "the container of {name} on {node} is {health}",
-    ev.ContainerExited: "the container of {name} on {node} ends: {why}[, code {code}]",
     ev.ContainerFailing: "{name} on {node} fails its requests[: it needs {needs}, which is not serving]",
     ev.ContainerRecovered: "{name} on {node} works again[: {needs} is serving]",
     ev.OutOfMemory: "{name} on {node} is out of memory: the {scope} allows {size} bytes",
     ev.PullDenied: "the registry denies {node} the image {image}: {why}",
     ev.ProxyListsTasks: "{proxy} keeps its own list of the tasks of {service}, and refreshes it every {refresh:s}",
     ev.ConnectionsIdle: "the load balancer forgets connections that are idle for {limit:s}",
+    ev.ContainerExited: "the container of {name} on {node} exits[ with code {code}] ({why})",
     ev.PeerSuspected: "gossip: {node} suspects {peer}",
-    ev.PeerDeclaredDead: "gossip: {node} takes {peer} for dead",
-    ev.PeerRecovered: "gossip: {node} hears {peer} again",
-    ev.GossipKeysOutdated: "{node} and the others cannot read each other's gossip: it got its keys {silent:s} ago",
-    ev.GossipKeysRenewed: "{node} has the others' keys of gossip again",
-    ev.EndpointLearned: "{node} sends traffic to {name} in {network}",
-    ev.EndpointDropped: "{node} sends no more traffic to {name} in {network}",
+    ev.PeerDeclaredDead: "gossip: {node} declares {peer} dead",
+    ev.PeerRecovered: "gossip: {node} sees {peer} alive again",
+    ev.GossipKeysOutdated: "{node} and the other nodes cannot decrypt each other's gossip: its keys are {silent:s} old",
+    ev.GossipKeysRenewed: "{node} has the current gossip keys again",
+    ev.EndpointLearned: "{node} starts sending traffic to {name} on network {network}",
+    ev.EndpointDropped: "{node} stops sending traffic to {name} on network {network}",
+    # The subject of the following patterns is a stage.
+    ev.RequestRefused: "refuses {request} on {node}: {error}",
+    ev.RestartScheduled: "schedules the replacement of {name} ({reason})[, with a restart delay of {delay:s}]",
+    ev.RestartRefused: "does not replace {name}: {reason}",
+    ev.NodeNotAllocated: "cannot give {node} an address: {explanation}",
+    ev.TaskNotAllocated: "leaves {name} in state NEW: {explanation}",
+    ev.TaskPlaced: "chooses {node} for {name}: {why}",
+    ev.TaskNotPlaced: "cannot place {name}: {explanation}[; the old task on {holder} holds the resources it needs]",
+    ev.NodeRegistered: "opens a session with {node} on {leader}",
+    ev.HeartbeatExpired: "gets no heartbeat from {node} for {silent:s} (limit {grace:s})",
+    ev.AssignmentsSent: "sends {node} its assignments[, {tasks} new or changed][, {removed} removed]",
+    ev.SessionFailed: "loses the session of {node} with {manager}: {why}",
+    ev.TaskAccepted: "accepts {name} on {node}",
+    ev.ImagePulled: "finishes pulling {image} on {node}",
+    ev.ContainerStarted: "starts the container of {name} on {node}",
+}
+
+#: Writes to the store, by what they changed. The subject is the stage that wrote.
+WRITES: dict[type, dict[Change, str]] = {
+    ev.TaskChanged: {
+        Change.CREATED: "creates task {name}[ for {node}] ({now}, desired state {desired})",
+        Change.DELETED: "deletes task {name}[ on {node}] ({now})",
+        Change.STATE: "moves {name}[ on {node}] from {was} to {now}[ ({error})]",
+        Change.ASSIGNED: "assigns {name} to {node} and moves it from {was} to {now}",
+        Change.REPORTED: "records the agent's report that {name} on {node} is {now}[ ({error})]",
+        Change.DESIRED_STATE: "sets the desired state of {name}[ on {node}] to {desired}",
+        Change.OTHER: "updates {name}[ on {node}], which stays {now}[: {message}][ ({error})]",
+    },
+    ev.ServiceChanged: {
+        Change.CREATED: "creates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
+        Change.DELETED: "removes service {service}",
+        Change.SPEC: "updates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
+        Change.STATE: "sets the update status of {service} to {update}",
+        Change.ROLLED_BACK: "restores the previous spec of {service} ({update})",
+        Change.ALLOCATED: "allocates the network resources of service {service}[ ({ports})]",
+        Change.OTHER: "records service {service}[, update status {update}]",
+    },
+    ev.NodeChanged: {
+        Change.CREATED: "registers the new node {node} as {role}",
+        Change.DELETED: "removes node {node}",
+        Change.SPEC: "updates node {node} (availability {availability}, desired role {desired_role})",
+        Change.STATE: "marks {node} {state}[: {message}]",
+        Change.ROLE: "sets the role of {node} to {role}",
+        Change.CERTIFICATE: "sets the certificate status of {node} to {certificate}",
+        Change.OTHER: "records node {node} as {state}, {availability}, {role}[: {message}]",
+    },
+    ev.ObjectChanged: {
+        Change.CREATED: "creates {kind} {name}",
+        Change.DELETED: "removes {kind} {name}",
+        Change.SPEC: "updates {kind} {name}",
+        Change.ALLOCATED: "allocates {kind} {name}",
+        Change.OTHER: "records {kind} {name}",
+    },
+    ev.ClusterChanged: {
+        Change.CREATED: "creates the cluster object",
+        Change.SPEC: "updates the cluster's settings",
+        Change.OTHER: "records the cluster's settings and keys",
+    },
 }
 
 FIELD = re.compile(r"\{(\w+)(?::(\w))?\}")
+_OPTIONAL = re.compile(r"\[([^\[\]]*)\]")
 
 
 @cache
-def sentence(kind: Any) -> str:
-    """The pattern of a class of events."""
-    known = SENTENCES.get(kind)
-    return known or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
+def predicate(kind: Any, action: Action | None = None) -> str:
+    """The pattern for a class of events, without the stage."""
+    if kind in WRITES:
+        return WRITES[kind].get(action.change if action and action.change else Change.OTHER, WRITES[kind][Change.OTHER])
+    return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
+
+
+def sentence(kind: Any, action: Action | None = None) -> str:
+    """The whole pattern, with the stage as its subject if a stage acted."""
+    return f"the {action.stage} {predicate(kind, action)}" if action else predicate(kind)
 
 
 @cache
 def fields(kind: Any) -> tuple[tuple[int, bool], ...]:
-    """The places of the fields that the pattern shows, each with whether it is a number."""
+    """The positions of the fields that the browser needs, each with whether it is a number."""
     hints = get_type_hints(kind)
-    names = dict.fromkeys(name for name, _ in FIELD.findall(sentence(kind)))
+    patterns = " ".join([*WRITES[kind].values(), "{index}"]) if kind in WRITES else predicate(kind)
+    names = dict.fromkeys(name for name, _ in FIELD.findall(patterns))
     return tuple((kind._fields.index(name), hints[name] in (int, Micros, Micros | None)) for name in names)
+
+
+def describe(event: Any, action: Action | None = None) -> str:
+    """The sentence for one event."""
+
+    def optional(part: re.Match[str]) -> str:
+        values = [getattr(event, name) for name, _ in FIELD.findall(part[1])]
+        return part[1] if all(isinstance(value, Enum) or value for value in values) else ""
+
+    pattern = _OPTIONAL.sub(optional, sentence(type(event), action))
+    return FIELD.sub(lambda field: _value(getattr(event, field[1]), field[2]), pattern)
+
+
+def _value(value: Any, unit: str | None) -> str:
+    if unit == "s":
+        return seconds(value)
+    if isinstance(value, tuple):
+        return ", ".join(_value(one, None) for one in value)
+    return str(getattr(value, "name", "" if value is None else value))

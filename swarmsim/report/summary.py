@@ -42,20 +42,20 @@ def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -
     well = [name for name in others if not history.outages[name]]
     shown = sorted(short, key=lambda name: -short[name].longest)[:MAX_SHORT]
     rows = [_short_row(history, name, downtime) for name, downtime in short.items() if name in shown]
-    heads = ("service", "wanted", "lowest", "down", "degraded", "back after")
+    heads = ("service", "desired", "lowest", "down", "degraded", "recovery")
     out: list[str] = []
     if rows:
         widths = [max(len(row[i]) for row in [heads, *rows]) for i in range(len(heads))]
         out += [_aligned(heads, widths), *(line for row in rows for line in _with_parts(row, widths))]
     if len(short) > len(shown):
         low, high = (seconds(pick(short[name].longest for name in short if name not in shown)) for pick in (min, max))
-        out.append(f"and {count_of(len(short) - len(shown), 'more service')}, back after {low} to {high}")
+        out.append(f"and {count_of(len(short) - len(shown), 'more service')}, recovered after {low} to {high}")
     if len(others) > len(well):
         names = comma([name for name in others if name not in well], MAX_DATA)
         out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
     if well:
         named = f": {', '.join(well)}" if short and len(well) <= 3 else ""
-        out.append(f"{count_of(len(well), 'service')} untouched{named}")
+        out.append(f"{count_of(len(well), 'service')} unaffected{named}")
     return [Line(text) for text in [*out, *_data(history, specs or {})]]
 
 
@@ -99,7 +99,7 @@ def _short_row(history: History, name: str, downtime: Downtime) -> tuple[str, ..
     longest, worst, last = max(found, key=lambda o: o.length), min(found, key=lambda o: o.lowest), found[-1]
     consists = rounded(parts(history, longest), longest.length) if longest.is_over else []
     total = seconds(downtime.total_down + downtime.total_degraded)
-    times = f"{len(found)} outages, {total} in all" if len(found) > 1 else ""
+    times = f"{len(found)} outages, {total} in total" if len(found) > 1 else ""
     why = "" if last.is_over else why_still(history, history.services.by_name[name])
     still = "at the end: " * longest.is_over + why if why else ""
     return (
@@ -145,7 +145,7 @@ def docker(history: History) -> list[Line]:
     out = ["$ docker node ls"]
     said = tables.refusal(history)
     if said:
-        out += [*wrap(said, WIDTH), "the store as it was last written:"]
+        out += [*wrap(said, WIDTH), "last state in the store:"]
     out += _node_table(history)
     rows, left = 0, []
     for service in _most_disturbed(history):
@@ -156,7 +156,7 @@ def docker(history: History) -> list[Line]:
             rows += len(table)
             out += ["", f"$ docker service ps {service.name}", *table]
     if left:
-        out += ["", f"and {count_of(len(left), 'more service')} with news of tasks: {comma(left, 8)}"]
+        out += ["", f"and {count_of(len(left), 'more service')} with task changes: {comma(left, 8)}"]
     return [Line(text) for text in out]
 
 
@@ -217,4 +217,6 @@ def _is_untrue(e: TaskChanged, history: History) -> bool:
 def _untrue(history: History, shown: list[Task]) -> list[str]:
     """Tasks that run by the store alone: what docker cannot know."""
     names = [f"{life.last.name} on {life.last.node}" for life in shown if _is_untrue(life.last, history)]
-    return wrap(f"in truth no container runs of {comma(names, 4)}", WIDTH, then="  ") if names else []
+    return (
+        wrap(f"listed as Running, but the container has exited: {comma(names, 4)}", WIDTH, then="  ") if names else []
+    )

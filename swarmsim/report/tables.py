@@ -19,7 +19,7 @@ from ..history import History
 from ..history.nodes import Node, Role
 from ..history.services import Service
 from ..history.tasks import Task
-from ..trace.events import FaultEnded, FaultStarted, NodeChanged, TaskChanged
+from ..trace.events import NodeChanged, TaskChanged
 from ..trace.recorder import Trace
 
 Row = tuple[str, ...]
@@ -109,21 +109,16 @@ def manager_status(history: History, name: str) -> str:
     if name == leader:
         return "Leader"
     node = history.nodes.by_name[name]
-    if not node.on.now or node.role.now is Role.NONE or cut_off(history, name, leader):
+    if not node.on.now or node.role.now is Role.NONE or cut_off(history, leader, name):
         return "Unreachable"
     return "Reachable"
 
 
-def cut_off(history: History, a: str, b: str) -> bool:
-    """Does a partition that has lasted longer than a stream is kept lie between the two?"""
-    walls: dict[str, tuple[Micros, FaultStarted]] = {}
-    for recorded in history.trace.of(FaultStarted, FaultEnded):
-        if type(recorded.event) is FaultStarted and recorded.event.kind == "partition":
-            walls[recorded.event.entry] = (recorded.at, recorded.event)
-        else:
-            walls.pop(recorded.event.entry, None)
-    lasting = [wall for at, wall in walls.values() if history.end - at >= STALL]
-    return any((x in wall.nodes and y in wall.peers) for wall in lasting for x, y in ((a, b), (b, a)))
+def cut_off(history: History, leader: str, member: str) -> bool:
+    """Have partitions blocked the leader's connection to the member for longer than a stream is kept?"""
+    reachability, since = history.reachability, history.end - STALL
+    times = [since, *(at for at in reachability.blocks.times if at > since)]
+    return since >= 0 and all(reachability.is_blocked(leader, member, at) for at in times)
 
 
 def service_rows(history: History) -> list[Row]:

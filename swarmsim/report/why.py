@@ -18,7 +18,7 @@ def why(trace: Trace, task: str) -> str:
     """`task`: a name, an id or the beginning of an id."""
     said = [_told(r) for r in trace.of(TaskPlaced, TaskNotPlaced) if r.event.name == task]
     said = said or [_told(r) for r in trace.of(TaskPlaced, TaskNotPlaced) if r.event.task.startswith(task)]
-    return "\n".join(said) if said else f"the scheduler has decided nothing about {task}"
+    return "\n".join(said) if said else f"the scheduler has made no decision about {task}"
 
 
 def full_name(history: History, stack: str, name: str) -> str:
@@ -34,18 +34,18 @@ def _told(recorded: Recorded) -> str:
         lines = [f"{at}  {event.name} → {event.node}: {event.why}"]
         lines += [_standing(standing, i, event.tied) for i, standing in enumerate(event.ranks)]
     else:
-        lines = [f"{at}  {event.name} not placed: {event.explanation}"]
+        lines = [f"{at}  {event.name} cannot be placed: {event.explanation}"]
     lines += [_refused(*refusal) for refusal in event.refusals]
     return "\n          ".join(lines)
 
 
 def _standing(standing: Standing, place: int, tied: int) -> str:
     failures, of_service, tasks, nodes = standing
-    text = f"{count_of(nodes, 'node')} with {count_of(of_service, 'task')} of the service, {tasks} in all"
-    text += f", {count_of(failures, 'failure')} lately" if failures else ""
-    return text + (f"; one of {tied} that tied" if place == 0 and tied > 1 else "")
+    text = f"{count_of(nodes, 'node')} with {count_of(of_service, 'task')} of the service, {tasks} in total"
+    text += f", {count_of(failures, 'recent failure')}" if failures else ""
+    return text + (f"; {tied} nodes tied" if place == 0 and tied > 1 else "")
 
 
 def _refused(name: str, count: int, nodes: tuple[str, ...]) -> str:
     more = f" and {count - len(nodes)} more" if count > len(nodes) else ""
-    return f"`{name}` refused {', '.join(nodes)}{more}"
+    return f"the `{name}` filter rejected {', '.join(nodes)}{more}"

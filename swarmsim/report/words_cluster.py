@@ -60,13 +60,13 @@ def _nodes(group: Group[Any]) -> str:
 def down(group: Group[NodeDown], history: History) -> list[str]:
     beats = [b.event for n in group.notes if (b := _cause(history, n.seq, HeartbeatExpired)) is not None]
     if not beats:
-        return [f"{_nodes(group)} DOWN: {group.first.event.message}{spread(group)}"]
+        return [f"{_nodes(group)} marked DOWN: {group.first.event.message}{spread(group)}"]
     silent = between([b.silent for b in beats])
     period = history.heartbeat.at(group.at - beats[0].silent)  # as the node heard it with its last heartbeat
     new = _is_new(period, beats)
     low, high = _limit(period, beats)
-    since = f"not heard of by {history.nodes.leader.at(group.at) or 'the leader'}" if new else "no heartbeat"
-    text = f"{_nodes(group)} DOWN: {since} for {silent} (limit {exact(low)} to {exact(high)})"
+    since = f"no contact with {history.nodes.leader.at(group.at) or 'the leader'}" if new else "no heartbeat"
+    text = f"{_nodes(group)} marked DOWN: {since} for {silent} (limit {exact(low)} to {exact(high)})"
     return [text + spread(group)]
 
 
@@ -90,9 +90,9 @@ def _cause(history: History, seq: int, kind: type) -> Any:
 
 def unknown(group: Group[NodeUnknown], history: History) -> list[str]:
     leader = history.nodes.leader.at(group.last)
-    until = f" until it hears from {'it' if len(group.notes) == 1 else 'them'}"
+    until = f" until {'it registers' if len(group.notes) == 1 else 'they register'}"
     nodes = _all_or_names(group, history)
-    return [f"{nodes} UNKNOWN to {leader}{until}" if leader else f"{nodes} UNKNOWN"]
+    return [f"{leader} marks {nodes} UNKNOWN{until}" if leader else f"{nodes} marked UNKNOWN"]
 
 
 def _all_or_names(group: Group[Any], history: History) -> str:
@@ -111,7 +111,7 @@ def ready_again(group: Group[NodeReady], history: History) -> list[str]:
     what = f"old {comma(names)}" if len(names) <= 4 else f"{len(names)} old tasks"
     owner = "its" if len(group.notes) == 1 else "their"
     become = "become" if len(names) > 1 else "becomes"
-    return [f"{text}; {owner} {what} {become} {states} at {old[-1][2] / 1e6:.1f}"]
+    return [f"{text}; {owner} {what} {become} {states} at {old[-1][2] / 1e6:.1f} s"]
 
 
 def _old_tasks(group: Group[NodeReady], history: History) -> list[tuple[str, str, Micros]]:
@@ -131,7 +131,7 @@ def _old_tasks(group: Group[NodeReady], history: History) -> list[tuple[str, str
 def removed(group: Group[NodeRemoved], history: History) -> list[str]:
     now = {note.what.node: history.nodes.by_name[note.what.node].event for note in group.notes}
     if all((new := now[note.what.node]) is not None and new.id != note.what.event.id for note in group.notes):
-        return [f"the old {both(list(now), 4)} removed from the swarm; what joined anew by that name stays"]
+        return [f"the old {both(list(now), 4)} removed from the swarm; the node that rejoined under that name stays"]
     return [f"{_nodes(group)} removed from the swarm"]
 
 
@@ -158,7 +158,7 @@ def elected(group: Group[BecameLeader], history: History) -> list[str]:
         if r.event.term == e.term and r.event.candidate == e.node and r.at <= group.last
     ]
     if not voters:
-        return [f"{e.node} leads in term {e.term}, elected by nobody{_gap(group, history)}"]
+        return [f"{e.node} becomes leader in term {e.term} without any votes{_gap(group, history)}"]
     return [f"{e.node} elected in term {e.term} by {both(sorted(voters), 5)}{_gap(group, history)}"]
 
 
@@ -171,14 +171,14 @@ def _gap(group: Group[BecameLeader], history: History) -> str:
         return f", {seconds(at - lost)} without a leader"
     leading = [m.name for m in history.nodes.managers() if m.on.at(at) and m.role.at(at) is Role.LEADER]
     others = [name for name in leading if name != group.notes[-1].what.node]
-    return f"; {both(others)} still believes that it leads" if others else ""
+    return f"; {both(others)} still {'acts' if len(others) == 1 else 'act'} as leader" if others else ""
 
 
 def candidate(group: Group[BecameCandidate], history: History) -> list[str]:
     terms = sorted({note.what.term for note in group.notes})
     said = f"term {terms[0]}" if len(terms) == 1 else f"terms {terms[0]} to {terms[-1]}"
     s = "s" if len({note.what.node for note in group.notes}) == 1 else ""
-    text = f"{_nodes(group)} ask{s} for votes in {said} and get{s} no majority{spread(group)}"
+    text = f"{_nodes(group)} ask{s} for votes in {said} but get{s} no majority{spread(group)}"
     return [text, *_refusals(group, history)]
 
 
@@ -202,9 +202,9 @@ def stepped_down(group: Group[SteppedDown], history: History) -> list[str]:
     none = "; no leader" if not history.nodes.leader.at(group.last) else ""
     if len(group.notes) > 1:
         reasons = both(sorted({note.what.why for note in group.notes}))
-        return [f"{_nodes(group)} stopped leading {times(len(group.notes))}: {reasons}{spread(group)}{none}"]
+        return [f"{_nodes(group)} stepped down {times(len(group.notes))}: {reasons}{spread(group)}{none}"]
     gone = gone_members(history.trace, group.notes[-1].seq) if none else ""
-    return [f"{e.node} leads no more: {e.why}{none}", *([gone] if gone else [])]
+    return [f"{e.node} steps down: {e.why}{none}", *([gone] if gone else [])]
 
 
 def leaderless(group: Group[Leaderless], history: History) -> list[str]:
@@ -216,9 +216,9 @@ def overwritten(group: Group[Overwritten], history: History) -> list[str]:
     e = group.first
     alone = len(group.notes) == 1
     now = f"index {e.first + len(e.terms) - 1} of term {e.terms[-1]}"
-    whose, ended, end = ("its log", "it", "ends") if alone else ("their logs", "they", "end")
-    text = f"{_nodes(group)} overwrite{'s' * alone} {whose} from index {e.first} on"
-    return [f"{text}: {ended} ended at index {e.before}, and {end} with {now} instead"]
+    whose = "its log" if alone else "their logs"
+    text = f"{_nodes(group)} overwrite{'s' * alone} {whose} from index {e.first}"
+    return [f"{text}: the last entry was index {e.before} and is now {now}"]
 
 
 def committed(group: Group[Committed], history: History) -> list[str]:
@@ -231,7 +231,7 @@ def members(group: Group[MembershipChanged], history: History) -> list[str]:
     e = group.first
     now = f"the members are {', '.join(sorted(e.members, key=natural))}"
     if e.outgoing:
-        now += f", and jointly with them {', '.join(sorted(e.outgoing, key=natural))}, whom they replace"
+        now += f", in joint consensus with the old members {', '.join(sorted(e.outgoing, key=natural))}"
     apply = "applies" if len({note.what.node for note in group.notes}) == 1 else "apply"
     return [f"{_nodes(group)} {apply} index {e.index}: {now}{spread(group)}"]
 
@@ -241,7 +241,7 @@ def members(group: Group[MembershipChanged], history: History) -> list[str]:
 
 def wedged(group: Group[StoreWedged], history: History) -> list[str]:
     e = group.first
-    to = f"hands over to {e.to}" if e.to else "would hand over, and no other manager is active"
+    to = f"transfers leadership to {e.to}" if e.to else "cannot transfer leadership because no other manager is active"
     return [f"{e.node}'s store was locked by one transaction for more than 30 s: {e.node} {to}"]
 
 
@@ -249,8 +249,8 @@ def leader_unknown(group: Group[LeaderUnknown], history: History) -> list[str]:
     """What it waits for, too: nothing else helps."""
     node = group.first.node
     return [
-        f"{node} stays behind: the leader joined while {node} heard of nothing",
-        f"until a manager leads that {node} knows, or {node} leaves and joins anew",
+        f"{node} cannot catch up: the leader joined while {node} was out of contact",
+        f"this lasts until a manager that {node} knows becomes leader, or {node} leaves and rejoins",
     ]
 
 
@@ -258,11 +258,11 @@ def panicked(group: Group[ProcessPanicked], history: History) -> list[str]:
     """The reason stands on a line of its own: it is long, and the words that people search for."""
     e = group.first
     again = len(group.notes) - 1
-    lines = [f"{e.node}'s engine dies of a panic", f"panic: {e.why}"]
+    lines = [f"{e.node}'s engine panics", f"panic: {e.why}"]
     if again:
-        lines.append(f"started again {times(again)} until {seconds(group.last)}, to end like that")
+        lines.append(f"restarted {times(again)} until {seconds(group.last)}, with the same error")
     if not group.notes[-1].what.again:
-        lines.append("that was once too often for systemd: it stays off")
+        lines.append("systemd's restart limit is reached: the engine stays off")
     return lines
 
 
@@ -270,19 +270,19 @@ def manager_stopped(group: Group[ManagerStopped], history: History) -> list[str]
     """What it says at the first time, and how often it was started again to say it again."""
     e = group.first
     again = len(group.notes) - 1
-    text = f"{e.node}'s manager ends: {e.why.removeprefix('manager stopped: ')}"
-    return [text] + ([f"started again {times(again)} until {seconds(group.last)}, to end like that"] if again else [])
+    text = f"{e.node}'s manager stops: {e.why.removeprefix('manager stopped: ')}"
+    return [text] + ([f"restarted {times(again)} until {seconds(group.last)}, with the same error"] if again else [])
 
 
 def node_stopped(group: Group[NodeStopped], history: History) -> list[str]:
     nodes = list(dict.fromkeys(n.what.node for n in group.notes))
-    return [f"{both(nodes, 4)} {'takes' if len(nodes) == 1 else 'take'} no part in the swarm: {group.first.why}"]
+    return [f"{both(nodes, 4)} {'is' if len(nodes) == 1 else 'are'} not active in the swarm: {group.first.why}"]
 
 
 def forced(group: Group[NewClusterForced], history: History) -> list[str]:
     e = group.first
-    without = f"; {both(sorted(e.former, key=natural))} must join it anew" if e.former else ""
-    return [f"{e.node} goes on alone, as a new cluster with all that it knew{without}"]
+    without = f"; {both(sorted(e.former, key=natural))} must rejoin" if e.former else ""
+    return [f"{e.node} forces a new cluster from its own copy of the state{without}"]
 
 
 def refused(group: Group[ConnectionRefused], history: History) -> list[str]:
@@ -300,7 +300,7 @@ def keys_outdated(group: Group[GossipKeysOutdated], history: History) -> list[st
     age = exact(round(group.first.silent, -6))
     return [
         f"{_nodes(group)} cut off from gossip: no new keys for {age}",
-        "no load balancer knows the tasks of the other side any more",
+        "load balancers no longer know the tasks on the other side",
     ]
 
 
@@ -309,13 +309,13 @@ def keys_renewed(group: Group[GossipKeysRenewed], history: History) -> list[str]
 
 
 def log_repaired(group: Group[LogRepaired], history: History) -> list[str]:
-    return [f"{n.what.node} cuts a torn record off its log: {n.what.lost}" for n in group.notes]
+    return [f"{n.what.node} truncates a torn record from its log: {n.what.lost}" for n in group.notes]
 
 
 def snapshot_broken(group: Group[SnapshotBroken], history: History) -> list[str]:
-    return [f"{n.what.node} cannot read its snapshot of index {n.what.index}, and puts it aside" for n in group.notes]
+    return [f"{n.what.node} cannot read its snapshot at index {n.what.index} and skips it" for n in group.notes]
 
 
 def ticks_differ(group: Group[TicksDiffer], history: History) -> list[str]:
     nodes = both(sorted({n.what.node for n in group.notes}, key=natural))
-    return [f"{nodes} {'keeps' if ' ' not in nodes else 'keep'} to other ticks than the cluster object says"]
+    return [f"{nodes} {'uses' if ' ' not in nodes else 'use'} tick settings that differ from the cluster's"]

@@ -33,6 +33,7 @@ from .collect import FIRST, LATE
 from .images import renewed
 from .lines import Group
 from .notes import Below, FaultNote, LateAnswer, NotFired, StepNote
+from .partitions import explain_partitions
 from .phrases import bare, between, both, called, comma, exact, with_short_digests
 from .requests import asked as requested
 from .words_services import NOTICED, attached, level_said
@@ -43,14 +44,14 @@ from .words_services import NOTICED, attached, level_said
 def ready(group: Group[SwarmReady], history: History) -> list[str]:
     e = group.first
     if history.only_raft:
-        return [f"{e.leader} leads; the members are {', '.join(e.managers)}"]
+        return [f"{e.leader} is the leader; the members are {', '.join(e.managers)}"]
     nodes = len(e.managers) + len(e.workers)
     all_ = "its only node is READY" if nodes == 1 else f"all {nodes} nodes are READY"
-    return [f"swarm ready: {e.leader} leads, {all_}" + _idle(history)]
+    return [f"swarm ready: {e.leader} is the leader, {all_}" + _idle(history)]
 
 
 def hosts_ready(group: Group[HostsReady], history: History) -> list[str]:
-    return [f"{count_of(len(group.first.hosts), 'host')}, and no swarm yet"]
+    return [f"{count_of(len(group.first.hosts), 'host')} running, no swarm yet"]
 
 
 def _idle(history: History) -> str:
@@ -67,12 +68,12 @@ def steady(group: Group[SteadyReached], history: History) -> list[str]:
     kept = [s for s in history.services.by_name.values() if s.at(group.at).wanted]
     services = [s for s in kept if s.event is not None and not s.event.ends_alone]
     if not kept:
-        return ["steady: nothing is to run yet"]
+        return ["steady: no tasks are desired yet"]
     if not services:
-        return [f"steady: the containers of {both([s.name for s in kept])} exit by themselves, nothing is owed"]
+        return [f"steady: the containers of {both([s.name for s in kept])} are expected to exit on their own"]
     if len(services) > 3:
         running = sum(s.running.at(group.at) for s in services)
-        return [f"steady: {len(services)} services, {running} containers run"]
+        return [f"steady: {len(services)} services, {running} containers running"]
     return [f"steady: {', '.join(level_said(s.name, s.at(group.at)) for s in services)}" if services else "steady"]
 
 
@@ -84,10 +85,10 @@ def end(group: Group[RunEnded], history: History) -> list[str]:
     why = group.first.why
     said = ["end" if why == "duration" else f"end: {why}"]
     if history.entries.steady_at is None:
-        said.append("`steady` never came")
+        said.append("`steady` was never reached")
     idle = _came_back_empty(history)
     if idle:
-        said.append(f"nothing was moved back to {both(idle)}")
+        said.append(f"no tasks were moved back to {both(idle)}")
     return ["; ".join(said)]
 
 
@@ -104,7 +105,7 @@ def _came_back_empty(history: History) -> list[str]:
 def broken(group: Group[Broken], history: History) -> list[str]:
     """A property that must never be broken is: what a check saw there (the verdicts have it all)."""
     first, more = group.first, len(group.notes) - 1
-    again = f"; {more} more of this below" if more else ""
+    again = f"; {more} more listed below" if more else ""
     return [f"{first.property}: {first.text}{again}"]
 
 
@@ -143,7 +144,7 @@ def _pace(e: StepSent, at: Micros, history: History) -> list[str]:
 #: What Docker's client says before the names of things, one line for each.
 _SAID = ("Creating", "Updating", "Removing")
 #: What it says of an image at greater length.
-NO_DIGEST = "no digest, so each node asks the registry by itself and may run another version:"
+NO_DIGEST = "no digest, so each node resolves the tag itself and may run a different version:"
 
 
 def _printed(e: StepSent, history: History) -> list[str]:
@@ -168,14 +169,14 @@ def _printed(e: StepSent, history: History) -> list[str]:
 
 
 def _answered(e: StepSent, at: Micros, answer: Recorded | None) -> str:
-    who = e.via or "nobody"
+    who = e.via or "the client"
     if answer is None:
-        return f"{who} does not answer before the end"
+        return f"{who} does not answer before the run ends"
     took = answer.at - at
     if took > LATE:
-        return f"{who} is asked"
+        return f"waiting for {who}"
     refused = answer.event.error
-    when = f"in {seconds(took)}" if took else "at once"
+    when = f"in {seconds(took)}" if took else "immediately"
     return f"{who} refuses {when}: {bare(refused)}" if refused else f"{who} answers {when}"
 
 
@@ -194,7 +195,7 @@ def _created(group: Group[StepNote]) -> list[str]:
 
 def client(group: Group[ClientStarted], history: History) -> list[str]:
     e = group.first
-    whom = "" if e.source or len(e.nodes) == len(history.nodes.by_name) else f" of {comma(e.nodes, 6)}"
+    whom = "" if e.source or len(e.nodes) == len(history.nodes.by_name) else f" via {comma(e.nodes, 6)}"
     lasts = "" if e.until is None else f" for {exact(e.until - group.at)}"
     return [f"requests: {requested(e)}{whom}{lasts}"]
 
@@ -203,7 +204,7 @@ def late_answer(group: Group[LateAnswer], history: History) -> list[str]:
     answer, sent = group.first
     took = seconds(group.at - sent.at)
     what = f"{sent.event.verb} {aimed(sent.event.target)}"
-    verb = f"is refused after {took}: {bare(answer.error)}" if answer.error else f"is done, answered after {took}"
+    verb = f"is refused after {took}: {bare(answer.error)}" if answer.error else f"succeeds after {took}"
     return [f"{what} {verb}"]
 
 
@@ -211,18 +212,32 @@ def fault(group: Group[FaultNote], history: History) -> list[str]:
     e, draws = group.first
     text = f"{e.kind} {whom(e, history)}{_how_long(e)}{f': {e.detail}' if e.detail else ''}{called(e.entry, e.kind)}"
     if e.off and group.at and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
-        text += "; off already"
+        text += "; already off"
     below = _drawn(draws)
     if not history.only_raft and (history.entries.steady_at is None or group.at < history.entries.steady_at):
         below.append(_before_steady(group, history))
-    return [text + attached(group, history), *below, *_cannot_know(group, history)]
+    network = _network(e, group.notes[0].seq, history)
+    return [text + attached(group, history), *network, *below, *_cannot_know(group, history)]
+
+
+def _network(e: FaultStarted | FaultEnded, seq: int, history: History) -> list[str]:
+    """The effect of the active partitions, if this fault starts or ends one, or stops or starts a manager during one.
+
+    Of several partitions that start together, the last one gets the explanation.
+    """
+    reachability, recorded = history.reachability, history.trace[seq]
+    at = recorded.at
+    starts = [block.seq for block in reachability.blocks.at(at)][-1:] == [seq]
+    ends = type(e) is FaultEnded and any(block.seq == recorded.cause for block in reachability.blocks.at(at - 1))
+    managers = e.off and any(name in reachability.membership.at(at).members for name in e.nodes)
+    return explain_partitions(history, at) if starts or ends or managers else []
 
 
 def _before_steady(group: Group[FaultNote], history: History) -> str:
     """What does not run yet when a fault hits too early."""
     levels = [(s.name, s.at(group.at - 1)) for s in history.services.by_name.values() if not s.is_job]
     said = [level_said(name, level) for name, level in levels if level.serving < level.wanted]
-    return "before `steady`" + (f": {comma(said, 3)} so far" if said else "")
+    return "starts before `steady`" + (f": only {comma(said, 3)} so far" if said else "")
 
 
 def whom(e: FaultStarted, history: History) -> str:
@@ -236,13 +251,13 @@ def whom(e: FaultStarted, history: History) -> str:
 def _how_long(e: FaultStarted) -> str:
     if e.at_once:
         return ""
-    return f" for {exact(e.duration)}" if e.duration is not None else " to the end"
+    return f" for {exact(e.duration)}" if e.duration is not None else " until the end"
 
 
 def _drawn(draws: Sequence[DrawMade]) -> list[str]:
     if not draws:
         return []
-    return [f"drawn from the seed: {', '.join(f'{d.what} {d.value}' for d in draws)}"]
+    return [f"chosen at random: {', '.join(f'{d.what} {d.value}' for d in draws)}"]
 
 
 def _cannot_know(group: Group[FaultNote], history: History) -> list[str]:
@@ -256,7 +271,7 @@ def _cannot_know(group: Group[FaultNote], history: History) -> list[str]:
         if service.stored.at(later):
             text = f"{service.listed.at(later)}/{service.at(later).wanted}"
             lies.append(text if len({note.what.service for note in drops}) == 1 else f"{name} {text}")
-    return [f"managers cannot know yet: docker service ls says {comma(lies, 3)}"] if lies else []
+    return [f"not detected yet: docker service ls shows {comma(lies, 3)}"] if lies else []
 
 
 def _still_said(history: History, seq: int, at: Micros) -> bool:
@@ -270,35 +285,36 @@ def _still_said(history: History, seq: int, at: Micros) -> bool:
 def fault_end(group: Group[FaultEnded], history: History) -> list[str]:
     e = group.first
     name = e.entry if e.entry.startswith(e.kind) else f"{e.kind} ({e.entry})"
+    network = _network(e, group.notes[0].seq, history)
     if not e.off:
-        return [f"{name} ends: {both(e.nodes)} {_reaches(e)}" + attached(group, history)]
+        effect = "" if network else f": {both(e.nodes)} {_reaches(e)}"
+        return [f"{name} ends{effect}" + attached(group, history), *(f"still partitioned: {text}" for text in network)]
     on = [n for n in e.nodes if history.nodes.by_name[n].on.at(group.at)]
     off = [n for n in e.nodes if n not in on]
-    said = [f"{both(on)} {'starts' if len(on) == 1 else 'start'}"] if on else []
+    said = [f"{both(on)} {'restarts' if len(on) == 1 else 'restart'}"] if on else []
     if off:
-        said.append(f"{both(off)} stays off: another crash holds it")
-    return [f"{name} ends: {', '.join(said)}"]
+        said.append(f"{both(off)} {'stays' if len(off) == 1 else 'stay'} off because of another fault")
+    return [f"{name} ends: {', '.join(said)}", *network]
 
 
 def _reaches(e: FaultEnded) -> str:
     if e.kind == "partition":
-        return "and the others hear each other again"
+        return f"{'is' if len(e.nodes) == 1 else 'are'} reconnected"
     if e.kind == "disk":
         return "can write again"
     if e.kind == "registry":
         return "can pull images again"
     if e.kind == "ca":
-        return f"{'gets' if len(e.nodes) == 1 else 'get'} certificates signed outside again"
+        return "can use the external CA again"
     if e.kind == "clock":
-        return f"{'has' if len(e.nodes) == 1 else 'have'} the right time again"
+        return f"{'has' if len(e.nodes) == 1 else 'have'} the correct time again"
     if e.kind == "eavesdrop":
-        return "can talk unheard again"
+        return f"{'is' if len(e.nodes) == 1 else 'are'} no longer eavesdropped on"
     if e.kind == "freeze":
-        return "goes on" if len(e.nodes) == 1 else "go on"
-    what = {"slow": "as fast as before", "duplicate": "without duplicates again", "reorder": "without reordering again"}
-    return f"{'is' if len(e.nodes) == 1 else 'are'} {what.get(e.kind, f'without {e.kind} again')}"
+        return "resumes" if len(e.nodes) == 1 else "resume"
+    return f"{'is' if len(e.nodes) == 1 else 'are'} back to normal{' speed' if e.kind == 'slow' else ''}"
 
 
 def not_fired(group: Group[NotFired], history: History) -> list[str]:
     e, draws = group.first
-    return [f"`{e.entry}` does not fire: {e.reason}", *_drawn(draws)]
+    return [f"`{e.entry}` is skipped: {e.reason}", *_drawn(draws)]

@@ -54,7 +54,7 @@ def above(group: Group[Above], history: History) -> list[str]:
     extra = _unwanted(history, name, group.last)
     text = level_said(name, level)
     if not extra:
-        return [f"{text}: more than are wanted"]
+        return [f"{text}: more tasks than desired"]
     where = both([node for _, node in extra])
     run = "run" if len(extra) > 1 else "runs"
     return [f"{text}: the old {comma([task for task, _ in extra])} still {run} on {where}"]
@@ -82,10 +82,10 @@ def settled(group: Group[Settled], history: History) -> list[str]:
         service = history.services.by_name[name]
         level = service.at(max(n.at for n in group.notes if n.what.service == name))
         gone = service.removed and not level.wanted
-        said.append(f"{name}: all its containers are gone" if gone else level_said(name, level))
+        said.append(f"{name}: all its containers have stopped" if gone else level_said(name, level))
     where = list(dict.fromkeys(s.gone for s in found))
     if where != [""]:
-        return [f"{comma(said, 3)}: nothing is wanted on {both(where)} any more", *_stale(group, history)]
+        return [f"{comma(said, 3)}: no task is desired on {both(where)} any longer", *_stale(group, history)]
     entry = after(history, group.root)
     took = between([note.at - (history.trace[group.root].at if entry else note.what.since) for note in group.notes])
     text = f"{comma(said, 3)}, {took} after {entry}" if entry else f"{comma(said, 3)} again, after {took}"
@@ -114,7 +114,7 @@ def _stale(group: Group[Settled], history: History) -> list[str]:
         return []
     until = _until_back(stale, history.end)
     if len(said) == 1:
-        return [f"docker service ls says {said[0].split()[-1]} {until}: {len(stale)} stale"]
+        return [f"docker service ls shows {said[0].split()[-1]} {until} ({len(stale)} stale)"]
     return [f"docker service ls counts {len(stale)} stale tasks {until}: {comma(said, 3)}"]
 
 
@@ -126,7 +126,7 @@ def _is_stale(e: TaskChanged | None, service: str) -> bool:
 def _until_back(stale: list[Task], end: Micros) -> str:
     """Their nodes report that they are over, once they are back; or never in this run."""
     if any(_is_stale(life.at(end), life.last.service) for life in stale):
-        return "to the end"
+        return "until the end"
     nodes = sorted({life.last.node for life in stale}, key=natural)
     return f"until {both(nodes)} {'is' if len(nodes) == 1 else 'are'} back"
 
@@ -135,7 +135,7 @@ def exits(group: Group[ContainerExited], history: History) -> list[str]:
     codes = both([str(note.what.code) for note in group.notes])
     times = f", {len(group.notes)} times" if len(group.notes) > len({n.what.name for n in group.notes}) else ""
     verb = "exits" if len({n.what.name for n in group.notes}) == 1 else "exit"
-    return [f"{names_of(group)} {verb} with {codes}{times}{attached(group, history)}{spread(group)}"]
+    return [f"{names_of(group)} {verb} with code {codes}{times}{attached(group, history)}{spread(group)}"]
 
 
 def completed(group: Group[TaskCompleted], history: History) -> list[str]:

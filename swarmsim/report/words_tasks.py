@@ -29,7 +29,7 @@ def replaced(group: Group[RestartScheduled], history: History) -> list[str]:
     restarts = [note.what for note in group.notes]
     delay = restarts[0].delay
     old = "the old one has" if len(restarts) == 1 else "the old ones have"
-    when = f"after restart delay {exact(delay)}" if delay else f"when {old} stopped"
+    when = f"after a {exact(delay)} restart delay" if delay else f"once {old} stopped"
     ends = {_ended(r, history, note.at) for r, note in zip(restarts, group.notes, strict=True)}
     how = ends.pop() if len(ends) == 1 else ""
     names = dict.fromkeys(r.name for r in restarts)
@@ -76,7 +76,7 @@ def _counted(placed: list[TaskPlaced], history: History) -> str:
 def _reason(placed: list[TaskPlaced]) -> str:
     """Why there: the scheduler's words, the service named; what refused the others, where that decided."""
     services = {service_of(p.name) for p in placed}
-    least = f"least {services.pop()} tasks" if len(services) == 1 else "least tasks of its service"
+    least = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
     whys = list(dict.fromkeys(_LEAST.sub(least, p.why) for p in placed))
     ties = sorted({p.tied for p in placed if p.tied > 1})
     if ties:
@@ -93,8 +93,8 @@ _LEAST = re.compile("fewest tasks of the service, then fewest tasks|the next nod
 
 def not_placed(group: Group[TaskNotPlaced], history: History) -> list[str]:
     e = group.first
-    said = [f"`{what}` refused {_refused_nodes(count, nodes)}" for what, count, nodes in e.refusals]
-    text = f"{names_of(group)} not placed: {group.key}{spread(group)}"
+    said = [f"`{what}` rejected {_refused_nodes(count, nodes)}" for what, count, nodes in e.refusals]
+    text = f"{names_of(group)} cannot be placed: {group.key}{spread(group)}"
     held = list(dict.fromkeys(note.what.held for note in group.notes if note.what.holder))
     return [text, *([f"filters: {'; '.join(said)}"] if len(said) > 1 else []), *held[:3]]
 

@@ -8,9 +8,10 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from ..api.values import Micros
+from ..api.values import Micros, parse_duration
 from ..cluster import Cluster
 from ..components.named import has_name
+from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
@@ -18,6 +19,8 @@ from .comparison import differences
 
 if TYPE_CHECKING:
     from pathlib import Path
+
+    import networkx
 
     from ..history import History
     from ..web import Page
@@ -130,6 +133,19 @@ class Result:
 
         with collecting_seldom():
             return plots.save_run_figure(self, path)
+
+    def graph(self, at: float | str | None = None, port: int | str = 2377) -> networkx.DiGraph[str]:
+        """Who can reach whom at a time of the run: an edge from `a` to `b` means that `a` can reach `port` on `b`.
+
+        `at` is a number of seconds or a duration such as "30s"; the default is the end of the run.
+        """
+        try:
+            time = self.ended_at if at is None else parse_duration(at) if isinstance(at, str) else round(at * 1e6)
+        except ValueError as error:
+            raise SwarmsimError(f"at: {error}") from None
+        if not 0 <= time <= self.ended_at:
+            raise SwarmsimError(f"at: {at} is outside the run, which ends at {self.ended_at / 1e6:.3f} s")
+        return self.history.reachability.graph(time, port)
 
     def html(self) -> Page:
         """The run as a page to click through, in one file; a notebook shows it."""

@@ -29,8 +29,6 @@ from .clock import Clock, Happening
 from .links import PORT_CONTROL, PORT_GOSSIP, Latency, Link, Normal, Way
 
 if TYPE_CHECKING:
-    import networkx
-
     from .host import Host
 
 
@@ -486,12 +484,6 @@ class Network:
         delay = link.in_order(self.env.now, link.draw() + extra)
         timeout = simpy.Timeout(self.env, delay, (self.hosts[name], node, cause))
         timeout.callbacks.append(_lost)
-
-    def graph(self) -> networkx.Graph[str]:
-        """The topology as it stands: hosts that are up, an edge where packets pass both ways."""
-        from .topology import graph
-
-        return graph(self)
 
 
 def _lost(event: Any) -> None:

@@ -10,7 +10,7 @@ only looks up what was so at a moment and derives nothing again. `report.sentenc
     model.js    the data, read back: values over time, the state at a moment, causes
     docker.js   docker's tables at a moment, as `swarmsim.report.tables` has them
     lanes.js    the lanes: faults and steps, managers, nodes, services
-    state.js    what stands beside them: the managers and their logs, tasks
+    state.js    the panels beside them: managers and their logs, failure detectors, tasks, one task's pipeline
     main.js     cursor, playing, keys, search
 
 Texts of users stay text: the browser's code makes elements and sets their text, and the page allows no other code.

@@ -13,25 +13,36 @@ from operator import sub
 from typing import Any, TypeVar
 
 from ..api.states import NodeRole
-from ..api.values import Micros
 from ..checks.verdict import Verdict
 from ..errors import NO_DAEMON
 from ..history import History, StepFunction
 from ..history.entries import Act, asked
+from ..history.gossip import Belief, Observers, read_beliefs
 from ..history.nodes import Node, Nodes
 from ..history.requests import Client
 from ..history.services import Service
+from ..history.stages import Action
 from ..history.tasks import Task
 from ..history.traffic import SERVED
+from ..report.chain import partition_effects, timeout_text
 from ..report.collect import broken, collect
 from ..report.columns import urgent
 from ..report.lines import gather
+from ..report.partitions import explain_partitions
 from ..report.requests import asked as asked_for
-from ..report.sentences import fields, sentence
+from ..report.sentences import fields, predicate
 from ..report.tables import NO_LEADER, STALL
 from ..report.wording import mark, words_of
 from ..report.words_run import whom
-from ..trace.events import FaultStarted, HostCrashed, NodeChanged, StepSent
+from ..trace.events import (
+    FaultStarted,
+    HostCrashed,
+    MembershipChanged,
+    NewClusterForced,
+    NodeChanged,
+    StepSent,
+    SwarmReady,
+)
 from ..trace.recorder import Trace
 
 T = TypeVar("T")
@@ -81,11 +92,17 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.marks],
         "services": [_service(history, service) for service in history.services.by_name.values()],
         "clients": [_client(client) for client in history.clients],
-        "tasks": [_task(task, strings) for task in history.tasks.by_id.values()],
+        "tasks": [_task(history, task, strings) for task in history.tasks.by_id.values()],
         "acts": [_act(act, history) for act in history.entries.acts],
         "story": _story(history, verdicts),
         "verdicts": _verdicts(verdicts),
-        "events": _events(history.trace, strings),
+        "events": _events(history, strings),
+        "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
+        "timeouts": {seq: strings[timeout_text(one)] for seq, one in history.election_timeouts.items()},
+        "effects": {act.seq: texts for act in history.entries.acts if (texts := partition_effects(history, act.seq))},
+        "network": _network(history),
+        "stall": STALL,
+        "gossip": {name: steps(beliefs, _belief) for name, beliefs in read_beliefs(history.trace).items()},
         "strings": list(strings),
     }
 
@@ -131,12 +148,13 @@ def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
     nodes = Nodes()
     found: dict[str, StepFunction[Any]] = {}
     for recorded in trace.of(*nodes.handlers):
-        nodes.handlers[type(recorded.event)](recorded)
-        if type(recorded.event) is NodeChanged:
-            for name in dict.fromkeys((recorded.event.node, recorded.event.id)):
-                rows = _objects(nodes, name)
-                if rows or name in found:
-                    found.setdefault(name, StepFunction([])).put(recorded.at, rows)
+        e = recorded.event
+        nodes.handlers[type(e)](recorded)
+        everyone = type(e) in (SwarmReady, MembershipChanged, NewClusterForced)
+        for name in list(found) if everyone else (e.node, e.id) if type(e) is NodeChanged else ():
+            rows = _objects(nodes, name)
+            if rows or name in found:
+                found.setdefault(name, StepFunction([])).put(recorded.at, rows)
     return found
 
 
@@ -146,9 +164,39 @@ def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
         return []
     former = [e for e in nodes.former.values() if e.node == name]
     return [
-        [e.id, e.hostname, said(e.state), said(e.availability), int(e.role is NodeRole.MANAGER), e.engine]
+        [
+            e.id,
+            e.hostname,
+            said(e.state),
+            said(e.availability),
+            int(e.role is NodeRole.MANAGER),
+            e.engine,
+            int(e.id in nodes.group),
+        ]
         for e in (node.event, *former)
     ]
+
+
+def _network(history: History) -> list[Any]:
+    """Over time: what the partitions mean, and the pairs [from, to] of managers that cannot connect on port 2377."""
+    reachability = history.reachability
+    managers = [node.name for node in history.nodes.by_name.values() if node.is_manager or any(node.member.values)]
+    found = StepFunction[Any]([[], []])
+    for at in reachability.changes():
+        blocked = [[a, b] for a in managers for b in managers if a != b and reachability.is_blocked(a, b, at)]
+        found.put(at, [explain_partitions(history, at), blocked])
+    return steps(found)
+
+
+def _belief(belief: Belief) -> str:
+    """`declared dead by m1, m2, w1 and 3 more`; empty if no node has doubts."""
+    parts = {"declared dead by": belief.dead, "suspected by": belief.suspected}
+    return "; ".join(f"{verb} {_observers(who)}" for verb, who in parts.items() if who.number)
+
+
+def _observers(who: Observers) -> str:
+    more = who.number - len(who.names)
+    return ", ".join(who.names) + (f" and {more} more" if more else "")
 
 
 # ---- services and tasks -----------------------------------------------------------------------------------
@@ -182,12 +230,17 @@ def _client(client: Client) -> Plain:
     }
 
 
-def _task(task: Task, strings: Strings) -> list[Any]:
-    """What does not change, and the events that changed the rest: the number of a removal is negative."""
+def _task(history: History, task: Task, strings: Strings) -> list[Any]:
+    """What does not change, and the events that changed the rest: the number of a removal is negative.
+
+    The last item lists the task's other steps in the pipeline, those that are not its own writes.
+    """
     last = task.last
     changes = [-recorded.seq if recorded.event.action == "REMOVE" else recorded.seq for recorded in task.events]
     fixed = [strings[last.task], strings[last.service], last.generation, last.iteration, strings[last.image]]
-    return [*fixed, changes, steps(task.container, strings.__getitem__)]
+    writes = {recorded.seq for recorded in task.events}
+    others = [seq for seq in history.pipeline.steps[last.task] if seq not in writes]
+    return [*fixed, changes, steps(task.container, strings.__getitem__), deltas(others)]
 
 
 # ---- entries, what is worth a line, verdicts ------------------------------------------------------------------
@@ -201,14 +254,14 @@ def _act(act: Act, history: History) -> Plain:
     if isinstance(e, HostCrashed):
         return plain | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
     text = f"{e.kind} {whom(e, history)}{f': {e.detail}' if e.detail else ''}"
-    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _wall(e, act.at)
+    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _wall(e)
 
 
-def _wall(e: FaultStarted, at: Micros) -> Plain:
-    """A fault of links. `stalled`: when the members on its other side count as unreachable, if it keeps them apart."""
+def _wall(e: FaultStarted) -> Plain:
+    """A fault of links. Which links a partition blocks is in `network`."""
     if not e.disturbs_links:
         return {}
-    return {"peers": list(e.peers), "detail": e.detail, "stalled": at + STALL if e.kind == "partition" else None}
+    return {"peers": list(e.peers), "detail": e.detail, "partition": int(e.kind == "partition")}
 
 
 def _story(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
@@ -249,27 +302,33 @@ class _Numbers(dict[Any, int]):
         return number
 
 
-def _events(trace: Trace, strings: Strings) -> Plain:
-    """Columns. `cause` counts back from the event; `values` has, for each kind, its fields over all events of it."""
-    kinds: dict[Any, list[Any]] = {}
-    for recorded in trace:
-        kinds.setdefault(type(recorded.event), []).append(recorded.event)
+def _events(history: History, strings: Strings) -> Plain:
+    """Columns. `cause` counts back from the event; `values` has, for each kind, its fields over all events of it.
+
+    A kind is a class of events together with the stage's action, because each action has its own sentence.
+    """
+    trace, actions = history.trace, history.actions
+    keys = [(type(recorded.event), actions.get(recorded.seq)) for recorded in trace]
+    kinds: dict[tuple[Any, Action | None], list[Any]] = {}
+    for key, recorded in zip(keys, trace, strict=True):
+        kinds.setdefault(key, []).append(recorded.event)
     number = {kind: i for i, kind in enumerate(kinds)}
     values: list[list[Sequence[Any]]] = []
-    for kind, events in kinds.items():
+    for (kind, _), events in kinds.items():
         columns = list(zip(*events, strict=True))
         shown = ((columns[place], is_number) for place, is_number in fields(kind))
         values.append(
             [column if is_number else [*map(_Numbers(strings).__getitem__, column)] for column, is_number in shown]
         )
     names = [
-        [kind.__name__, sentence(kind), *([kind._fields[place], int(is_number)] for place, is_number in fields(kind))]
-        for kind in kinds
+        [kind.__name__, predicate(kind, action), *([kind._fields[i], int(is_number)] for i, is_number in fields(kind))]
+        for kind, action in kinds
     ]
     return {
         "at": deltas([recorded.at for recorded in trace]),
-        "kind": [number[type(recorded.event)] for recorded in trace],
+        "kind": [number[key] for key in keys],
         "cause": [recorded.seq - recorded.cause if recorded.cause else 0 for recorded in trace],
         "values": values,
         "kinds": names,
+        "stages": [action.stage if action else "" for _, action in kinds],
     }

@@ -64,7 +64,7 @@ def page(result: Result, panel: Panel | None = None) -> Page:
     off = scenario.words.get("without") if scenario.without else None
     again = {"Again": result.again}
     if off and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
-        again["With the rule in force"] = f"{result.again} --with {off[0]}"
+        again["With the rule enabled"] = f"{result.again} --with {off[0]}"
     question = scenario.question[:1].upper() + scenario.question[1:]
     said = [result.state, *worst_said(result.history), *facts(result), f"digest {result.digest[:12]}"]
     return _written(
@@ -97,7 +97,7 @@ def _written(
 ) -> Page:
     style, code = source("style.css"), script()
     names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
-    heads = ["seconds", *short_names(names), "what"]
+    heads = ["seconds", *short_names(names), "event"]
     sent = "'self'" if panel else "'none'"
     codes = [hashed(code), *([hashed(panel.code)] if panel else [])]
     policy = (
@@ -140,7 +140,7 @@ def _table(rows: Sequence[Sequence[str]]) -> str:
 
 
 def _legend(raft: bool) -> str:
-    marks = "! a fault, > a command, ✗ what must never be"
+    marks = "! a fault, > a command, ✗ a violated property"
     roles = "L leader, F follower, C candidate"
     if raft:
         return f"{roles}, each with its term; × off; {marks}"

@@ -355,9 +355,9 @@ def test_page_of_a_group_tells_terms_logs_and_members_and_nothing_of_a_swarm() -
     page = [line.split() for line in swarmsim.story(result).splitlines()]
     text = [" ".join(words) for words in page]
     assert "number: the term · L leader F follower C candidate · × off" in text
-    assert "0.000 L2 F2 F2 m1 leads; the members are m1, m2, m3" in text
+    assert "0.000 L2 F2 F2 m1 is the leader; the members are m1, m2, m3" in text
     assert "1.100 │ │ │ F2 m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
-    assert "2.150 F3 │ F3 F3 m1 leads no more: higher term; no leader" in text
+    assert "2.150 F3 │ F3 F3 m1 steps down: higher term; no leader" in text
     assert "2.300 │ │ │ │ m2 commits index 4 of term 3" in text
     assert not [line for line in text if "READY" in line or "steady" in line]
 
@@ -382,7 +382,7 @@ def test_leaders_that_depose_each_other_are_counted() -> None:
     text = " ".join(swarmsim.story(swarmsim.run(chained, 1)).split())
 
     assert "s3 elected 114 times, in terms 5 to 231, the last at 60.8 s" in text
-    assert "s2 stopped leading 114 times: higher term, the last at 60.8 s" in text
+    assert "s2 stepped down 114 times: higher term, the last at 60.8 s" in text
 
 
 # ---- messages that are no stream -------------------------------------------------------------------------

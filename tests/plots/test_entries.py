@@ -61,7 +61,7 @@ def test_a_step_is_named_and_its_refusal_told() -> None:
     story.add(3, SteadyReached())
     story.add(4, EntryNotFired("third", "no leader"))
 
-    assert labels(story.end(60)) == ["scale web to 6", "drain w1 (refused)", "steady", "third did not fire"]
+    assert labels(story.end(60)) == ["scale web to 6", "drain w1 (refused)", "steady", "third skipped"]
 
 
 def test_a_fault_lasts_until_it_ends_or_to_the_end_and_a_kill_is_over_at_once() -> None:
@@ -117,7 +117,7 @@ def test_names_for_which_there_is_no_room_are_counted() -> None:
 
     said = [t.get_text() for t in entries(story.end(60)).texts]
 
-    assert f"and {20 - MAX_ROWS} more that find no room here" in said
+    assert f"and {20 - MAX_ROWS} more, not shown" in said
 
 
 @settings(deadline=None)

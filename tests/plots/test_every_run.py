@@ -103,7 +103,7 @@ def test_a_panel_can_be_drawn_by_itself(story: Callable[[], Trace], name: str) -
     assert not overlaps(texts(figure))
 
 
-@pytest.mark.parametrize("name", PANELS)
+@pytest.mark.parametrize("name", [name for name in PANELS if name != "topology"])  # it has no time axis
 def test_a_panel_can_be_drawn_into_axes_of_ones_own(name: str) -> None:
     figure = Figure(figsize=(5, 3))
     mine = figure.add_subplot()
@@ -170,10 +170,10 @@ def test_all_panels_have_one_time_axis() -> None:
 def test_of_a_raft_group_by_itself_the_logs_are_shown_and_no_services_or_nodes() -> None:
     def titles(trace: Trace) -> list[str]:
         said = [t.get_text().split(":")[0] for axes in run_figure(trace).axes for t in axes.texts]
-        return [text for text in said if text in ("What was done", "Managers", "Logs", "Services", "Nodes")]
+        return [text for text in said if text in ("Faults and commands", "Managers", "Logs", "Services", "Nodes")]
 
-    assert titles(figure_8()) == ["What was done", "Managers", "Logs"]
-    assert titles(worker_crash()) == ["What was done", "Managers", "Services", "Nodes"]
+    assert titles(figure_8()) == ["Faults and commands", "Managers", "Logs"]
+    assert titles(worker_crash()) == ["Faults and commands", "Managers", "Services", "Nodes"]
 
 
 def test_only_the_lowest_panel_has_numbers_on_its_time_axis() -> None:
@@ -187,7 +187,7 @@ def test_only_the_lowest_panel_has_numbers_on_its_time_axis() -> None:
 def test_the_time_axis_says_what_it_counts_from_where_there_is_no_swarm_yet() -> None:
     trace = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "swarm": "none"}, duration="5s")).trace
 
-    assert run_figure(trace).axes[-1].get_xlabel() == "seconds since the hosts were on"
+    assert run_figure(trace).axes[-1].get_xlabel() == "seconds since the hosts started"
 
 
 def labels_below(axes: Axes) -> list[str]:

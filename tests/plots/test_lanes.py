@@ -52,7 +52,7 @@ def test_a_candidate_that_tries_again_is_one_bar_with_its_first_and_last_term() 
         story.add(20 + 10 * n, BecameCandidate("m2", 3 + n))
 
     assert lane(story.end(60), "m2")[1:] == [Stretch(us(20), us(60), Role.CANDIDATE, 3, 6)]
-    assert "asks for votes, terms 3 to 6" in said(story.trace)
+    assert "candidate, terms 3 to 6" in said(story.trace)
 
 
 def test_a_deposed_leader_and_its_successor_overlap() -> None:

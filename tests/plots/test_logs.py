@@ -326,7 +326,7 @@ def test_height_and_ink_are_bounded_however_much_is_written() -> None:
 
 
 def test_a_group_that_writes_nothing_says_so() -> None:
-    assert "no entries in this run" in said(Story(3, 0).end(END))
+    assert "no log entries in this run" in said(Story(3, 0).end(END))
 
 
 # ---- what is seen -----------------------------------------------------------------------------------------

@@ -56,7 +56,7 @@ def test_of_many_services_those_that_were_short_are_shown_in_the_order_of_their_
     shown = chosen(services, us(60), most=3)
 
     assert [s.name for s in shown] == ["scaled", "bad"]
-    assert rest(services, shown, us(60)) == "20 other services: never short"
+    assert rest(services, shown, us(60)) == "20 other services: never under-replicated"
 
 
 def test_what_is_left_out_is_counted_and_said_to_have_been_short() -> None:
@@ -64,7 +64,7 @@ def test_what_is_left_out_is_counted_and_said_to_have_been_short() -> None:
 
     shown = chosen(services, us(60), most=3)
 
-    assert rest(services, shown, us(60)) == "8 other services: short at some time, too"
+    assert rest(services, shown, us(60)) == "8 other services: 8 under-replicated at some time"
 
 
 def test_very_many_outages_are_summed_up() -> None:
@@ -75,8 +75,8 @@ def test_very_many_outages_are_summed_up() -> None:
         story.runs(2 + 2 * n, "web.1")
         story.exits(3 + 2 * n, "web.1")
 
-    assert "short 20 times, for 19.0 s at most, lowest 0 of 1" in said(story.end(60))
+    assert "under-replicated 20 times: longest 19.0 s, lowest 0 of 1" in said(story.end(60))
 
 
 def test_a_run_without_services_says_so() -> None:
-    assert "no service in this run" in said(Story().end(60))
+    assert "no services in this run" in said(Story().end(60))

@@ -59,7 +59,7 @@ def test_tasks_without_a_node_may_be_more_than_a_full_row_and_then_say_how_many(
 
     said = [t.get_text() for t in axes.texts]
     assert "5 tasks" in said
-    assert "Nodes: tasks by state (a full row: 1 task)" in said
+    assert "Nodes: tasks by state (full height: 1 task)" in said
 
 
 def test_a_kill_names_tasks_and_makes_no_row() -> None:

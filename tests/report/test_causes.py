@@ -26,10 +26,10 @@ def crash() -> Result:
 @pytest.mark.parametrize(
     ("subject", "at", "chain"),
     [
-        ("w1", 25, ["is DOWN", "no heartbeat of w1", "w1 goes off (power)", "crash w1"]),
-        ("w1", 60, ["is READY", "w1 starts again", "crash w1 ends", "crash w1: power off begins"]),
-        ("web", 60, ["the container of web", "node w1 is DOWN", "crash w1"]),
-        ("leader", 60, ["m1 leads"]),
+        ("w1", 25, ["marks w1 DOWN", "no heartbeat from w1", "w1 goes down (power)", "crash w1"]),
+        ("w1", 60, ["marks w1 READY", "w1 restarts", "the fault ends: crash w1", "a fault starts: crash w1"]),
+        ("web", 60, ["the container of web", "marks w1 DOWN", "crash w1"]),
+        ("leader", 60, ["m1 is the leader"]),
     ],
 )
 def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, chain: list[str]) -> None:
@@ -43,16 +43,20 @@ def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, 
 @pytest.mark.parametrize(
     ("name", "subject", "chain"),
     [
-        ("worker-crash", "web", ["runs on", "w1 is DOWN", "no heartbeat of w1", "crash w1"]),
-        ("leader-crash", "leader", ["becomes leader", "asks for votes", "m1 goes off", "crash m1"]),
+        ("worker-crash", "web", ["starts the container", "marks w1 DOWN", "no heartbeat from w1", "crash w1"]),
+        (
+            "leader-crash",
+            "leader",
+            ["becomes leader", "asks for votes", "election timeout", "m1 goes down", "crash m1"],
+        ),
         ("partition-leader", "leader", ["becomes leader", "asks for votes", "partition m1"]),
-        ("container-killed", "web", ["runs on", "is FAILED", "killed, code 137", "kill w1"]),
-        ("drain", "web", ["runs on", "on w1 ends: stopped", "DRAIN", "drain w1"]),
-        ("scale", "web", ["ends: stopped", "shall be REMOVE", "scale web"]),
-        ("situations/leader-demoted", "leader", ["becomes leader", "m1 leads no more", "demote m1"]),
+        ("container-killed", "web", ["starts the container", "is FAILED", "code 137", "kill w1"]),
+        ("drain", "web", ["starts the container", "on w1 exits with code 143", "DRAIN", "drain w1"]),
+        ("scale", "web", ["exits with code 143", "to REMOVE", "scale web"]),
+        ("situations/leader-demoted", "leader", ["becomes leader", "m1 steps down", "demote m1"]),
         ("situations/failed-update-rolled-back", "web", ["ROLLBACK_STARTED", "is FAILED", "update web"]),
-        ("situations/node-removed", "web", ["runs on", "is ORPHANED", "remove_node w2"]),
-        ("incidents/etcd-13527-stalled-disk", "leader", ["becomes leader", "asks for votes", "disk m1: stalled"]),
+        ("situations/node-removed", "web", ["starts the container", "to ORPHANED", "remove_node w2"]),
+        ("incidents/etcd-13527-stalled-disk", "leader", ["becomes leader", "asks for votes", "disk m1 .stalled"]),
     ],
 )
 def test_the_chain_is_what_the_comment_of_a_scenario_expects(name: str, subject: str, chain: list[str]) -> None:
@@ -69,7 +73,7 @@ def test_a_violated_invariant_is_told_by_the_event_that_violated_it() -> None:
 
     first, *before = causes(result.history, result.verdicts, "invariants")
 
-    assert "shall be RUNNING" in first
+    assert "to RUNNING" in first
     assert "create broken" in before[-1]
 
 
@@ -88,20 +92,22 @@ def test_a_broken_check_is_told_by_the_event_that_broke_it() -> None:
     said = "\n".join(causes(result.history, result.verdicts, "raft safety"))
 
     assert "votes for" in said
-    assert "operator: campaign" in said
+    assert "the operator runs campaign" in said
 
 
 def test_what_is_not_in_the_run_gets_a_hint(crash: Result) -> None:
     with pytest.raises(SwarmsimError, match="did you mean `web`"):
         causes(crash.history, crash.verdicts, "webb")
-    with pytest.raises(SwarmsimError, match="no event broke it"):
+    with pytest.raises(SwarmsimError, match="no event violated this check"):
         causes(crash.history, crash.verdicts, "convergence")
+    with pytest.raises(SwarmsimError, match=r"nothing has happened to `web\.2` by 0\.0 s"):
+        causes(crash.history, crash.verdicts, "web.2", 0)
 
 
 def test_the_command_prints_the_chain(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["why", str(SCENARIOS / "worker-crash.yaml"), "w1", "--at", "25s"]) == 0
 
-    assert capsys.readouterr().out.startswith("w1 at 25.0 s: store: node w1 is DOWN")
+    assert capsys.readouterr().out.startswith("w1 at 25.0 s: the dispatcher marks w1 DOWN")
 
 
 def test_a_node_that_is_on_and_takes_no_part_says_why() -> None:
@@ -114,6 +120,8 @@ def test_a_node_that_is_on_and_takes_no_part_says_why() -> None:
 
     result = swarmsim.run(scenario)
 
-    told = [line.text for line in lines(result) if "takes no part in the swarm" in line.text]
+    told = [line.text for line in lines(result) if "is not active in the swarm" in line.text]
     assert len(told) == 1
-    assert "no part in the swarm: Swarm certificates have expired" in causes(result.history, result.verdicts, "w1")[0]
+    assert (
+        "not active in the swarm: Swarm certificates have expired" in causes(result.history, result.verdicts, "w1")[0]
+    )

@@ -22,28 +22,28 @@ def told(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypa
 @pytest.mark.parametrize(
     ("name", "words"),
     [
-        ("torn-record", ["power off in the middle of a write", "m2 cuts a torn record off its log: entry "]),
+        ("torn-record", ["power off in the middle of a write", "m2 truncates a torn record from its log: entry "]),
         (
             "corrupt-log",
             [
                 "! corrupt m2: a record of its log",
-                "m2's manager ends: can't initialize raft node: irreparable WAL error: walpb: crc mismatch",
-                "m2 DOWN",
+                "m2's manager stops: can't initialize raft node: irreparable WAL error: walpb: crc mismatch",
+                "m2 marked DOWN",
             ],
         ),
         (
             "wiped-log",
             [
                 "! wipe m3: its Raft log and snapshots",
-                "m3's engine dies of a panic",
+                "m3's engine panics",
                 "lastIndex(0)]. Was the raft log corrupted, truncated, or lost?",
-                "started again 2 times until",
-                "that was once too often for systemd: it stays off",
+                "restarted 2 times until",
+                "systemd's restart limit is reached: the engine stays off",
                 "Unreachable",
             ],
         ),
         ("wiped-disk", ["! wipe m3: all that it knew of the swarm", "> join m3: as manager", "m3~2 m3 Ready Drain"]),
-        ("full-disk", ["m1's manager ends: failed to save entries to storage: no space left on device"]),
+        ("full-disk", ["m1's manager stops: failed to save entries to storage: no space left on device"]),
     ],
 )
 def test_the_report_says_what_happened_to_the_disk(
@@ -63,7 +63,7 @@ def test_a_manager_that_fails_again_and_again_is_told_once(
 ) -> None:
     text = told("corrupt-log", capsys, tmp_path, monkeypatch)
 
-    assert text.count("m2's manager ends") == 1
+    assert text.count("m2's manager stops") == 1
 
 
 @pytest.mark.parametrize("path", sorted(FOLDER.glob("*.yaml")), ids=lambda path: path.stem)

@@ -261,10 +261,10 @@ def test_a_step_says_how_it_was_answered() -> None:
     assert rows(s.end(61))[1:-1] == [
         "> drain w1; m1 answers in 10 ms",
         "> scale web to 6; m1 refuses in 10 ms: service web not found",
-        "> remove web; m1 is asked",
+        "> remove web; waiting for m1",
         "> remove web is refused after 20.0 s: context deadline exceeded",
         "> remove_node w1, w2; m1 refuses in 10 ms: node w1 not found; and w2",
-        "> pause w2 (late); m2 does not answer before the end",
+        "> pause w2 (late); m2 does not answer before the run ends",
     ]
 
 
@@ -278,10 +278,10 @@ def test_draws_are_printed_below_the_entry_that_made_them() -> None:
 
     assert rows(s.end(10))[1:-1] == [
         "! crash w1 for 21.3 s: power off",
-        "  drawn from the seed: at 3.2s, target w1, for 21.3s",
-        "  before `steady`",
-        "`second` does not fire: no leader at 9s",
-        "  drawn from the seed: at 1.7s",
+        "  chosen at random: at 3.2s, target w1, for 21.3s",
+        "  starts before `steady`",
+        "`second` is skipped: no leader at 9s",
+        "  chosen at random: at 1.7s",
     ]
 
 
@@ -293,9 +293,9 @@ def test_events_of_one_cause_within_100_ms_share_a_line_others_do_not() -> None:
     s.down(12.31, "w4", 14, 0)
 
     assert [row for row in rows(s.end(20)) if "DOWN" in row] == [
-        "w1 and w2 DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "w3 DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "w4 DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "w1 and w2 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "w3 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "w4 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
     ]
 
 
@@ -307,8 +307,8 @@ def test_the_limit_of_silence_is_that_of_the_period_in_force() -> None:
     s.down(40, "w2", 3, 0)
 
     assert [row for row in rows(s.end(50)) if "DOWN" in row] == [
-        "w1 DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "w2 DOWN: no heartbeat for 3.0 s (limit 1.5 s to 4.5 s)",
+        "w1 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "w2 marked DOWN: no heartbeat for 3.0 s (limit 1.5 s to 4.5 s)",
     ]
 
 
@@ -334,8 +334,8 @@ def test_what_repeats_itself_is_told_once_and_then_counted() -> None:
         s.exits(at + 1, "web.1", "w1", started, why="exited", code=3)
 
     assert [row for row in rows(s.end(60)) if "exits" in row] == [
-        "web.1 exits with 3; web 0/1",
-        "web.1 exits with 3, 9 times; web 0/1, the last at 56.0 s",
+        "web.1 exits with code 3; web 0/1",
+        "web.1 exits with code 3, 9 times; web 0/1, the last at 56.0 s",
     ]
 
 
@@ -346,7 +346,7 @@ def test_a_leader_says_who_voted_and_how_long_nobody_led() -> None:
     s.elected(17.5, "m2", 4, ["m2", "m3"], crash)
 
     assert [row for row in rows(s.end(20)) if "m2 " in row or "votes" in row] == [
-        "m3 asks for votes in term 3 and gets no majority",
+        "m3 asks for votes in term 3 but gets no majority",
         "m2 elected in term 4 by m2 and m3, 12.5 s without a leader",
     ]
 
@@ -358,10 +358,11 @@ def test_a_leader_that_is_cut_off_still_believes_that_it_leads() -> None:
     s.add(25, ev.SteppedDown("m1", 2, "no quorum heard in an election timeout"), cut)
 
     assert rows(s.end(30))[1:-1] == [
-        "! partition m1 from all others to the end",
-        "  before `steady`",
-        "m2 elected in term 3 by m2 and m3; m1 still believes that it leads",
-        "m1 leads no more: no quorum heard in an election timeout",
+        "! partition m1 from all others until the end",
+        "  m1 is cut off; m2 and m3 keep the quorum",
+        "  starts before `steady`",
+        "m2 elected in term 3 by m2 and m3; m1 still acts as leader",
+        "m1 steps down: no quorum heard in an election timeout",
     ]
 
 
@@ -376,9 +377,9 @@ def test_a_new_leader_waits_twice_as_long_for_a_node_it_never_heard_of() -> None
     s.down(46.3, "m1", 29.2, crash)
 
     assert rows(s.end(60))[4:-1] == [
-        "all 4 nodes UNKNOWN to m2 until it hears from them",
+        "m2 marks all 4 nodes UNKNOWN until they register",
         "m2, m3 and w1 READY again",
-        "m1 DOWN: not heard of by m2 for 29.2 s (limit 27 s to 33 s)",
+        "m1 marked DOWN: no contact with m2 for 29.2 s (limit 27 s to 33 s)",
     ]
 
 
@@ -388,8 +389,8 @@ def test_without_grace_the_limit_is_that_of_one_heartbeat() -> None:
     s.down(40, "w2", 14.7, s.crash(26, "w2"))
 
     assert [row for row in rows(s.end(60)) if "DOWN" in row] == [
-        "w1 DOWN: no heartbeat for 4.7 s (limit 4.5 s to 5.5 s)",
-        "w2 DOWN: no heartbeat for 14.7 s (limit 13.5 s to 16.5 s)",
+        "w1 marked DOWN: no heartbeat for 4.7 s (limit 4.5 s to 5.5 s)",
+        "w2 marked DOWN: no heartbeat for 14.7 s (limit 13.5 s to 16.5 s)",
     ]
 
 
@@ -423,7 +424,7 @@ def test_a_property_that_breaks_has_a_line_where_it_happens() -> None:
     assert rows(s.end(30))[-4:-1] == [
         "✗ one vote a term: m3 voted for m2 and for m3 in term 3",
         "m3 elected in term 3 by m1 and m3, 12.0 s without a leader",
-        "✗ state machine safety: index 18 differs; 2 more of this below",
+        "✗ state machine safety: index 18 differs; 2 more listed below",
     ]
 
 
@@ -442,9 +443,9 @@ def test_more_containers_than_wanted_are_told_with_what_still_runs_where() -> No
     s.exits(45.6, "web.1", "w1", ended, why="stopped", generation=1)
     s.task(45.7, "web.1", "SHUTDOWN", "w1", ended, desired="SHUTDOWN", generation=1)
 
-    assert rows(s.end(60))[5:-1] == [
+    assert rows(s.end(60))[6:-1] == [
         "web 2/1: the old web.1 still runs on w1",
-        "! partition ends: w1 and the others hear each other again",
+        "! partition ends: w1 is reconnected",
         "web 1/1, 40.6 s after the partition",
     ]
 
@@ -456,8 +457,8 @@ def test_a_task_that_is_not_placed_is_told_once_for_each_explanation() -> None:
         s.add(at, ev.TaskNotPlaced("web.2#1", "web.2", text))
 
     assert rows(s.end(5))[1:-1] == [
-        "web.1 and web.2 not placed: no suitable node (a)",
-        "web.1 and web.2 not placed: no suitable node (b)",
+        "web.1 and web.2 cannot be placed: no suitable node (a)",
+        "web.1 and web.2 cannot be placed: no suitable node (b)",
     ]
 
 
@@ -468,7 +469,7 @@ def test_many_placements_are_counted_by_node() -> None:
     for i, node in enumerate(["w1", "m1", "w2", "w1", "w2", "w1"], 1):
         s.add(1.02, ev.TaskPlaced(f"web.{i}#1", f"web.{i}", node, 3, 0, "", why), step)
 
-    assert rows(s.end(5))[2] == "6 web tasks → m1 1, w1 3, w2 2: least web tasks, 3 nodes tied"
+    assert rows(s.end(5))[2] == "6 web tasks → m1 1, w1 3, w2 2: fewest web tasks, 3 nodes tied"
 
 
 def test_an_update_is_told_by_what_runs_the_new_spec_not_by_what_stops() -> None:
@@ -519,8 +520,8 @@ def test_where_several_filters_refused_the_nodes_are_named() -> None:
     s.add(1, ev.TaskNotPlaced("web.1#1", "web.1", "no suitable node (x)", refusals))
 
     assert rows(s.end(2))[1:-1] == [
-        "web.1 not placed: no suitable node (x)",
-        "  filters: `ready` refused w1; `resources` refused m1, m2, m3 and 2 more",
+        "web.1 cannot be placed: no suitable node (x)",
+        "  filters: `ready` rejected w1; `resources` rejected m1, m2, m3 and 2 more",
     ]
 
 
@@ -537,7 +538,7 @@ def test_nothing_is_moved_back_only_to_nodes_that_were_away() -> None:
     s.node(9, "w1", "READY")
     s.node(9, "w2", "READY")
 
-    assert rows(s.end(10))[-1] == "end; nothing was moved back to w1"
+    assert rows(s.end(10))[-1] == "end; no tasks were moved back to w1"
 
 
 def test_nodes_join_change_their_role_and_are_removed() -> None:
@@ -569,9 +570,9 @@ def test_a_crash_of_what_is_off_already_says_so() -> None:
     s.add(9, fault_ended("first", "crash", ("w1",)))
 
     assert [row for row in rows(s.end(10)) if row.startswith("!")] == [
-        "! crash w1 to the end: power off (first)",
-        "! crash w1 to the end: power off (second); off already",
-        "! crash (first) ends: w1 stays off: another crash holds it",
+        "! crash w1 until the end: power off (first)",
+        "! crash w1 until the end: power off (second); already off",
+        "! crash (first) ends: w1 stays off because of another fault",
     ]
 
 
@@ -587,11 +588,11 @@ def test_a_global_service_wants_nothing_on_a_node_that_is_down() -> None:
     s.task(19.01, "agent.w1", "RUNNING", "w1", down, desired="SHUTDOWN")
 
     assert rows(s.end(30))[3:-1] == [
-        "! crash w1 to the end: power off; agent 2/3",
-        "  managers cannot know yet: docker service ls says 3/3",
-        "w1 DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "agent 2/2: nothing is wanted on w1 any more",
-        "  docker service ls says 3/2 to the end: 1 stale",
+        "! crash w1 until the end: power off; agent 2/3",
+        "  not detected yet: docker service ls shows 3/3",
+        "w1 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "agent 2/2: no task is desired on w1 any longer",
+        "  docker service ls shows 3/2 until the end (1 stale)",
     ]
 
 
@@ -660,5 +661,5 @@ def test_a_host_that_joined_again_has_the_role_of_its_new_node_alone() -> None:
 
     told = report.story(swarmsim.run(scenario, seed=1))
 
-    assert "w2 DOWN" in told
+    assert "w2 marked DOWN" in told
     assert "now a" not in told

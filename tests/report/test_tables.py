@@ -275,7 +275,7 @@ def test_what_runs_by_the_store_alone_is_why_a_service_is_still_short() -> None:
     s.exits(10, "web.1", "w1", s.crash(10, "w1"))
     history = s.end(30).history
 
-    assert why_still(history, history.services.get("web")) == "1 RUNNING by the store alone"
+    assert why_still(history, history.services.get("web")) == "1 RUNNING in the store, but without a container"
 
 
 def test_a_task_that_no_node_suits_is_why_a_service_is_still_short() -> None:

@@ -17,11 +17,11 @@ def test_a_placement_tells_how_the_nodes_stood_and_what_refused_the_others() -> 
 
     assert why(trace, "web.3").splitlines() == [
         "19.600  web.3 → w4: fewest tasks",
-        "          2 nodes with 1 task of the service, 4 in all; one of 2 that tied",
-        "          1 node with 2 tasks of the service, 5 in all",
-        "          1 node with 0 tasks of the service, 0 in all, 3 failures lately",
-        "          `ready` refused w1, w2 and 1 more",
-        "          `constraint` refused w3",
+        "          2 nodes with 1 task of the service, 4 in total; 2 nodes tied",
+        "          1 node with 2 tasks of the service, 5 in total",
+        "          1 node with 0 tasks of the service, 0 in total, 3 recent failures",
+        "          the `ready` filter rejected w1, w2 and 1 more",
+        "          the `constraint` filter rejected w3",
     ]
 
 
@@ -31,12 +31,12 @@ def test_every_decision_about_a_slot_is_told() -> None:
     trace.record(TaskPlaced("t1", "web.3", "w1", 1, 0, "", "fewest tasks"), 2_000_000, 0)
 
     assert why(trace, "web.3").splitlines() == [
-        "1.000  web.3 not placed: no suitable node",
-        "          `ready` refused w1",
+        "1.000  web.3 cannot be placed: no suitable node",
+        "          the `ready` filter rejected w1",
         "2.000  web.3 → w1: fewest tasks",
     ]
     assert why(trace, "t") == why(trace, "web.3")
-    assert why(trace, "db.1") == "the scheduler has decided nothing about db.1"
+    assert why(trace, "db.1") == "the scheduler has made no decision about db.1"
 
 
 def test_a_user_asks_it_of_a_swarm() -> None:

@@ -15,7 +15,6 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Call, Disturbed, Handler, Outbox, Transport
 from swarmsim.sim.links import PORT_CONTROL, PORT_GOSSIP, RETRANSMIT, STALL_LIMIT, Link, Normal, Way
 from swarmsim.sim.rng import stream
-from swarmsim.sim.topology import graph, sides
 from swarmsim.trace.events import FaultEnded, FaultStarted, HostCrashed, MessageDropped, RunEnded
 from tests.sim.world import Script, Verdicts, World, always
 
@@ -815,40 +814,6 @@ def test_blame_sets_the_cause_of_what_follows() -> None:
         (0, HostCrashed),
         (crashed, RunEnded),
     ]
-
-
-# ---- topology ----------------------------------------------------------------------------------------------------
-def test_the_topology_has_an_edge_where_packets_pass_both_ways() -> None:
-    world = World("a", "b", "c", "d")
-    world.network.install(Verdicts(lambda src, dst, stream: ("drop", "one way") if (src, dst) == ("a", "b") else None))
-    world.hosts["d"].crash("power", 0)
-
-    g = world.network.graph()
-
-    assert dict(g.nodes(data="up")) == {"a": True, "b": True, "c": True, "d": False}
-    assert sorted(map(sorted, g.edges)) == [["a", "c"], ["b", "c"]]
-    assert g.edges["a", "c"]["latency"] == (500, 500)
-
-
-def test_the_sides_of_a_partition() -> None:
-    world = World("a", "b", "c", "d", "e")
-    left = {"a", "b"}
-    world.network.install(Verdicts(lambda s, d, stream: ("drop", "cut") if (s in left) != (d in left) else None))
-    world.hosts["e"].crash("power", 0)
-
-    assert sides(world.network) == [["a", "b"], ["c", "d"], ["e"]]
-
-
-def test_looking_at_the_topology_throws_no_dice() -> None:
-    """A notebook that draws the network must not change the run."""
-    world = World("a", "b", "c")
-    rule = Verdicts(lambda src, dst, stream: ("delay", 5))
-    rule.blocks = lambda src, dst: False  # type: ignore[method-assign]
-    world.network.install(rule)
-
-    graph(world.network)
-
-    assert rule.asked == 0
 
 
 def test_calls_know_their_deadline_and_the_machine_they_were_meant_for() -> None:

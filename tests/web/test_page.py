@@ -13,7 +13,7 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.history.traffic import REFUSED, SERVED
-from swarmsim.report.sentences import FIELD, SENTENCES
+from swarmsim.report.sentences import FIELD, SENTENCES, WRITES
 from swarmsim.trace.events import EVENTS
 from swarmsim.trace.reader import read_trace
 from swarmsim.web import html, page_of_trace
@@ -70,7 +70,7 @@ def test_without_a_script_the_page_has_the_verdicts_and_what_happened() -> None:
     assert "Are the replicas restored after a worker dies?" in text
     assert "web running 12 within 25s after crash: after 19.4 s, to the end" in text
     assert result.again in text
-    assert "w1 DOWN: no heartbeat for 16.4 s" in text
+    assert "w1 marked DOWN: no heartbeat for 16.4 s" in text
 
 
 def test_requests_that_were_lost_stand_in_the_table_and_in_the_lanes() -> None:
@@ -158,9 +158,10 @@ def test_a_notebook_shows_the_page_by_itself() -> None:
     assert len(repr(page)) < 100
 
 
-@pytest.mark.parametrize("kind", SENTENCES, ids=lambda kind: kind.__name__)
+@pytest.mark.parametrize("kind", [*SENTENCES, *WRITES], ids=lambda kind: kind.__name__)
 def test_a_sentence_names_fields_of_its_event(kind: type) -> None:
-    names = {name for name, _ in FIELD.findall(SENTENCES[kind])}
+    patterns = SENTENCES.get(kind) or " ".join(WRITES[kind].values())
+    names = {name for name, _ in FIELD.findall(patterns)}
 
     assert kind in EVENTS
     assert names <= set(kind._fields)  # type: ignore[attr-defined]

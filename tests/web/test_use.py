@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import swarmsim
-from swarmsim.trace.events import ContainerStarted, FaultStarted
+from swarmsim.report.chain import chain as causal_chain
+from swarmsim.trace.events import BecameLeader, ContainerStarted, FaultStarted
 from swarmsim.trace.reader import read_trace
 from swarmsim.web import page_of_trace
 from swarmsim.web.data import run_data
@@ -68,9 +69,63 @@ def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(t
     causes = re.search(r'<ol id="why">(.*?)</ol>', shown, re.DOTALL)
     assert causes
     chain = [int(seq) for seq in re.findall(r'href="#e=(\d+)"', causes[1])]
-    assert chain == [r.seq for r in result.trace.chain(last.seq)]
+    assert [seq for seq in chain if seq not in result.history.pipeline.via.values()] == [
+        r.seq for r in result.trace.chain(last.seq)
+    ]
     assert type(result.trace[chain[-1]].event) is FaultStarted
     assert f'<output id="now">{last.at / 1e6:.3f} s</output>' in shown
+
+
+def test_the_browser_shows_the_same_chain_as_why(tmp_path: Path) -> None:
+    """With the dispatcher's message, the election timeout and the effect of the partition."""
+    result = swarmsim.run(str(ROOT / "scenarios" / "partition-leader.yaml"))
+    seqs = [recorded.seq for recorded in result.trace.of(BecameLeader, ContainerStarted, FaultStarted)]
+    code = f"const model = new Model(data); say(JSON.stringify({seqs}.map((seq) => model.chain(seq))));"
+
+    chains = json.loads(evaluated(code, ("model.js",), tmp_path, run_data(result.history)))
+
+    shown = [[link["text"] for link in links] for links in chains]
+    assert shown == [[link.text.replace(".0 s", " s") for link in causal_chain(result.history, seq)] for seq in seqs]
+    assert all(word in str(shown) for word in ("election timeout", "keep the quorum", "the dispatcher sends"))
+
+
+def test_a_click_on_a_task_shows_its_way_through_the_stages(tmp_path: Path) -> None:
+    code = """
+const texts = (selector) => [...document.querySelectorAll(selector)].map((one) => one.textContent);
+press("End");
+[...document.querySelectorAll(".chip")].find((chip) => chip.textContent === "web.2").click();
+say(texts("#pipeline h3")[0].split(" ")[0]); say([...new Set(texts("#pipeline td:nth-child(2)"))]);
+document.querySelectorAll("#pipeline a")[3].click();
+say(texts("#pipeline .reached")); say(why()[0]);
+"""
+
+    said = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+
+    assert said == [
+        "web.2",
+        "API,orchestrator,allocator,scheduler,dispatcher,agent",
+        "API,orchestrator,allocator",
+        "the allocator moves web.2 from NEW to PENDING",
+    ]
+
+
+def test_a_closed_gossip_port_leaves_the_links_of_raft_whole(tmp_path: Path) -> None:
+    code = """
+const model = new Model(data);
+say(JSON.stringify([250e6, 400e6].map((time) => [
+  ring(model, time, () => {}).querySelectorAll(".cross").length,
+  [...[...detectors(model, time)[0].rows].find((row) => row.cells[0].textContent === "m3").cells]
+    .map((one) => one.textContent),
+])));
+"""
+    result = swarmsim.run(str(ROOT / "scenarios" / "identity" / "three-detectors.yaml"))
+
+    gossip_closed, raft_closed = json.loads(evaluated(code, MODULES[:-1], tmp_path, run_data(result.history)))
+
+    assert gossip_closed[0] == 0
+    assert gossip_closed[1][2:4] == ["Reachable", "READY"]
+    assert gossip_closed[1][4].startswith("declared dead by ")
+    assert raft_closed == [2, ["m3", "on", "Unreachable", "DOWN", "not suspected"]]
 
 
 def test_the_keyboard_suffices(tmp_path: Path) -> None:
@@ -91,8 +146,8 @@ press(" "); say(byId("play").textContent);
     assert said == [
         "0.000 s",
         "! crash w1 for 30 s: power off; web 10/12",
-        "w1 goes off (power)",
-        "crash w1: power off begins, for 30 s",
+        "w1 goes down (power)",
+        "a fault starts: crash w1 (power off) for 30 s",
         "steady: web 12/12",
         "search",
         "60.000 s",
@@ -104,7 +159,7 @@ press(" "); say(byId("play").textContent);
 def test_a_search_finds_events_and_a_click_on_a_manager_asks_why(tmp_path: Path) -> None:
     code = """
 const search = byId("search");
-search.value = "w1 GOES off"; search.dispatchEvent(new Event("input")); say(byId("count").textContent);
+search.value = "w1 GOES down"; search.dispatchEvent(new Event("input")); say(byId("count").textContent);
 search.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter" })); say(byId("now").textContent);
 press("End");
 document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { bubbles: true })); say(why()[0]);

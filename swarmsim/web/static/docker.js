@@ -8,12 +8,12 @@ export function refusal(model, time) {
   return model.leader.at(time) ? "" : model.refusals.leader;
 }
 
-/** The first manager that is up, in the order of the store's nodes. */
-function askedManager(model, time) {
+/** The first manager that is up, in the order of the store's nodes; with `member`, the first that is in the Raft group. */
+function askedManager(model, time, member = false) {
   for (const { name, rows } of model.listed) {
     const [present] = rows.at(time);
     const node = model.nodes.find((one) => one.name === name);
-    if (present && present[4] && node && node.on.at(time)) return name;
+    if (present && present[4] && (!member || present[6]) && node && node.on.at(time)) return name;
   }
   return "";
 }
@@ -21,11 +21,11 @@ function askedManager(model, time) {
 export function nodeLs(model, time) {
   const said = refusal(model, time);
   if (said) return said;
-  const asked = askedManager(model, time);
+  const asked = askedManager(model, time, true);
   const rows = [];
   for (const { name, rows: listed } of [...model.listed].sort((a, b) => natural(a.name, b.name))) {
-    listed.at(time).forEach(([id, hostname, state, availability, manager, engine], i) => {
-      const status = !manager ? "" : i ? "Unreachable" : managerStatus(model, name, time);
+    listed.at(time).forEach(([id, hostname, state, availability, , engine, member], i) => {
+      const status = !member ? "" : i ? "Unreachable" : managerStatus(model, name, time);
       const star = !i && name === asked ? "*" : " ";
       rows.push([`${id} ${star}`, hostname, capital(state), capital(availability), status, engine]);
     });
@@ -33,24 +33,19 @@ export function nodeLs(model, time) {
   return table(["ID", "HOSTNAME", "STATUS", "AVAILABILITY", "MANAGER STATUS", "ENGINE VERSION"], rows);
 }
 
-function managerStatus(model, name, time) {
+export function managerStatus(model, name, time) {
   const leader = model.leader.at(time);
   if (name === leader) return "Leader";
   const node = model.nodes.find((one) => one.name === name);
   if (!node) return "Unreachable"; // a newcomer that has not told its host's name yet
-  return !node.on.at(time) || !node.role.at(time) || cutOff(model, name, leader, time) ? "Unreachable" : "Reachable";
+  return !node.on.at(time) || !node.role.at(time) || cutOff(model, leader, name, time) ? "Unreachable" : "Reachable";
 }
 
-/** Does a partition that has lasted longer than a stream is kept lie between the two? */
-function cutOff(model, a, b, time) {
-  const parts = (wall, x, y) => wall.nodes.includes(x) && wall.peers.includes(y);
-  return model.acts.some(
-    (act) =>
-      act.stalled &&
-      act.stalled <= time &&
-      (act.until === null || time < act.until) &&
-      (parts(act, a, b) || parts(act, b, a)),
-  );
+/** Have partitions blocked the leader's connection to the member for longer than a stream is kept? */
+function cutOff(model, leader, member, time) {
+  const since = time - model.stall;
+  const times = [since, ...model.network.times.filter((at) => at > since && at <= time)];
+  return since >= 0 && times.every((at) => model.blocked(leader, member, at));
 }
 
 export function serviceLs(model, time) {

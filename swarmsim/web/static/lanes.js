@@ -49,9 +49,9 @@ export class Lanes {
     const shown = (things, lane) => things.slice(0, MAX_LANES).map((thing) => ({ thing, ...lane }));
     this.groups = [
       { title: "Managers: role and term", lanes: shown(managers, { draw: this.manager, kind: "manager", height: ROW }) },
-      { title: "Services: serving of wanted", lanes: shown(services, { draw: this.service, kind: "service", height: ROW * 1.5 }) },
-      { title: "Requests: when some were not served", lanes: shown(clients, { draw: this.client, kind: "client", height: ROW * 1.5 }) },
-      { title: "Nodes: containers that run", lanes: shown(nodes, { draw: this.node, kind: "node", height: ROW }) },
+      { title: "Services: serving / desired tasks", lanes: shown(services, { draw: this.service, kind: "service", height: ROW * 1.5 }) },
+      { title: "Requests: hatched while some are lost", lanes: shown(clients, { draw: this.client, kind: "client", height: ROW * 1.5 }) },
+      { title: "Nodes: running containers", lanes: shown(nodes, { draw: this.node, kind: "node", height: ROW }) },
     ].filter((group) => group.lanes.length);
     this.hidden = [managers, nodes, services, clients].reduce((sum, all) => sum + Math.max(0, all.length - MAX_LANES), 0);
   }
@@ -140,11 +140,11 @@ export class Lanes {
       }
     }
     this.messages();
-    if (this.hidden) this.text(`${this.hidden} more lanes: name them in the filter`, 4, this.height - ROW / 2, this.ink.soft);
-    const sent = this.sent.length ? "; arrows: messages that led to something" : "";
+    if (this.hidden) this.text(`${this.hidden} more lanes: enter their names in the filter`, 4, this.height - ROW / 2, this.ink.soft);
+    const sent = this.sent.length ? "; arrows are messages that caused an event" : "";
     const titles = this.groups.map((group) => [group.title + (group.lanes[0].kind === "manager" ? sent : ""), group.y]);
     this.titles.replaceChildren(
-      ...[[`Faults and steps${this.model.acts.length ? "" : ": none"}`, HEAD + 4], ...titles].map(([text, y]) => {
+      ...[[`Faults and commands${this.model.acts.length ? "" : ": none"}`, HEAD + 4], ...titles].map(([text, y]) => {
         const title = make("div", "", text);
         title.style.top = `${y}px`;
         return title;

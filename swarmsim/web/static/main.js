@@ -3,7 +3,7 @@
 import { nodeLs, serviceLs, servicePs } from "./docker.js";
 import { Lanes } from "./lanes.js";
 import { Model, after, clock } from "./model.js";
-import { linkFaults, logs, make, nodeTable, ring, ringKey } from "./state.js";
+import { detectors, linkFaults, logs, make, nodeTable, pipelineTable, reference, ring, ringKey } from "./state.js";
 
 const SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 500, 1000];
 const PLAYED_IN = 30; // seconds that the whole run takes at the first speed
@@ -199,7 +199,7 @@ class Page {
     const title = find("other-title");
     find("other").hidden = false;
     if (!data) {
-      title.textContent = `${file.name} is no page of a run; write one with swarmsim run --html`;
+      title.textContent = `${file.name} is not a swarmsim HTML report; create one with swarmsim run --html`;
       return;
     }
     title.textContent = `${other.querySelector("h1").textContent} · ${other.querySelector(".facts").textContent}`;
@@ -253,7 +253,7 @@ class Page {
     const slider = find("time");
     slider.value = time;
     const leader = model.leader.at(time);
-    slider.setAttribute("aria-valuetext", `${clock(time)} s, ${leader ? `${leader} leads` : "no leader"}`);
+    slider.setAttribute("aria-valuetext", `${clock(time)} s, ${leader ? `${leader} is the leader` : "no leader"}`);
     find("now").textContent = `${clock(time)} s`;
     const seen = ringKey(model, time);
     if (seen === this.seen) return;
@@ -266,11 +266,13 @@ class Page {
     const began = performance.now();
     clearTimeout(this.waiting);
     this.waiting = null;
-    find("cuts").replaceChildren(...linkFaults(model, time).map((act) => make("li", "", act.text)));
+    const faults = linkFaults(model, time).map((act) => make("li", "", act.text));
+    find("cuts").replaceChildren(...faults, ...model.network.at(time)[0].map((text) => make("li", "effect", text)));
     find("logs").replaceChildren(logs(model, time));
     if (this.other) find("other-logs").replaceChildren(logs(this.other.model, time));
     if (!model.raft) {
-      find("nodes").replaceChildren(nodeTable(model, time, (name) => this.ask("node", name)));
+      find("nodes").replaceChildren(nodeTable(model, time, (name) => this.ask("node", name), (task) => this.askAboutTask(task)));
+      find("detectors").replaceChildren(...detectors(model, time));
       this.docker();
     }
     this.lines();
@@ -330,16 +332,33 @@ class Page {
     const list = find("why");
     if (!seq) return list.replaceChildren();
     const chain = model.chain(seq);
-    const rows = chain.map((one) =>
-      make("li", "", make("span", "when", clock(model.time(one))), " ", reference(one, model.said(one))),
+    const rows = chain.map((link) =>
+      make("li", "", make("span", "when", clock(model.time(link.seq))), " ", reference(link.seq, link.text)),
     );
     for (const { words } of model.story.filter((one) => one.seq === seq)) {
       for (const text of words) rows[0].append(make("div", "more", text));
     }
     list.replaceChildren(...rows);
-    const root = chain.length === 1 ? "Nothing recorded led to this: it is where a chain of causes begins." : "";
+    const root = chain.length === 1 ? "The trace records no earlier cause." : "";
     find("why-end").textContent = root;
     if (!this.playing) find("said").textContent = `${clock(time)} seconds: ${model.said(seq)}`;
+    if (!model.raft) this.pipeline(seq, chain);
+  }
+
+  /** The stages of the task that the selected event belongs to. If it belongs to none, the last task stays. */
+  pipeline(seq, chain) {
+    const { model, time } = this;
+    const keep = this.task && model.pipeline(this.task).includes(seq);
+    const related = keep ? this.task : chain.map((link) => model.taskOf(link.seq)).find(Boolean);
+    this.task = related ?? this.task ?? model.tasks[0];
+    find("pipeline").replaceChildren(...(this.task ? pipelineTable(model, this.task, time, seq) : ["This run has no tasks."]));
+  }
+
+  /** Show a task's stages, and explain the last write to it. */
+  askAboutTask(task) {
+    this.stop();
+    this.task = task;
+    this.go(this.time, Math.abs(task.changes[Math.max(0, after(task.times, this.time) - 1)]));
   }
 
   // ---- searching ----
@@ -388,13 +407,6 @@ class Page {
     const box = find("events-box");
     if (current) box.scrollTop = current.offsetTop - box.clientHeight / 2;
   }
-}
-
-
-function reference(seq, text) {
-  const link = make("a", "", text);
-  link.href = `#e=${seq}`;
-  return link;
 }
 
 document.body.classList.add("scripted");

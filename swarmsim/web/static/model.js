@@ -48,6 +48,12 @@ export class Model {
     }));
     this.clients = data.clients;
     this.readEvents(data.events);
+    this.via = data.via ?? {}; // the defaults are for reports of older versions, which Compare can open
+    this.timeouts = data.timeouts ?? {};
+    this.effects = data.effects ?? {};
+    this.network = new Steps(data.network ?? [[0], [[[], []]]]);
+    this.gossip = new Map(Object.entries(data.gossip ?? {}).map(([name, beliefs]) => [name, new Steps(beliefs)]));
+    this.stall = data.stall;
     this.tasks = data.tasks.map((task) => this.readTask(task));
     this.moments = [...new Set(this.at)];
   }
@@ -65,7 +71,7 @@ export class Model {
   }
 
   /** `changes`: the events that changed it, those that removed it with a minus. */
-  readTask([id, service, generation, iteration, image, changes, container]) {
+  readTask([id, service, generation, iteration, image, changes, container, others = []]) {
     const text = (number) => this.strings[number];
     const times = changes.map((seq) => this.time(Math.abs(seq)));
     return {
@@ -76,9 +82,27 @@ export class Model {
       image: text(image),
       created: times[0],
       changes,
+      others,
       times,
       container: new Steps([container[0], container[1].map((place) => (place === "" ? "" : text(place)))]),
     };
+  }
+
+  /** The events of a task's way through the stages, in order. */
+  pipeline(task) {
+    let seq = 0;
+    return [...task.changes.map(Math.abs), ...task.others.map((delta) => (seq += delta))].sort((a, b) => a - b);
+  }
+
+  /** The task that an event is a step of; undefined if there is none, or if several tasks share the step. */
+  taskOf(seq) {
+    if (!this.owners) {
+      this.owners = new Map();
+      for (const task of this.tasks) {
+        for (const step of this.pipeline(task)) this.owners.set(step, this.owners.has(step) ? undefined : task);
+      }
+    }
+    return this.owners.get(seq);
   }
 
   /** What the store holds of a task; null where it holds nothing. */
@@ -97,14 +121,14 @@ export class Model {
 
   // ---- events: numbered from 1 ----
 
-  readEvents({ at, kind, cause, values, kinds }) {
+  readEvents({ at, kind, cause, values, kinds, stages = [] }) {
     let time = 0;
     this.at = at.map((delta) => (time += delta));
     this.kind = kind;
     this.back = cause;
     this.values = values;
-    this.kinds = kinds.map(([name, sentence, ...fields]) => ({
-      name, sentence, fields, columns: new Map(fields.map(([field], column) => [field, column])),
+    this.kinds = kinds.map(([name, sentence, ...fields], i) => ({
+      name, sentence, fields, stage: stages[i] ?? "", columns: new Map(fields.map(([field], column) => [field, column])),
     }));
     const counts = kinds.map(() => 0);
     this.places = kind.map((number) => counts[number]++);
@@ -153,14 +177,30 @@ export class Model {
     }
   }
 
-  said(seq) {
+  /** The stage that caused an event; "" if none did. */
+  stage(seq) {
+    return this.kinds[this.kind[seq - 1]].stage;
+  }
+
+  /** The sentence for an event, without the stage that is its subject. */
+  predicate(seq) {
     return fill(this.kinds[this.kind[seq - 1]].sentence, this.fields(seq));
   }
 
-  /** The event and its causes, latest first. */
+  said(seq) {
+    return this.stage(seq) ? `the ${this.stage(seq)} ${this.predicate(seq)}` : this.predicate(seq);
+  }
+
+  /** The event and its causes as { seq, text }, latest first; the same links as in `swarmsim.report.chain`. */
   chain(seq) {
     const out = [];
-    for (let one = seq; one; one = this.cause(one)) out.push(one);
+    const add = (one) => out.push({ seq: one, text: this.said(one) });
+    for (let one = seq; one; one = this.cause(one)) {
+      if (out.length) for (const text of this.effects[one] ?? []) out.push({ seq: one, text });
+      add(one);
+      if (one in this.via) add(one - this.via[one]);
+      if (one in this.timeouts) out.push({ seq: one, text: this.strings[this.timeouts[one]] });
+    }
     return out;
   }
 
@@ -170,6 +210,11 @@ export class Model {
   }
 
   // ---- the state at a moment ----
+
+  /** Does a partition keep one manager from connecting to another? */
+  blocked(from, to, time) {
+    return this.network.at(time)[1].some(([a, b]) => a === from && b === to);
+  }
 
   node(node, time) {
     const out = { name: node.name };

@@ -1,6 +1,7 @@
 // What stands beside the lanes: the managers in a ring with their logs, the nodes with their tasks, at one moment.
 
-import { natural } from "./docker.js";
+import { managerStatus, natural } from "./docker.js";
+import { clock } from "./model.js";
 
 const SVG = "http://www.w3.org/2000/svg";
 const ROLES = { L: "leader", C: "candidate", F: "follower" };
@@ -16,6 +17,13 @@ export function make(tag, className = "", ...children) {
   return element;
 }
 
+/** A link that selects an event. */
+export function reference(seq, text) {
+  const link = make("a", "", text);
+  link.href = `#e=${seq}`;
+  return link;
+}
+
 function draw(tag, attributes, text) {
   const element = document.createElementNS(SVG, tag);
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
@@ -26,7 +34,7 @@ function draw(tag, attributes, text) {
 /** In words: `leader, term 3`. */
 export function roleSaid(node) {
   if (!node.on) return "off";
-  return node.role ? `${ROLES[node.role]}, term ${node.term}` : "no member";
+  return node.role ? `${ROLES[node.role]}, term ${node.term}` : "not a member";
 }
 
 // ---- the ring of managers ----
@@ -35,7 +43,7 @@ export function roleSaid(node) {
 export function ringKey(model, time) {
   const managers = model.nodes.filter((node) => node.manager && time >= node.since);
   const states = managers.map((node) => [node.on.at(time), node.role.at(time), node.term.at(time)]);
-  return JSON.stringify([states, linkFaults(model, time).map((act) => act.seq)]);
+  return JSON.stringify([states, linkFaults(model, time).map((act) => act.seq), model.network.at(time)[1]]);
 }
 
 export function ring(model, time, choose) {
@@ -71,16 +79,20 @@ function short(name) {
   return name.length <= 6 ? name : `…${name.slice(-5)}`;
 }
 
-/** The way between two managers: a line; dashed with a cross where a fault of links lies between them. */
+/** Raft's link between two managers. It is dashed, with × if a partition blocks it and ~ if another fault degrades it. */
 function way(svg, model, time, managers, states, places, i, j) {
   if (!states[i].on || !states[j].on) return;
   const [a, b] = [places[i], places[j]];
-  const hit = linkFaults(model, time).filter((act) => from(act, managers[i].name, managers[j].name) !== null);
-  svg.append(draw("line", { x1: a[0], y1: a[1], x2: b[0], y2: b[1], class: hit.length ? "way cut" : "way" }));
-  for (const act of hit) {
-    const share = from(act, managers[i].name, managers[j].name);
+  const [one, other] = [managers[i].name, managers[j].name];
+  const [forth, back] = [model.blocked(one, other, time), model.blocked(other, one, time)];
+  const degraded = linkFaults(model, time).filter((act) => !act.partition).map((act) => from(act, one, other));
+  const marks = forth || back
+    ? [["×", forth && back ? 0.5 : forth ? 0.33 : 0.67]]
+    : degraded.filter((share) => share !== null).map((share) => ["~", share]);
+  svg.append(draw("line", { x1: a[0], y1: a[1], x2: b[0], y2: b[1], class: marks.length ? "way cut" : "way" }));
+  for (const [mark, share] of marks) {
     const [x, y] = [a[0] + share * (b[0] - a[0]), a[1] + share * (b[1] - a[1]) + 5];
-    svg.append(draw("text", { x, y, class: "cross" }, act.stalled ? "×" : "~"));
+    svg.append(draw("text", { x, y, class: "cross" }, mark));
   }
 }
 
@@ -174,12 +186,12 @@ function doingOf(held, container) {
   return held.state === "NEW" || held.state === "PENDING" ? "waiting" : "starting";
 }
 
-const DOING = { running: "", stopping: " stopping", gone: " gone", starting: " starting", waiting: " waits" };
+const DOING = { running: "", stopping: " stopping", gone: " stale", starting: " starting", waiting: " pending" };
 
-export function nodeTable(model, time, choose) {
+export function nodeTable(model, time, choose, chooseTask) {
   const tasks = tasksByNode(model, time);
   const table = make("table", "nodes");
-  const heads = ["node", "is", "managers say", "tasks"].map((text) => make("th", "", text));
+  const heads = ["node", "host", "status in the swarm", "tasks"].map((text) => make("th", "", text));
   table.append(make("thead", "", make("tr", "", ...heads)));
   const body = make("tbody");
   const there = model.nodes.filter((node) => time >= node.since);
@@ -191,7 +203,7 @@ export function nodeTable(model, time, choose) {
     const is = make("td", state.on ? "" : "bad", state.on ? "on" : "× off");
     const listed = `${state.state || "not in the swarm"}${state.availability === "ACTIVE" ? "" : `, ${state.availability}`}`;
     const believed = make("td", state.state === "READY" ? "" : "bad", listed);
-    body.append(make("tr", "", make("th", "", name), is, believed, chips(tasks.get(node.name) ?? [])));
+    body.append(make("tr", "", make("th", "", name), is, believed, chips(tasks.get(node.name) ?? [], chooseTask)));
   }
   if (there.length > shown.length) {
     const rest = make("td", "", `and ${there.length - shown.length} more nodes`);
@@ -200,22 +212,78 @@ export function nodeTable(model, time, choose) {
   }
   const homeless = tasks.get("") ?? [];
   if (homeless.length) {
-    const none = make("td", "bad", "on no node");
+    const none = make("td", "bad", "unassigned");
     none.colSpan = 3;
-    body.append(make("tr", "", none, chips(homeless)));
+    body.append(make("tr", "", none, chips(homeless, chooseTask)));
   }
   table.append(body);
   return table;
 }
 
-function chips(tasks) {
+function chips(tasks, choose) {
   const out = make("td", "chips");
   tasks.sort((a, b) => natural(a.name, b.name));
-  for (const { name, held, doing } of tasks.slice(0, MAX_TASKS)) {
-    const chip = make("span", `chip ${doing}`, name + DOING[doing]);
-    chip.title = held ? `${held.state}, shall be ${held.desired}. ${held.message}` : "no longer in the store";
+  for (const { name, task, held, doing } of tasks.slice(0, MAX_TASKS)) {
+    const chip = make("button", `chip ${doing}`, name + DOING[doing]);
+    chip.addEventListener("click", () => choose(task));
+    chip.title = held ? `${held.state}, desired state ${held.desired}. ${held.message}` : "no longer in the store";
     out.append(chip, " ");
   }
   if (tasks.length > MAX_TASKS) out.append(`and ${tasks.length - MAX_TASKS} more`);
   return out;
+}
+
+// ---- failure detectors ----
+
+/** What Raft, the dispatcher's heartbeats and gossip each believe about the nodes that are off or that one of them doubts. */
+export function detectors(model, time) {
+  const rows = [];
+  for (const node of model.nodes.filter((one) => time >= one.since && one.state.at(time))) {
+    const isMember = model.listed.find(({ name }) => name === node.name)?.rows.at(time)[0]?.[6];
+    const raft = !isMember ? "–" : model.leader.at(time) ? managerStatus(model, node.name, time) : "no leader";
+    const [state, gossip] = [node.state.at(time), model.gossip.get(node.name)?.at(time)];
+    const cells = [
+      [node.on.at(time) ? "on" : "× off", !node.on.at(time)],
+      [raft, raft === "Unreachable"],
+      [state, state !== "READY"],
+      [gossip || "not suspected", gossip],
+    ];
+    if (cells.some(([, bad]) => bad)) rows.push([node.name, cells]);
+  }
+  if (!rows.length) return [make("p", "hint", "Raft, heartbeats and gossip have no doubts about any node.")];
+  const heads = ["node", "host", "Raft", "heartbeats", "gossip"].map((text) => make("th", "", text));
+  const shown = rows.slice(0, MAX_NODES).sort(([a], [b]) => natural(a, b)).map(([name, cells]) =>
+    make("tr", "", make("th", "", name), ...cells.map(([text, bad]) => make("td", bad ? "bad" : "", text))),
+  );
+  const table = make("table", "", make("thead", "", make("tr", "", ...heads)), make("tbody", "", ...shown));
+  return rows.length > shown.length ? [table, make("p", "hint", `and ${rows.length - shown.length} more nodes`)] : [table];
+}
+
+// ---- one task's way through the stages, as `swarmsim run --pipeline` prints it ----
+
+const STAGES = ["API", "orchestrator", "allocator", "scheduler", "dispatcher", "agent"];
+
+/** A heading, the stages that the task has reached by `time`, and a table of its steps. */
+export function pipelineTable(model, task, time, selected) {
+  const steps = model.pipeline(task);
+  const reached = new Set(steps.filter((seq) => model.time(seq) <= time).map((seq) => model.stage(seq)));
+  const stages = STAGES.map((stage) => make("li", reached.has(stage) ? "reached" : "", stage));
+  const heads = ["seconds", "stage", "Raft index", "event"].map((text) => make("th", "", text));
+  const rows = steps.map((seq) => {
+    const row = make(
+      "tr",
+      model.time(seq) > time ? "later" : "",
+      make("td", "when", clock(model.time(seq))),
+      make("td", "", model.stage(seq)),
+      make("td", "", String(model.field(seq, "index"))),
+      make("td", "", reference(seq, model.predicate(seq))),
+    );
+    if (seq === selected) row.setAttribute("aria-current", "true");
+    return row;
+  });
+  return [
+    make("h3", "", `${model.field(Math.abs(task.changes.at(-1)), "name")} (task ${task.id.slice(0, 12)})`),
+    make("ol", "stages", ...stages),
+    make("table", "", make("thead", "", make("tr", "", ...heads)), make("tbody", "", ...rows)),
+  ];
 }

@@ -1,0 +1,57 @@
+"""The causal chain of an event, as `why` and the HTML report show it.
+
+It is the chain of recorded causes, plus the links that the trace implies: the dispatcher's message before an agent
+acts, the restart delay before a replacement starts, and the election timeout before a candidacy. A partition
+comes with its effect: who is cut off, and who keeps the quorum.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from ..api.values import Micros
+from ..checks.verdict import seconds
+from ..history import History
+from ..history.elections import Timeout
+from .partitions import explain_partitions
+from .sentences import describe
+
+
+class Link(NamedTuple):
+    at: Micros
+    text: str
+
+
+def chain(history: History, seq: int) -> list[Link]:
+    """The event and its causes, latest first."""
+    links: list[Link] = []
+    for recorded in history.trace.chain(seq):
+        links += [Link(recorded.at, text) for text in partition_effects(history, recorded.seq) if links]
+        links.append(link(history, recorded.seq))
+        if recorded.seq in history.pipeline.via:
+            links.append(link(history, history.pipeline.via[recorded.seq]))
+        if recorded.seq in history.election_timeouts:
+            links.append(Link(recorded.at, timeout_text(history.election_timeouts[recorded.seq])))
+    return links
+
+
+def link(history: History, seq: int) -> Link:
+    recorded = history.trace[seq]
+    return Link(recorded.at, describe(recorded.event, history.actions.get(seq)))
+
+
+def partition_effects(history: History, seq: int) -> list[str]:
+    """The state of the network after an event that starts a partition; empty for all other events."""
+    at = history.trace[seq].at
+    starts = any(block.seq == seq for block in history.reachability.blocks.at(at))
+    return explain_partitions(history, at) if starts else []
+
+
+def timeout_text(timeout: Timeout) -> str:
+    expires = f"{timeout.node}'s election timeout expires"
+    if timeout.failed_term:
+        return f"{expires}: its election in term {timeout.failed_term} got no majority"
+    if not timeout.leader:
+        return f"{expires}: it knows of no leader"
+    duration = f" for at least {seconds(timeout.silent)}" if timeout.silent else ""
+    return f"{expires}: no heartbeat from the leader {timeout.leader}{duration}"

@@ -1,0 +1,71 @@
+"""What the active partitions mean: who is cut off, and which managers keep the quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ..api.values import Micros
+from ..history import History
+from ..history.reachability import CONTROL, PORTS, Split
+from .phrases import both, comma
+from .tables import natural
+
+#: The most hosts, and the most links, that one sentence names.
+MAX_NAMES, MAX_LINKS = 5, 3
+
+
+def explain_partitions(history: History, at: Micros) -> list[str]:
+    """One sentence for each affected port; none if there is no partition at that time."""
+    if not history.reachability.blocks.at(at):
+        return []
+    splits = history.reachability.splits(at)
+    found = [_control(history, split, at) if split.port == CONTROL else _other(split) for split in splits]
+    if splits[0].port != CONTROL:
+        found[-1] += f"; {'Raft is' if history.only_raft else 'Raft and heartbeats are'} not affected"
+    elif all(block.port == CONTROL for block in history.reachability.blocks.at(at)) and not history.only_raft:
+        found[-1] += "; gossip and overlay traffic are not affected"
+    return found
+
+
+def _control(history: History, split: Split, at: Micros) -> str:
+    members = history.reachability.membership.at(at).members
+    if not members:
+        return _connectivity(split)
+    kind = "server" if history.only_raft else "manager"
+    if not split.quorum:
+        parts = [f"no {kind} can reach a quorum ({len(members) // 2 + 1} of {len(members)} {kind}s)"]
+        parts += [f"{_cut_off(split)} from all {kind}s"] if split.cut_off else []
+    else:
+        keep = f"{_names(split.quorum)} {'keeps' if len(split.quorum) == 1 else 'keep'} the quorum"
+        if split.electable != split.quorum:
+            keep = f"only {_names(split.electable)} can reach a majority directly"
+        parts = [_cut_off(split) if split.cut_off else f"no node is cut off from the {kind}s", keep]
+    missing = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
+    if missing:
+        parts.append(f"blocked links: {_links([sorted(pair, key=natural) for pair in missing], '↔')}")
+    if split.one_way:
+        parts.append(f"blocked in one direction: {_links(split.one_way, '→')}")
+    return "; ".join(parts)
+
+
+def _other(split: Split) -> str:
+    port = "ESP" if split.port == "esp" else f"port {split.port}"
+    return f"{PORTS[split.port]} ({port}): {_connectivity(split)}"
+
+
+def _connectivity(split: Split) -> str:
+    if split.cut_off:
+        return _cut_off(split) + (" (some links still work in one direction)" if split.one_way else "")
+    return "no node is cut off" + (", but some links are blocked" if split.missing else "")
+
+
+def _cut_off(split: Split) -> str:
+    return f"{_names(split.cut_off)} {'is' if len(split.cut_off) == 1 else 'are'} cut off"
+
+
+def _names(hosts: Iterable[str]) -> str:
+    return both(sorted(hosts, key=natural), MAX_NAMES)
+
+
+def _links(pairs: Iterable[Iterable[str]], between: str) -> str:
+    return comma(sorted(map(between.join, pairs), key=natural), MAX_LINKS)
