@@ -105,6 +105,12 @@ def _of_check(history: History, verdicts: Iterable[Verdict], subject: str) -> Re
 
 
 def _unknown(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros) -> str:
+    failed = next((verdict for verdict in verdicts if verdict.name == subject and not verdict.passed), None)
+    if failed is not None:
+        return (
+            f"`{subject}` is {failed.state} ({failed.seen}), but no single event caused that; "
+            "ask about a task, a node, a service or `leader`"
+        )
     if any(verdict.name == subject for verdict in verdicts):
         return f"`{subject}`: no event violated this check; ask about a task, a node, a service or `leader`"
     tasks = [life.last.name for life in history.tasks.by_id.values()]

@@ -56,7 +56,7 @@ _FREE = (
 LANGUAGE = frozenset([*VERBS, *KEYS_NOT_YET, *GROUPS, *_OTHERS]) - {*_FREE}
 
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_-]*")
-_HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*")
+_HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)*")
 _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve")
 
 
@@ -72,7 +72,7 @@ def check_name(value: object) -> str:
 def check_host(value: object) -> str:
     """A node's name: a hostname, and no word of the language."""
     if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
-        raise ValueError(f"`{value}` is no hostname; write letters, digits, - and single dots")
+        raise ValueError(f"`{value}` is no hostname; write letters, digits, -, _ and single dots")
     if value in LANGUAGE or value.isdigit() or value.endswith((".target", ".end")):
         raise ValueError(f"`{value}` means something in the language and cannot name a node; write `node-{value}`")
     return value

@@ -110,7 +110,7 @@ def test_an_older_trace_opens_with_a_warning_and_the_digest_that_its_run_printed
     assert (replayed.code, asked.code) == (0, 0)
     assert "older version of swarmsim" in replayed.err
     assert asked.err == replayed.err
-    assert "w1 goes off" in asked.out
+    assert re.search(r" 5\.000 .*crash w1", asked.out)
     assert "older version of swarmsim" in header("t.html")
     assert f"digest {digest}" in header("t.html")
     assert "PASS" not in header("t.html")
@@ -180,6 +180,12 @@ def test_a_trace_that_was_reformatted_is_recognised(command: Command, text: str,
     Path("t.json").write_text(json.dumps([json.loads(line) for line in text.splitlines()], indent=indent))
 
     assert "one event on each line" in command("why t.json w1").err
+
+
+def test_why_reports_the_recorded_verdict_of_a_check_that_failed(command: Command, text: str) -> None:
+    Path("t.jsonl").write_text(text)
+
+    assert "is FAIL (only after " in command("why t.jsonl 'api running 2 within 1s after crash'").err
 
 
 def test_why_refuses_options_that_cannot_change_a_trace(command: Command, text: str) -> None:

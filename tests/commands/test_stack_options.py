@@ -36,7 +36,7 @@ def test_why_explains_the_run_that_run_makes_with_the_same_options(command: Comm
 
     asked = command(f"why needs-tag.yml left {options}")
 
-    assert "10.000  because left goes off" in asked.out
+    assert re.search(r" 10\.000 .*crash left", asked.out)
     assert command(f"run needs-tag.yml {options} -q --why left").out.startswith(asked.out)
 
 

@@ -148,3 +148,9 @@ def test_whole_numbers_may_be_written_with_a_decimal_point(tmp_path: Path) -> No
     [host] = on(tmp_path, text).hosts
 
     assert (host.cpus, host.generic_resources[0].count) == (2.0, 2)
+
+
+def test_a_hostname_may_have_underscores_as_linux_and_docker_allow(tmp_path: Path) -> None:
+    made = on(tmp_path, json.dumps([node("Swarm_1", "manager"), node("db_host.lan", disk="ssd")]))
+
+    assert made.nodes == ["Swarm_1", "db_host.lan"]
