@@ -5,7 +5,8 @@ container itself is physics (`sim.engine`): this only asks for it to be prepared
 
 A step that waits for something (an image, a volume, a health check, the container's end) is cancelled when the task
 changes. A step that was cancelled, or that ran into its deadline, is tried again after `RETRY_DELAY`: no error of that
-kind ends a task. Starting and stopping a container are not cancelled.
+kind ends a task. The wait for the node's addresses is the exception: the engine gives the same fatal error whether it
+was cancelled or ran out of time. Starting and stopping a container are not cancelled.
 """
 
 from __future__ import annotations
@@ -49,10 +50,14 @@ class DeadlineExceeded(Exception):
 
 @dataclass(slots=True)
 class Operation:
-    """What a controller does for a task now. `waits`: a change of the task cancels it."""
+    """What a controller does for a task now. `waits`: a change of the task cancels it.
+
+    `error_if_cancelled`: cancelling it now ends the task with this error; without one the step is tried again.
+    """
 
     waits: bool = False
     cancelled: bool = False
+    error_if_cancelled: ContainerError | None = None
 
 
 class Binding(NamedTuple):
@@ -93,8 +98,13 @@ def do(
             return None
         return (yield from _advance(task, state, binding, operation, out))
     except ContainerError as error:
-        failed = task_state.REJECTED if state < task_state.STARTING else task_state.FAILED
-        return Step(failed, status.message, error.text, error.exit_code)
+        return fatal(status, error)
+
+
+def fatal(status: TaskStatus, error: ContainerError) -> Step:
+    """How an engine's error ends a task with this status."""
+    failed = task_state.REJECTED if status.state < task_state.STARTING else task_state.FAILED
+    return Step(failed, status.message, error.text, error.exit_code)
 
 
 def _advance(
@@ -154,8 +164,9 @@ def _ended_well(task: Task, cause: str, out: Outbox) -> Generator[Any, Any, None
 
 def _await_attachments(task: Task, binding: Binding, operation: Operation, out: Outbox) -> Generator[Any, Any, None]:
     """The node's own address on each overlay network is given after the scheduler's commit: wait for it."""
-    error = ContainerError(NO_ATTACHMENT)
+    error = operation.error_if_cancelled = ContainerError(NO_ATTACHMENT)  # adapter.go `waitNodeAttachments`
     yield from _await(lambda: binding.attached(task), ATTACHMENT_LIMIT, error, operation, out)
+    operation.error_if_cancelled = None
 
 
 def _await_volumes(task: Task, binding: Binding, operation: Operation, out: Outbox) -> Generator[Any, Any, None]:

@@ -16,7 +16,7 @@ from ..api import task_state
 from ..api.objects import Task, TaskStatus
 from ..machine import Micros, Outbox
 from ..trace.events import TaskAccepted
-from .controller import RETRY_DELAY, Binding, DeadlineExceeded, Operation, Step, do, has_binding, remove
+from .controller import RETRY_DELAY, Binding, DeadlineExceeded, Operation, Step, do, fatal, has_binding, remove
 
 
 @dataclass(slots=True)
@@ -75,6 +75,10 @@ class Worker:
         operation = managed.operation
         if operation is None:
             out.start(self._run(managed, out))
+        elif operation.error_if_cancelled is not None:
+            operation.cancelled, managed.operation = True, None
+            managed.epoch += 1
+            self._took(managed, fatal(managed.status, operation.error_if_cancelled), out)
         elif operation.waits:
             operation.cancelled = True
             ends_well = managed.task.spec.container.behaviour.on_stop == "complete"

@@ -380,7 +380,31 @@ def test_a_cancelled_wait_for_addresses_prepares_nothing() -> None:
     with_attachments(world, "ingress", "net")
     world.run(10 * SECOND)
 
-    assert world.engine.did == [("stop", "t1")]
+    assert world.engine.did == []
+
+
+@pytest.mark.parametrize(("before", "after"), [(S.RUNNING, S.SHUTDOWN), (S.RUNNING, S.REMOVE), (S.READY, S.RUNNING)])
+def test_any_change_of_a_task_that_waits_for_addresses_rejects_it_at_once(before: S, after: S) -> None:
+    """The engine's `waitNodeAttachments` gives the error of its time limit when it is cancelled."""
+    world = running(task(networks=(OVERLAY,), desired=before))
+
+    world.update(task(networks=(OVERLAY,), desired=after))
+    world.run(10 * MS)
+
+    assert world.reported()[-1] == (S.REJECTED, "preparing", NO_ATTACHMENT)
+    reported = world.reported()
+    world.run(60 * SECOND)
+    assert world.reported() == reported
+
+
+def test_a_task_that_is_sent_again_unchanged_goes_on_waiting_for_addresses() -> None:
+    world = running(task(networks=(OVERLAY,)))
+
+    world.update(task(networks=(OVERLAY,)))
+    with_attachments(world, "ingress", "net")
+    world.run(SECOND)
+
+    assert world.status().state is S.RUNNING
 
 
 def gossiped(world: World) -> list[str]:
