@@ -124,6 +124,18 @@ def test_changes_of_secrets_and_configs_are_never_pushed() -> None:
     assert pushed(world) == []
 
 
+def test_a_secret_is_sent_again_with_each_new_task_and_a_config_is_not() -> None:
+    """SwarmKit `addTaskDependencies`."""
+    uses = {"secrets": ("s",), "configs": ("c",)}
+    world = started(secret("s"), config("c"), task("t1", **uses), task("t2", S.PENDING, **uses))
+    world.assignments()
+
+    world.manager.write(with_state(world, "t2", S.ASSIGNED))
+
+    (message,) = pushed(world)
+    assert (tasks_of(message), [s.id for s in message.secrets], message.configs) == (["t2"], ["id-s"], ())
+
+
 def test_a_dependency_that_is_gone_from_the_store_is_still_taken_back() -> None:
     """What was sent is known by its id."""
     world = started(secret("s"), task("t1", secrets=("s",)))

@@ -1,9 +1,9 @@
 """What a node shall run: the assignments stream of one session (SwarmKit manager/dispatcher/assignments.go).
 
 First everything (COMPLETE), then what changed (INCREMENTAL). Secrets and configs travel with the tasks that use
-them, before them, and go when the last of those is over. Changes of a secret or config are never pushed. A cluster
-volume comes once it is published on the node, with its secrets, and goes when the node must let go of it; its secrets
-stay until it has.
+them, before them, and go when the last of those is over. A secret is sent again with each new task that mounts it, a
+config only with the first. Changes of a secret or config are never pushed. A cluster volume comes once it is published
+on the node, with its secrets, and goes when the node must let go of it; its secrets stay until it has.
 """
 
 from __future__ import annotations
@@ -87,11 +87,11 @@ class AssignmentSet:
         for key in self._dependencies(task):
             secret: Secret | None = self._store.secrets.get(key[1]) if key[0] is Secret else None
             needs.append(key)
-            if secret is None or secret.spec.driver is None:
+            if secret is None:
                 self._use_one(key, task.id)
                 continue
             self._users.setdefault(key, {})[task.id] = None
-            own = self._ask_driver(secret, task)
+            own = key if secret.spec.driver is None else self._ask_driver(secret, task)
             if own is not None:
                 self._new[own] = True
                 if own != key:
