@@ -118,6 +118,8 @@ TRANSITIONS: dict[Component, frozenset[tuple[TaskState, TaskState]]] = {
     Component.DISPATCHER: _REPORTED | frozenset((s, _S.ORPHANED) for s in _AGENT_PATH),
     # ORPHANED: the node was removed (controlapi/node.go orphanNodeTasks), from any state below COMPLETE.
     Component.CONTROL_API: frozenset((s, _S.ORPHANED) for s in (_S.NEW, _S.PENDING, *_AGENT_PATH)),
-    Component.ENFORCER: frozenset((s, _S.REJECTED) for s in (_S.NEW, _S.PENDING, *_AGENT_PATH)),
+    # The constraint enforcer's transaction checks only the desired state (constraint_enforcer.go), so it also
+    # overwrites an end that was written after it chose the task. ORPHANED -> REJECTED is the only backward change.
+    Component.ENFORCER: frozenset((s, _S.REJECTED) for s in _S if s not in (_S.REJECTED, _S.REMOVE)),
     Component.REAPER: frozenset(),
 }

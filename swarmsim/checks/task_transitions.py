@@ -4,7 +4,8 @@ SwarmKit design/tla/Tasks.tla, `Transitions` and `Inv`: observed states only gro
 (`api.states.TRANSITIONS`), desired states only grow, nothing is observed in REMOVE, what is assigned has a node, every
 task has a service, ids are unique. Where the code is wider than the model: the orchestrators, too, delete tasks (dead
 slots, deleted services); and the reaper, which notes what was not assigned when its end was desired, deletes it up to
-250 ms later, whatever the scheduler has done in between (orchestrator/taskreaper, `tick`).
+250 ms later, whatever the scheduler has done in between (orchestrator/taskreaper, `tick`). The constraint
+enforcer rejects a task that it has chosen even if the task has ended or was orphaned since, as long as it is wanted.
 """
 
 from __future__ import annotations
@@ -87,12 +88,15 @@ class TaskTransitions:
         if e.was is not was:
             return f"it was {was.name}, and {_who(e)} changed it from {e.was.name if e.was is not None else 'nothing'}"
         if e.now is not was:
-            if e.now < was:
+            allowed = (was, e.now) in TRANSITIONS[e.component]
+            if e.now < was and not allowed:
                 return f"its state went back from {was.name} to {e.now.name} ({_who(e)})"
             if e.now is task_state.REMOVE:
                 return f"{_who(e)} observed it in REMOVE, which is only ever desired"
-            if (was, e.now) not in TRANSITIONS[e.component]:
+            if not allowed:
                 return f"{_who(e)} moved it from {was.name} to {e.now.name}, which is not its own"
+            if e.component is Component.ENFORCER and desired > task_state.COMPLETE:
+                return f"{_who(e)} rejected it although its desired state was already {desired.name}"
             if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:
                 return f"it is {e.now.name} without a node"
         if e.desired < desired:

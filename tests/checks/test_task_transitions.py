@@ -82,12 +82,24 @@ def test_the_table_is_neither_empty_nor_full() -> None:
 
 @pytest.mark.parametrize("was", FOUND)
 def test_an_observed_state_never_goes_back(was: TaskState) -> None:
-    """Whoever does it, and however far."""
-    back = {(c, n): judge(came_to(was).task("t1", n, component=c)) for c, w, n in ALL if w is was and n < was}
+    """Whoever does it, and however far, except when the enforcer rejects an orphan."""
+    changes = [(c, n) for c, w, n in ALL if w is was and n < was and (c, n) != (C.ENFORCER, S.REJECTED)]
+    back = {(c, n): judge(came_to(was).task("t1", n, component=c)) for c, n in changes}
 
     assert all(verdict.state is FAIL for verdict in back.values())
     for (_, now), verdict in back.items():
         assert f"its state went back from {was.name} to {now.name}" in verdict.seen
+
+
+@pytest.mark.parametrize("was", [S.RUNNING, S.COMPLETE, S.SHUTDOWN, S.FAILED, S.ORPHANED])
+def test_only_the_enforcer_rejects_a_task_that_has_ended_and_only_while_it_is_wanted(was: TaskState) -> None:
+    def rejected(component: Component, desired: TaskState) -> Verdict:
+        return judge(came_to(was, desired=desired).task("t1", S.REJECTED, component=component))
+
+    assert rejected(C.ENFORCER, S.RUNNING).state is PASS
+    assert rejected(C.ENFORCER, S.COMPLETE).state is PASS
+    assert rejected(C.ENFORCER, S.SHUTDOWN).state is FAIL
+    assert rejected(C.DISPATCHER, S.RUNNING).state is (PASS if was is S.RUNNING else FAIL)
 
 
 def test_a_failure_says_who_did_what_to_which_task_and_when() -> None:

@@ -505,3 +505,15 @@ def test_a_job_that_is_removed_marks_all_its_tasks():
 
     assert {t.desired_state for t in leader.tasks("batch")} == {REMOVED}
     assert not leader.orchestrator.restarts.history
+
+
+def test_a_completion_that_the_enforcer_overwrites_is_run_again():
+    leader = started(batch(1, 1, restart=policy(ON_FAILURE, 0)))
+    (first,) = leader.tasks("batch")
+    leader.report(first, COMPLETE)
+    leader.run_for(SECOND)
+
+    leader.report(first, REJECTED)
+    leader.run_for(SECOND)
+
+    assert leader.pairs("batch") == ["NEW/COMPLETE", "REJECTED/SHUTDOWN"]

@@ -87,8 +87,12 @@ class JobsOrchestrator(EventLoop):
     # -- commits --
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
         for change in changes:
-            if change.kind is not UPDATE and type(change.new) is Task:
+            if type(change.new) is not Task:
+                continue
+            if change.kind is not UPDATE:
                 self._doubt_tally(change)
+            elif change.old.status.state is TaskState.COMPLETE and change.new.status.state is not TaskState.COMPLETE:
+                self._tallies.pop(change.new.service_id, None)  # the constraint enforcer has overwritten a completion
         relevant = [change for change in changes if self._concerns(change)]
         return self._work(relevant, out) if relevant else None
 

@@ -19,7 +19,8 @@ from ...store import MemoryStore
 class Tally:
     """Which tasks are complete, running or failed, and which slots are free, in the present iteration of a job.
 
-    Valid as long as `service` is the store's, none of its tasks was deleted, and nobody else created one.
+    Valid as long as `service` is the store's, none of its tasks was deleted or rejected after completing, and nobody
+    else created one.
     """
 
     def __init__(self, service: Service) -> None:
