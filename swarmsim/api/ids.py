@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from operator import attrgetter
 from random import Random
+from typing import TypeVar
+
+T = TypeVar("T")
 
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
 
@@ -15,3 +20,8 @@ def new_id(rng: Random) -> str:
         n, digit = divmod(n, 36)
         out.append(_DIGITS[digit])
     return "".join(reversed(out))
+
+
+def by_id(objects: Iterable[T]) -> list[T]:
+    """The objects in the order in which SwarmKit's store lists them: that of their random ids, not of their age."""
+    return sorted(objects, key=attrgetter("id"))

@@ -20,6 +20,8 @@ from .values import Micros
 
 #: api/defaults/service.go `Service.Task.Restart`.
 DEFAULT_RESTART_DELAY: Micros = 5_000_000
+#: api/defaults/service.go `Service.Update`, `Service.Rollback`.
+DEFAULT_MONITOR: Micros = 5_000_000
 
 
 class RestartCondition(IntEnum):
@@ -85,6 +87,11 @@ class UpdateConfig:
     monitor: Micros | None = None
     max_failure_ratio: float = 0.0
     order: UpdateOrder = UpdateOrder.STOP_FIRST
+
+
+def monitor_period(config: UpdateConfig | None) -> Micros:
+    """How long an update or rollback watches a new task for failure: the configured period, or SwarmKit's default."""
+    return DEFAULT_MONITOR if config is None or config.monitor is None else config.monitor
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from ..api.constraints import ConstraintError, parse_constraints
+from ..api.ids import by_id
 from ..api.objects import Config, Secret, Service
 from ..api.specs import (
     ContainerSpec,
@@ -224,7 +225,7 @@ def check_port_conflicts(spec: ServiceSpec, service_id: str, services: Iterable[
     wanted = {(p.published_port, p.protocol): p.publish_mode for p in ports if p.published_port}
     if not wanted:
         return
-    for service in services:
+    for service in by_id(services):
         if service.id == service_id:
             continue
         taken = [*(service.spec.endpoint.ports if service.spec.endpoint else ())]

@@ -11,6 +11,7 @@ from typing import Any
 
 from ..api.health import first_verdict, health_check
 from ..api.objects import Cluster, Node, Service, Task
+from ..api.specs import DEFAULT_MONITOR as DEFAULT_MONITOR  # noqa: PLC0414 (for invariants.updates)
 from ..api.specs import (
     ContainerSpec,
     Global,
@@ -21,6 +22,7 @@ from ..api.specs import (
     RestartCondition,
     ServiceSpec,
     UpdateConfig,
+    monitor_period,
 )
 from ..api.states import Component, TaskState
 from ..machine import SECOND, Micros, Outbox
@@ -40,7 +42,6 @@ _MODE = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-
 _STATES = {state.value: state for state in TaskState}
 DEFAULT_DELAY: Micros = 5 * SECOND
 DEFAULT_STOP_GRACE: Micros = 10 * SECOND
-DEFAULT_MONITOR: Micros = 5 * SECOND
 
 _CONDITION = {RestartCondition.ANY: "any", RestartCondition.ON_FAILURE: "on-failure", RestartCondition.NONE: "none"}
 
@@ -216,7 +217,7 @@ def _times(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micros, Micr
         DEFAULT_STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period,
         update.parallelism,
         update.delay,
-        DEFAULT_MONITOR if update.monitor is None else update.monitor,
+        monitor_period(update),
     )
 
 

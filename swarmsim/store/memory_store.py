@@ -1,7 +1,8 @@
 """The tables of a manager's store, with indexes (SwarmKit manager/state/store/memory.go and its table files).
 
 Reads are plain attribute and method calls; writes come only as committed actions (`apply`) or a snapshot
-(`restore`). Iteration is in order of creation, so nothing depends on hashing.
+(`restore`). Iteration is in order of creation, so nothing depends on hashing. SwarmKit's store lists objects in the
+order of their random ids; readers whose result depends on that use `api.ids.by_id`.
 """
 
 from __future__ import annotations

@@ -524,7 +524,14 @@ def test_a_new_leaders_allocator_writes_each_kind_in_one_batch() -> None:
     world.start()
 
     written = [[c.new.id for c in changes] for _, changes in world.manager.commits[before:]]
-    assert written == [["ingress"], ["b", "a"], ["w0", "w1", "w2"], ["s0", "s1", "s2"], ["t0", "t1", "t2"]]
+    assert written == [["ingress"], ["a", "b"], ["w0", "w1", "w2"], ["s0", "s1", "s2"], ["t0", "t1", "t2"]]
+
+
+def test_a_new_leader_gives_a_contested_port_to_the_service_with_the_lower_id() -> None:
+    world = World(service("b", port(80)), service("a", port(80))).start()
+
+    assert world.ports("a") == [80]
+    assert world.store.services["b"].endpoint is None
 
 
 def test_a_port_conflict_costs_no_address() -> None:

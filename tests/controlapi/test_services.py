@@ -74,10 +74,10 @@ def test_an_ingress_port_belongs_to_one_service(world: World) -> None:
 
 def test_host_ports_conflict_with_ingress_ports_only(world: World) -> None:
     """Two services can publish the same host port: the scheduler puts them on different nodes."""
-    first = world.create(publishing("first", port(9101, HOST)))
-    world.create(publishing("second", port(9101, HOST)))
+    both = [world.create(publishing(name, port(9101, HOST))) for name in ("first", "second")]
 
-    taken = IN_USE.format(9101, "first", first.id, "a host-published port")
+    named = min(both, key=lambda service: service.id)  # the first in the order of the store
+    taken = IN_USE.format(9101, named.name, named.id, "a host-published port")
     assert world.refused(CreateService(publishing("third", port(9101, INGRESS)))) == ("InvalidArgument", taken)
 
 

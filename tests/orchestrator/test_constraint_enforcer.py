@@ -98,7 +98,7 @@ def test_a_task_whose_named_resource_is_gone_is_rejected_and_what_follows_is_not
     mine = (GenericResource("mygeneric", names=("1",)),)
     holder = loose(id="holder", reservations=Resources(generic=(GenericResource("mygeneric", 1),)))
     holder = holder.evolve(assigned_generic=mine)
-    leader = Leader(node("n1", generic=mine), holder, loose("node.labels.a!=b", id="after"))
+    leader = Leader(node("n1", generic=mine), holder, loose("node.labels.a!=b", id="later"))
     leader.start(ConstraintEnforcer)
     assert not rejected(leader)
 
@@ -166,3 +166,13 @@ def test_resources_of_tasks_without_reservations_count_as_nothing():
     leader.start(ConstraintEnforcer)
 
     assert not rejected(leader)
+
+
+@pytest.mark.parametrize(("running", "waiting"), [("a", "b"), ("b", "a")])
+def test_on_a_full_node_the_task_with_the_higher_id_is_rejected_even_if_it_is_older_and_runs(running, waiting):
+    large = Resources(memory_bytes=6 * GB)
+    leader = Leader(node("n1"), loose(id=running, reservations=large), loose(id=waiting, state=NEW, reservations=large))
+
+    leader.start(ConstraintEnforcer)
+
+    assert rejected(leader) == ["b"]

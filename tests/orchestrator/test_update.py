@@ -14,6 +14,7 @@ from swarmsim.api.specs import (
     Replicated,
     UpdateConfig,
     UpdateOrder,
+    monitor_period,
 )
 from swarmsim.api.states import UpdateState
 from swarmsim.manager.orchestrator.task import PULL_OPTIONS
@@ -442,6 +443,12 @@ def test_a_failed_task_is_restarted_before_its_service_is_rolled_back():
     images = [task.spec.container.image for task in leader.tasks("web")]
     assert images == ["v:1", "v:2", "v:2", "v:1"]
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "RUNNING/RUNNING", "SHUTDOWN/SHUTDOWN", "SHUTDOWN/SHUTDOWN"]
+
+
+def test_the_monitor_period_is_five_seconds_unless_it_is_given():
+    given = [None, UpdateConfig(), UpdateConfig(monitor=0), UpdateConfig(monitor=SECOND)]
+
+    assert [monitor_period(config) for config in given] == [5 * SECOND, 5 * SECOND, 0, SECOND]
 
 
 def worse(rollback: UpdateConfig) -> Leader:

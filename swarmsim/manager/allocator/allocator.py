@@ -12,6 +12,7 @@ from collections.abc import Callable, Generator, Mapping
 from typing import Any, NamedTuple
 
 from ...api import task_state
+from ...api.ids import by_id
 from ...api.messages import Committed
 from ...api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from ...api.values import Micros
@@ -98,19 +99,21 @@ class Allocator(Machine):
 
     # -- starting --
     def _init(self, out: Outbox) -> Work:
-        """Ingress first, then book all that is allocated, then allocate what is missing (`doNetworkInit`)."""
+        """Ingress first, then book all that is allocated, then allocate what is missing (`doNetworkInit`).
+
+        Objects are taken in the order of their random ids, which decides who gets the last address or port.
+        """
         self._last_retry = out.now
         ingress = next((n for n in self.store.networks.values() if n.spec.ingress), None)
         if ingress is not None:
             self.networks.ingress = ingress.id
             yield from self._network_created(ingress, out.cause, out)
         self._restore()
-        yield from self._allocate_networks(dict.fromkeys(self.store.networks, out.cause), 0, out)
-        yield from self._allocate_nodes(list(self.store.nodes), out.cause, out)
-        yield from self._allocate_services(dict.fromkeys(self.store.services, out.cause), 0, out)
-        for task in self.store.tasks.values():
-            if task.status.state < task_state.PENDING:
-                self._pending_tasks[task.id] = out.cause
+        yield from self._allocate_networks(dict.fromkeys(sorted(self.store.networks), out.cause), 0, out)
+        yield from self._allocate_nodes(sorted(self.store.nodes), out.cause, out)
+        yield from self._allocate_services(dict.fromkeys(sorted(self.store.services), out.cause), 0, out)
+        for task in by_id(task for task in self.store.tasks.values() if task.status.state < task_state.PENDING):
+            self._pending_tasks[task.id] = out.cause
         yield from self._commit_event(out)
 
     def _restore(self) -> None:

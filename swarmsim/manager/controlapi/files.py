@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from ...api import messages as m
-from ...api.ids import new_id
+from ...api.ids import by_id, new_id
 from ...api.objects import Config, Secret, Service
 from ...api.specs import ConfigSpec, SecretSpec
 from ...errors import ApiError
@@ -111,7 +111,7 @@ def check_file_spec(rules: Rules, spec: Spec) -> None:
 
 
 def _check_unused(rules: Rules, name: str, tx: Any) -> None:
-    users = [s.name for s in tx.all(Service) if name in _references(rules, s)]
+    users = [s.name for s in by_id(tx.all(Service)) if name in _references(rules, s)]
     if users:
         noun = "service" if len(users) == 1 else "services"
         raise invalid_argument(f"{rules.word} '{name}' is in use by the following {noun}: {', '.join(users)}")

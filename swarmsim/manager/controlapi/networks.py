@@ -7,7 +7,7 @@ from collections.abc import Container, Generator
 from typing import Any
 
 from ...api import messages as m
-from ...api.ids import new_id
+from ...api.ids import by_id, new_id
 from ...api.objects import Network, Service, Task
 from ...api.specs import IpamConfig, NetworkSpec
 from ...api.states import TaskState
@@ -78,10 +78,10 @@ def _check_ingress_unused(tx: Any) -> None:
 
 def _check_unused(network: Network, tx: Any) -> None:
     """By a service, or by a task that runs and shall run, also one whose service is gone."""
-    for service in tx.all(Service):
+    for service in by_id(tx.all(Service)):
         if any(a.target in (network.id, network.name) for a in service.spec.task.networks):
             raise _in_use(f"network {network.id} is in use by service {service.id}")
-    for task in tx.all(Task):
+    for task in by_id(tx.all(Task)):
         live = task.desired_state <= TaskState.RUNNING and task.status.state <= TaskState.RUNNING
         if live and _refers_to(network, task):
             raise _in_use(f"network {network.id} is in use by task {task.id}")

@@ -25,7 +25,8 @@ What the last two share is in `enforcer`.
 Read `replicated` first, then `restart`, then `update`.
 
 What the original leaves to Go's map order or to random ids is drawn from the machine's own stream: the order of slots
-in an update, of nodes, of services and of restarts within a commit.
+in an update, of nodes, of services and of restarts within a commit. Where the order of the store decides who keeps or
+gets a place, tasks are sorted by their ids, as they are there.
 
 Departures from the original (2026-11-24):
 
@@ -35,6 +36,9 @@ Departures from the original (2026-11-24):
   the worker takes its next slot (`update`); the failed task is restarted before the service is rolled back, unless
   the loop is busy, so the successor is of the new spec and the rollback replaces it at once (`event_loop`); and an
   updater is gone before the reconcile that its last write leads to.
+* A fourth race ends as it does in the recordings. Failures during an update's last batch are judged when that batch
+  runs. The rollback that follows is written before the tasks that fail in the same commit are restarted, so their
+  successors have the old spec and wait for the restart delay (`event_loop`).
 * Tasks of one job that end in one commit make one reconcile, not one each; what it does is the same.
 """
 

@@ -7,6 +7,7 @@ node whenever that changes, not at services. Platforms, plugins, host ports and 
 from __future__ import annotations
 
 from ...api.constraints import node_matches
+from ...api.ids import by_id
 from ...api.objects import Node, Service, Task
 from ...api.specs import NO_RESOURCES, GenericResource, Placement
 from ...api.states import Availability, TaskState
@@ -24,30 +25,30 @@ class ConstraintEnforcer(Enforcer):
     error = ERROR
 
     def _evicted_by(self, node: Node, /) -> list[Task]:
-        """The tasks that the node no longer suits, in the order of the store (`rejectNoncompliantTasks`).
+        """The tasks that the node no longer suits (`rejectNoncompliantTasks`).
 
-        Each task that stays takes its part of what the node has. At the first whose generic resources are gone the
+        They are examined in the order of their random ids, and each task that stays takes its part of what the node
+        has. So a running task can lose its place to a newer one. At the first whose generic resources are gone the
         search ends, whatever follows (a quirk of the original).
         """
         if node.spec.availability is not Availability.ACTIVE:
             return []  # a drained node's tasks are the orchestrators', a paused one's are left alone
         offered = node.description.resources if node.description else NO_RESOURCES
         cpus, memory, free = offered.nano_cpus, offered.memory_bytes, generic.free(offered.generic)
-        misplaced = []
-        for task in self.store.tasks_on_node(node.id):
-            if not _is_here(task):
-                continue
+        tasks = [task for task in self.store.tasks_on_node(node.id) if _is_here(task)]
+        misplaced: set[str] = set()
+        for task in by_id(tasks):
             reserved = task.spec.resources.reservations if task.spec.resources else NO_RESOURCES
             if not self._suits(task, node) or reserved.memory_bytes > memory or reserved.nano_cpus > cpus:
-                misplaced.append(task)
+                misplaced.add(task.id)
             elif any(not _has(free, held) for held in task.assigned_generic):
-                misplaced.append(task)
+                misplaced.add(task.id)
                 break
             else:
                 cpus -= reserved.nano_cpus
                 memory -= reserved.memory_bytes
                 generic.consume(free, task.assigned_generic)
-        return misplaced
+        return [task for task in tasks if task.id in misplaced]
 
     def _suits(self, task: Task, node: Node) -> bool:
         """The service's constraints count, not the task's own, which may be of an earlier version."""

@@ -38,7 +38,7 @@ class Enforcer(Machine):
 
     @abstractmethod
     def _evicted_by(self, obj: Any, /) -> list[Task]:
-        """The tasks that the object no longer suits, in the order of the store."""
+        """The tasks that the object no longer suits."""
 
     @abstractmethod
     def _may_evict(self, task: Task) -> bool:

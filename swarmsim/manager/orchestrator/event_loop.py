@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from ...api.messages import Committed
+from ...api.objects import Task
 from ...machine import Address, Handler, Machine, Outbox
 from ...store import MemoryStore
 from ...store.actions import Change
@@ -52,10 +53,16 @@ class EventLoop(Machine):
         assert isinstance(message, Committed), f"an orchestrator got {message!r}"
         for change in message.changes:
             self.restarts.follow(change, out)
+        # An updater and the loop race for the store. A task that has just failed is restarted before its failure pauses
+        # or rolls back the update, but an updater that still has an earlier failure to judge acts before the loop.
+        ahead = self.updates.with_unjudged_failures()
+        for change in message.changes if ahead else ():
+            if _service_of(change) in ahead:
+                self.updates.follow(change, out)
         self._take_up(message.changes, out)
-        # After the loop: a task that failed is restarted before its failure pauses or rolls back the update.
         for change in message.changes if self.updates.updates else ():
-            self.updates.follow(change, out)
+            if _service_of(change) not in ahead:
+                self.updates.follow(change, out)
         return None
 
     def _take_up(self, changes: tuple[Change, ...], out: Outbox) -> None:
@@ -85,3 +92,7 @@ class EventLoop(Machine):
             if more is not None:
                 yield from more
         self._busy = False
+
+
+def _service_of(change: Change) -> str:
+    return change.new.service_id if type(change.new) is Task else ""

@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from ...api.constraints import Constraint, node_matches
-from ...api.ids import new_id
+from ...api.ids import by_id, new_id
 from ...api.objects import Node, Service, Task
 from ...api.states import Availability, TaskState
 from ...machine import Outbox
@@ -197,7 +197,7 @@ class GlobalOrchestrator(EventLoop):
     def _reconcile_on(self, node: Node, service: Service, cause: int, out: Outbox) -> list[StoreChange]:
         tasks = self.restarts.updatable(self.store.tasks_in_slot((service.id, node.id)), service)
         clean = [task for task in tasks if not is_task_dirty(service, task, node)]
-        kept = clean[:1]
+        kept = by_id(clean)[:1]
         changes = [] if kept else [self._addition(service, node, cause, out)]
         return changes + _shutdowns([task for task in tasks if task not in kept], cause)
 

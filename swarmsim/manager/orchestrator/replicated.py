@@ -9,9 +9,9 @@ from __future__ import annotations
 from typing import Any
 
 from ...api import task_state
-from ...api.ids import new_id
+from ...api.ids import by_id, new_id
 from ...api.objects import Node, Service, Task
-from ...api.specs import Replicated
+from ...api.specs import NO_RESOURCES, PublishMode, Replicated
 from ...machine import Outbox
 from ...store import MemoryStore, Transaction
 from ...store.actions import REMOVE, Change
@@ -94,8 +94,10 @@ class ReplicatedOrchestrator(EventLoop):
         node: Node = change.new
         if change.kind is not REMOVE and not is_invalid(node):
             return
-        for task in self.store.tasks_on_node(node.id):
-            if task.desired_state <= task_state.RUNNING and is_replicated(self.store.services.get(task.service_id)):
+        tasks = [task for task in self.store.tasks_on_node(node.id) if task.desired_state <= task_state.RUNNING]
+        # Where their successors may compete for room, the order decides which service gets it: SwarmKit's is by id.
+        for task in by_id(tasks) if any(_needs_room(task) for task in tasks) else tasks:
+            if is_replicated(self.store.services.get(task.service_id)):
                 self._to_restart.setdefault(task.id, change.cause)
 
     # -- working --
@@ -177,6 +179,13 @@ class ReplicatedOrchestrator(EventLoop):
     def _addition(self, service: Service, number: int, cause: int, out: Outbox) -> StoreChange:
         id = new_id(out.rng)
         return lambda tx: tx.create(new_task(self.store.cluster, service, number, "", tx.now, id), cause)
+
+
+def _needs_room(task: Task) -> bool:
+    """Does it reserve resources, or publish a port on its host?"""
+    resources, ports = task.spec.resources, task.endpoint.ports if task.endpoint else ()
+    reserves = resources is not None and resources.reservations != NO_RESOURCES
+    return reserves or any(port.publish_mode is PublishMode.HOST for port in ports)
 
 
 def _deletions(dead: dict[int, Slot], cause: int) -> list[StoreChange]:

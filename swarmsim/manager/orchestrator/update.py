@@ -19,9 +19,9 @@ from collections.abc import Callable, Generator
 from typing import Any
 
 from ...api import task_state
-from ...api.ids import new_id
+from ...api.ids import by_id, new_id
 from ...api.objects import Node, Service, Task, UpdateStatus
-from ...api.specs import FailureAction, UpdateConfig, UpdateOrder
+from ...api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
 from ...api.states import UpdateState
 from ...api.values import Micros
 from ...errors import ApiError, LeadershipLost
@@ -35,7 +35,6 @@ from .waiting import Signal, Work, carry, caused_by, either
 
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
 DEFAULT_CONFIG = UpdateConfig()
-DEFAULT_MONITOR: Micros = 5_000_000
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
@@ -78,6 +77,10 @@ class UpdateSupervisor:
             del self.updates[updater.service.id]
         updater.done.fire(out)
 
+    def with_unjudged_failures(self) -> set[str]:
+        """The services whose updater has seen a failure while it was waiting for its workers, and not judged it yet."""
+        return {service_id for service_id, updater in self.updates.items() if updater.has_unjudged_failures}
+
     def follow(self, change: Change, out: Outbox) -> None:
         if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= task_state.RUNNING:
             updater = self.updates.get(change.new.service_id)
@@ -102,7 +105,7 @@ class Updater:
         self.done = Signal()
         self.finishing = False
         self.config = DEFAULT_CONFIG
-        self.monitor = DEFAULT_MONITOR
+        self.monitor = monitor_period(self.config)
         self._queue: deque[Slot] = deque()  # dirty slots that no worker has taken yet
         self._dirty = 0  # how many there were
         self._feeding = True
@@ -148,7 +151,7 @@ class Updater:
         spec = self.service.spec
         rolling_back = status is not None and status.state is UpdateState.ROLLBACK_STARTED
         self.config = (spec.rollback if rolling_back else spec.update) or DEFAULT_CONFIG
-        self.monitor = DEFAULT_MONITOR if self.config.monitor is None else self.config.monitor
+        self.monitor = monitor_period(self.config)
         self._watching = self.config.failure_action is not FailureAction.CONTINUE
 
     def _start_workers(self, out: Outbox) -> None:
@@ -225,6 +228,10 @@ class Updater:
             out.cancel_timer(("update", self.service.id, self.serial, what))
 
     # -- failures --
+    @property
+    def has_unjudged_failures(self) -> bool:
+        return bool(self._failures)
+
     def _judge(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:
         """Does this failure trigger the failure action? If so the action is written."""
         if task.id in self._failed:
@@ -277,7 +284,7 @@ class Updater:
 
     def _update_slot(self, slot: Slot, out: Outbox) -> Work:
         """If a task of the slot is as it shall be already, use it; else create one."""
-        clean = [task for task in slot if not self._is_dirty(task)]
+        clean = [task for task in by_id(slot) if not self._is_dirty(task)]
         running = [task for task in clean if task.desired_state is task_state.RUNNING][:1]
         waiting = [task for task in clean if task.desired_state < task_state.RUNNING][-1:]
         try:

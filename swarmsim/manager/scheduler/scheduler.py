@@ -14,6 +14,7 @@ from random import Random
 from typing import Any, ClassVar, NamedTuple
 
 from ...api import task_state
+from ...api.ids import by_id
 from ...api.messages import Committed
 from ...api.objects import Node, Task, TaskStatus, Volume
 from ...api.states import Availability
@@ -127,7 +128,7 @@ class Scheduler(Machine):
         for volume in self.store.volumes.values():
             self.volumes.add_or_update(volume)
         by_node: dict[str, list[Task]] = {}
-        for task in self.store.tasks.values():
+        for task in by_id(self.store.tasks.values()):  # so the task that has waited longest has no advantage
             if not task_state.PENDING <= task.status.state <= task_state.RUNNING:
                 continue
             pending = task.status.state == task_state.PENDING
