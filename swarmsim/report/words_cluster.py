@@ -16,6 +16,7 @@ from ..trace.events import (
     BecameCandidate,
     BecameLeader,
     ConnectionRefused,
+    EntriesApplied,
     GossipKeysOutdated,
     GossipKeysRenewed,
     HeartbeatExpired,
@@ -26,7 +27,9 @@ from ..trace.events import (
     NewClusterForced,
     NodeStopped,
     ProcessPanicked,
+    RaftRestarted,
     SnapshotBroken,
+    SnapshotInstalled,
     SteppedDown,
     StoreWedged,
     TicksDiffer,
@@ -248,10 +251,22 @@ def wedged(group: Group[StoreWedged], history: History) -> list[str]:
 def leader_unknown(group: Group[LeaderUnknown], history: History) -> list[str]:
     """What it waits for, too: nothing else helps."""
     node = group.first.node
+    if _has_applied_nothing(node, group.notes[0].seq, history):
+        return [
+            f"{node} cannot catch up: it restarted before its log listed any manager",
+            f"this lasts until {node} leaves and rejoins",
+        ]
     return [
-        f"{node} cannot catch up: the leader joined while {node} was out of contact",
+        f"{node} cannot catch up: its log ends before the leader joined",
         f"this lasts until a manager that {node} knows becomes leader, or {node} leaves and rejoins",
     ]
+
+
+def _has_applied_nothing(node: str, seq: int, history: History) -> bool:
+    """Did its manager last start without a committed entry, and get none before the event `seq`?"""
+    events = history.trace.of(RaftRestarted, EntriesApplied, SnapshotInstalled)
+    last = max((r for r in events if r.event.node == node and r.seq < seq), key=lambda r: r.seq, default=None)
+    return last is not None and type(last.event) is RaftRestarted and not last.event.commit
 
 
 def panicked(group: Group[ProcessPanicked], history: History) -> list[str]:

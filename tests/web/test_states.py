@@ -30,6 +30,7 @@ RUNS = (
     "situations/node-removed",
     "incidents/moby-53632-jobs-run-twice",
     "disks/wiped-disk",
+    "identity/promoted-behind-a-firewall",
     "ablation/commit-own-term",
 )
 MOMENTS = 20
