@@ -43,6 +43,7 @@ from .node import SWARM_STATE, Formed, Guard, Identity, Join, Keyrings, Lock, Ra
 from .raft.raft import RawNode
 from .sim import rng
 from .sim.clock import Clock
+from .sim.dependencies import Dependencies
 from .sim.driver import Driver, Failure
 from .sim.engine import Container, Engine
 from .sim.external_ca import ExternalCas
@@ -94,6 +95,7 @@ class HostSpec:
     generic: tuple[GenericResource, ...] = ()
     engine_labels: Mapping[str, str] = field(default_factory=dict)
     plugins: tuple[tuple[str, str], ...] = ()  # (type, name), besides those that every engine brings
+    images: tuple[str, ...] = ()  # that it has at 0s
 
 
 @dataclass(frozen=True)
@@ -114,6 +116,7 @@ class ClusterDescription:
     only: str = ""  # raft: the managers are a Raft group and nothing else, no swarm
     bare: bool = False  # no host is in a swarm yet
     images: Images = field(default_factory=dict)
+    private_images: tuple[str, ...] = ()  # images, repositories or registries that need credentials
     digests: bool = True  # does the registry say them? Where an image can neither change nor fail, they say nothing
 
     @property
@@ -142,7 +145,8 @@ class Cluster:
         self.network = Wires(self.env, self.trace, seed, spec.latency, spec.loss, spec.ways)
         self.network.trusted = not spec.differences
         self.network.exact = spec.probes == "exact" or must_be_exact(spec.differences)
-        self.image_registry = Registry(spec.images, spec.digests)
+        self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
+        self.dependencies = Dependencies(self.env, self.trace)
         self.external_cas = ExternalCas()
         self.storages: dict[str, Storage] = {}  # by the name of their CSI plugin
         self.names = [h.name for h in spec.hosts]
@@ -197,6 +201,10 @@ class Cluster:
             self.keyrings,
         )
         node.engine.registry = self.image_registry
+        node.engine.dependencies = self.dependencies
+        node.engine.memory.total = h.memory
+        for image in h.images:
+            node.engine.cache(image)
         if h.csi:
             node.engine.storage = self.storages.setdefault(h.csi[0].plugin, Storage(h.csi[0].plugin))
         node.external_cas = self.external_cas

@@ -65,6 +65,52 @@ def first_verdict(health: HealthConfig, able: Micros) -> Verdict:
     return Verdict(last_early + allowed * interval, Health.UNHEALTHY)
 
 
+class Probes:
+    """The same rules, one probe at a time, for a container whose probes may fail at any moment.
+
+    All times are ages: microseconds since the container started.
+    """
+
+    def __init__(self, check: HealthConfig) -> None:
+        self.health = Health.STARTING
+        self._interval = check.interval or DEFAULT_INTERVAL
+        self._start_interval = check.start_interval or DEFAULT_START_INTERVAL
+        self._start_period = check.start_period or 0
+        self._retries = check.retries or DEFAULT_RETRIES
+        self._last: Micros = 0
+        self._failures = 0
+
+    @classmethod
+    def until(cls, check: HealthConfig, able: Micros, age: Micros) -> Probes:
+        """The state at `age` of a container whose probes have succeeded from `able` on."""
+        probes = cls(check)
+        while probes.health is Health.STARTING and (due := probes.next_after(probes._last)) < age:
+            probes.record(due, due >= able)
+        return probes
+
+    @property
+    def longest_to_notice(self) -> Micros:
+        """How long probes can fail before the container is unhealthy."""
+        starting = self._start_period + self._start_interval if self.health is Health.STARTING else 0
+        return starting + self._retries * self._interval
+
+    def next_after(self, age: Micros) -> Micros:
+        """When the first probe that has not been recorded is due, at `age` or later."""
+        if self.health is Health.STARTING and self._last < self._start_period:
+            return self._last + self._start_interval
+        return self._last + max(_up(age - self._last, self._interval), 1) * self._interval
+
+    def record(self, age: Micros, passed: bool) -> Health:
+        self._last = age
+        if passed:
+            self.health, self._failures = Health.HEALTHY, 0
+        elif self.health is not Health.STARTING or age >= self._start_period:
+            self._failures += 1
+            if self._failures >= self._retries:
+                self.health = Health.UNHEALTHY
+        return self.health
+
+
 def _up(amount: Micros, step: Micros) -> int:
     """How many steps reach `amount`."""
     return -(-amount // step)

@@ -259,6 +259,10 @@ class ContainerBehaviour:
     paths: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, paths)
     missing: tuple[tuple[str, tuple[str, ...]], ...] = ()
     shared: tuple[str, ...] = ()
+    needs: tuple[tuple[str, str], ...] = ()  # (full name of a service, reaction: exit, unhealthy or fail)
+    needs_timeout: Times = (1_000_000, 1_000_000)  # until it exits
+    memory: int = 0  # bytes that it really uses; 0: its reservation
+    proxy_refresh: Micros | None = None  # of its own list of tasks; 0: it has none; None: decided by its image
 
     def lacks(self, node: str, source: str) -> bool:
         """Is there no such path on that node? What nobody says of a path is assumed: every node has it."""
@@ -302,6 +306,8 @@ class ContainerSpec:
     options: Mapping[str, Any] = field(default_factory=dict)
     # Physics, not software: a change of it does not make a task dirty.
     behaviour: ContainerBehaviour = field(default=DEFAULT_BEHAVIOUR, compare=False, repr=False)
+    # When registry credentials were sent with it (`PullOptions`). New credentials replace no running task.
+    credentials: Micros | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,9 @@ from ..errors import SwarmsimError
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
-REQUEST = typer.Option(metavar="SERVICE@RATE", help="Add a client that sends requests, such as web@50/s.")
+REQUEST = typer.Option(
+    metavar="SERVICE@RATE", help="Add a client that sends requests, such as web@50/s or traefik:web@50/s."
+)
 WITHOUT = typer.Option(metavar="RULE", help="Disable a rule; `swarmsim list rules` shows them all.")
 COMPONENT = typer.Option(
     metavar="MODULE:CLASS", help="Use a class of yours in the place of SwarmKit's, such as mine:BinPack."
@@ -49,11 +51,12 @@ def using(scenario: Scenario, components: Sequence[str] | None) -> Scenario:
 
 
 def request_entry(text: str) -> dict[str, Any]:
-    """`web@50/s`: the service, and how often it is asked, once all nodes know its tasks."""
+    """`web@50/s`: the service, and how often it is asked, once all nodes know its tasks. `api:db@5/s`: by whom."""
     service, at, rate = text.partition("@")
     if not at:
         raise SwarmsimError(f"--request: `{text}` is not SERVICE@RATE; write for instance web@50/s")
-    return {"at": "steady + 1s", "request": service, "rate": rate}
+    source, _, service = service.rpartition(":")
+    return {"at": "steady + 1s", "request": service, "rate": rate, **({"from": source} if source else {})}
 
 
 def crash_entry(text: str) -> dict[str, Any]:

@@ -10,7 +10,7 @@ import difflib
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..api.values import parse_times
+from ..api.values import parse_duration, parse_size, parse_times
 from ..errors import said
 from .source import KeyPath
 
@@ -73,6 +73,26 @@ def _paths(value: Any) -> tuple[str, ...]:
     return tuple(paths)
 
 
+def _needs(value: Any) -> tuple[tuple[str, str], ...]:
+    """`db`, `[db, cache]` or `{db: exit, cache: fail}`: each service with the reaction to its absence."""
+    names = value if isinstance(value, list | tuple | Mapping) else [value]
+    for name in names:
+        if not isinstance(name, str) or not name:
+            raise ValueError(f"{said(name)} is not a service; write needs: [db], or needs: {{db: exit, cache: fail}}")
+    found = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
+    for name, reaction in found.items():
+        if reaction not in ("exit", "unhealthy", "fail"):
+            raise ValueError(f"{said(reaction)} is not possible for {name}; write exit, unhealthy or fail")
+    return tuple(found.items())
+
+
+def _refresh(value: Any) -> int:
+    period = 0 if value == "none" else parse_duration(value)
+    if not period and value != "none":
+        raise ValueError(f"{said(value)} is not possible; write a period such as 15s, or none for the virtual IP")
+    return period
+
+
 _READERS: dict[Any, Callable[[Any], Any]] = {
     "pull": parse_times,
     "start": parse_times,
@@ -87,6 +107,10 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "paths": _paths_by_node,
     "missing": _paths_by_node,
     "shared": _paths,
+    "needs": _needs,
+    "needs_timeout": parse_times,
+    "memory": parse_size,
+    "proxy_refresh": _refresh,
 }
 
 

@@ -22,8 +22,9 @@ from ..workload.volumes import CreateVolume
 Words = dict[str, Any]
 Verb = type[Fault] | type[Step]
 
-#: A drawn swarm signs for itself: what befalls external CAs is left out, as is what does no harm.
-LEFT_OUT = ("ca", *HARMLESS)
+#: A drawn swarm signs for itself: what befalls external CAs is left out, as is what does no harm. So are the faults
+#: of applications: the swarm sees only a task that fails, and a seed must keep its scenario.
+LEFT_OUT = ("ca", *HARMLESS, "unhealthy", "oom", "memory")
 #: What a drawn scenario has of its own.
 NOT_OF_BASE = ("timeline", "expect", "seed", "duration", "budget", "checks")
 MODES: tuple[Words, ...] = (

@@ -20,6 +20,8 @@ from .budget import Budget, lasts
 TRIES = 20
 #: How often one task is named, by its slot or its node, and not all of a service.
 ONE_TASK = 0.7
+#: Values of settings that are never generated.
+NOT_GENERATED = ("unauthorized",)
 #: Keys of Compose that an `update` may bring, beside `force`.
 PATCHES: tuple[Words, ...] = (
     {"image": "other:2"},
@@ -44,8 +46,9 @@ class Entries:
     end: int = 0  # of all so far, in milliseconds
     longest: int = 0
 
-    #: Settings that are never drawn: a swarm signs for itself, and its clocks jump.
-    not_drawn: ClassVar[tuple[str, ...]] = ("external_ca", "per")
+    #: Settings that are never drawn: a swarm signs for itself, and its clocks jump, its images are public, and its
+    #: clients open a connection for each request.
+    not_drawn: ClassVar[tuple[str, ...]] = ("external_ca", "per", "with_registry_auth", "reuse", "keepalive")
     extras: ClassVar[float] = 0.3  # how often a setting is drawn that may be left out
 
     def begins(self) -> int:
@@ -107,7 +110,7 @@ class Entries:
             setting = next(kind for kind in setting["anyOf"] if kind.get("type") != "null")
         about = setting.get("description", "")
         if "enum" in setting:
-            return self.dice.choice(setting["enum"])
+            return self.dice.choice([value for value in setting["enum"] if value not in NOT_GENERATED])
         if about.startswith("TIMES"):
             return f"{self.lasting()}ms"
         if "selector" in about:

@@ -15,11 +15,14 @@ from .eavesdrop import Eavesdrop
 from .freeze import Freeze
 from .kill import Kill
 from .loss import Loss
+from .memory import MemoryShortage
+from .oom import Oom
 from .partition import Partition
 from .registry import RegistryFault
 from .reorder import Reorder
 from .slow import Slow
 from .stop_engine import StopEngine
+from .unhealthy import Unhealthy
 from .wipe import Wipe
 
 #: Every fault, in the order of the reference page.
@@ -29,6 +32,9 @@ FAULTS: tuple[type[Fault], ...] = (
     Freeze,
     Slow,
     Kill,
+    Unhealthy,
+    Oom,
+    MemoryShortage,
     Partition,
     Delay,
     Loss,

@@ -1,4 +1,4 @@
-"""`registry`: nodes that cannot pull images, or pull them slowly (docs/scenarios.md#faults)."""
+"""`registry`: nodes that cannot pull images, are denied them, or pull them slowly (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from ..sim import rng
-from ..sim.registry import Trouble
+from ..sim.registry import Expiry, Trouble
 from .base import Aim, Hit, SlowFault
 
 if TYPE_CHECKING:
@@ -15,19 +15,26 @@ if TYPE_CHECKING:
 
 
 class RegistryFault(SlowFault):
-    """Pulls that these nodes begin take `by` longer (`is: slow`), or fail (`unreachable`)."""
+    """Pulls that these nodes begin take `by` longer (`is: slow`), time out (`unreachable`) or are denied."""
 
     verb: ClassVar[str] = "registry"
     aims: ClassVar[dict[str, str]] = {"registry": "nodes"}
     slowed: ClassVar[str] = "each pull"
 
     registry: Aim
-    is_: Literal["slow", "unreachable"] = Field(alias="is")
+    is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
 
-    def begin(self, cluster: Cluster, hit: Hit) -> Trouble:
+    def begin(self, cluster: Cluster, hit: Hit) -> Trouble | Expiry:
+        if self.is_ == "unauthorized":
+            expiry = Expiry(frozenset(hit.nodes), int(cluster.env.now), hit.started)
+            cluster.image_registry.expiries.append(expiry)
+            return expiry
         trouble = Trouble(frozenset(hit.nodes), self.by, rng.stream(hit.seed, "registry", hit.entry))
         cluster.image_registry.troubles.append(trouble)
         return trouble
 
-    def undo(self, cluster: Cluster, hit: Hit, done: Trouble, cause: int) -> None:
-        cluster.image_registry.troubles.remove(done)
+    def undo(self, cluster: Cluster, hit: Hit, done: Trouble | Expiry, cause: int) -> None:
+        if isinstance(done, Expiry):
+            cluster.image_registry.expiries.remove(done)
+        else:
+            cluster.image_registry.troubles.remove(done)

@@ -150,7 +150,7 @@ class History:
     @cached_property
     def clients(self) -> list[Client]:
         """Who sent requests, and how they fared."""
-        return clients(self.trace, self.end)
+        return clients(self.trace, self.end, self.nodes.leader)
 
     @property
     def worst_outage(self) -> tuple[str, Outage] | None:

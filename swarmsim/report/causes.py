@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from ..api.values import Micros
+from ..checks import FailingContainers
 from ..checks.verdict import Verdict, seconds
 from ..errors import SwarmsimError
 from ..history import History
@@ -39,8 +40,9 @@ OF_TASKS = (
     ev.RestartRefused,
     ev.ContainerStarted,
     ev.ContainerExited,
+    ev.ContainerRecovered,
 )
-OF_SERVICES = (ev.ServiceChanged, ev.ContainerStarted, ev.ContainerExited)
+OF_SERVICES = (ev.ServiceChanged, ev.ContainerStarted, ev.ContainerExited, ev.ContainerRecovered)
 OF_LEADERS = (ev.SwarmReady, ev.BecameLeader, ev.SteppedDown, ev.HostCrashed, ev.ManagerStopped, ev.NodeLeft)
 
 
@@ -68,6 +70,9 @@ def _latest(history: History, subject: str, at: Micros) -> Recorded | None:
     """The last event up to then that made it what it is."""
     if subject == "leader":
         return _of_leader(history, at)
+    failing = _failing(history, subject, at)
+    if failing is not None:
+        return failing
     tasks = [t for t in history.tasks.by_id.values() if subject in (t.last.name, t.last.task) and t.created_at <= at]
     if tasks:  # a slot's newest
         newest = max(tasks, key=lambda task: (task.created_at, task.last.generation)).last.task
@@ -77,6 +82,17 @@ def _latest(history: History, subject: str, at: Micros) -> Recorded | None:
     if subject in history.services.by_name:
         return _last(history, OF_SERVICES, at, lambda e: e.service == subject)
     return None
+
+
+def _failing(history: History, subject: str, at: Micros) -> Recorded | None:
+    """If a container of that task or service runs without working, this says more than that it runs."""
+    containers = FailingContainers()
+    for recorded in history.trace.of(*containers.handlers):
+        if recorded.at <= at:
+            containers.handlers[type(recorded.event)](recorded)
+    return next(
+        (r for r in containers.by_task.values() if subject in (r.event.task, r.event.name, r.event.service)), None
+    )
 
 
 def _last(history: History, kinds: tuple[type, ...], at: Micros, fits: Any) -> Recorded | None:

@@ -60,6 +60,8 @@ from ..trace.recorder import Recorded
 from . import notes as kinds
 from .levels import levels
 from .notes import Note
+from .words_applications import WORDS as APPLICATION_WORDS
+from .words_applications import line_key
 
 Handler = Callable[[Recorded], None]
 
@@ -143,6 +145,7 @@ class Collector:
             ContainerExited: self._exited,
             ServiceChanged: self._service,
             TaskChanged: self._task,
+            **dict.fromkeys(APPLICATION_WORDS, self._application),
         }
         if history.only_raft:  # of a swarm's logs and members there is too much, and what they lead to is told
             del self.handlers[SteadyReached]
@@ -279,6 +282,11 @@ class Collector:
         service = self.history.services.by_name[e.service]
         if e.why == "exited" and not (service.is_job and not e.code):
             self._note(recorded, e, f"{e.service} {e.code}", root=0)
+
+    def _application(self, recorded: Recorded) -> None:
+        key = line_key(recorded.event)
+        if key is not None:
+            self._note(recorded, recorded.event, key, root=0)
 
     # -- updates and jobs --
     def _service(self, recorded: Recorded) -> None:

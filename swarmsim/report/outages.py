@@ -19,7 +19,9 @@ from ..trace.events import (
     BecameFollower,
     BecameLeader,
     ContainerExited,
+    ContainerFailing,
     ContainerHealthChanged,
+    ContainerRecovered,
     ContainerStarted,
     FaultEnded,
     HeartbeatExpired,
@@ -146,6 +148,8 @@ def _part(recorded: Recorded, history: History) -> str | None:
         return event.kind
     if type(event) is ContainerExited:
         return "stop" if event.why == "stopped" else "run"
+    if type(event) in (ContainerFailing, ContainerRecovered):
+        return f"waiting for {event.needs}" if event.needs else "hang"
     return _NAMES.get(type(event))
 
 

@@ -16,7 +16,7 @@ from ..history import History
 from ..history.data import LeftBehind
 from ..history.logs import Committed, Overwritten
 from ..trace import events as ev
-from . import notes, words_cluster, words_run, words_services, words_tasks
+from . import notes, words_applications, words_cluster, words_run, words_services, words_tasks
 from .lines import Group
 
 
@@ -90,4 +90,5 @@ WORDS: dict[type, Callable[[Group[Any], History], list[str]]] = {
     notes.TaskCompleted: words_services.completed,
     notes.UpdateChanged: words_services.update,
     notes.UpdateProgress: words_services.progress,
+    **words_applications.WORDS,
 }

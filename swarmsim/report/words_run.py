@@ -123,7 +123,7 @@ def step(group: Group[StepNote], history: History) -> list[str]:
         text,
         *_pace(e, at, history),
         *_drawn(draws),
-        *_printed(e, history),
+        *_printed(e, group.notes[0].seq, history),
         *renewed(history, group.notes[0].seq),
         *([gone] if gone else []),
     ]
@@ -147,14 +147,14 @@ _SAID = ("Creating", "Updating", "Removing")
 NO_DIGEST = "no digest, so each node resolves the tag itself and may run a different version:"
 
 
-def _printed(e: StepSent, history: History) -> list[str]:
+def _printed(e: StepSent, seq: int, history: History) -> list[str]:
     """What the client printed: things of one kind on one line, all else in its own words."""
     done: dict[str, list[str]] = {}
     said: list[str] = []
     for recorded in history.trace.of(ClientSaid):
         line: ClientSaid = recorded.event
         word = line.text.split(" ", 1)[0]
-        if line.entry != e.entry:
+        if history.roots[recorded.seq] != seq:
             continue
         if line.kind == "image":
             done.setdefault(NO_DIGEST, []).append(line.name)
@@ -304,6 +304,10 @@ def _reaches(e: FaultEnded) -> str:
         return "can write again"
     if e.kind == "registry":
         return "can pull images again"
+    if e.kind == "memory":
+        return f"{'has' if len(e.nodes) == 1 else 'have'} enough memory again"
+    if e.kind == "unhealthy":
+        return f"{'has' if len(e.nodes) == 1 else 'have'} no hanging container any more"
     if e.kind == "ca":
         return "can use the external CA again"
     if e.kind == "clock":

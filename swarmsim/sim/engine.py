@@ -37,13 +37,17 @@ from ..trace.events import (
     ContainerStarted,
     DataMounted,
     ImagePulled,
+    PullDenied,
     TagFollowed,
 )
 from . import rng
 from .clock import fire
+from .dependencies import Dependencies
 from .driver import Driver, Failure
 from .host import Host
-from .registry import PATIENCE, Registry, kept_as
+from .memory import Memory
+from .program import Program
+from .registry import DENIED_AFTER, PATIENCE, Registry, kept_as
 from .storage import COMMANDS, Storage, driver_of
 
 #: docker stop without a grace period of the service's own (api/defaults/service.go; the engine's default).
@@ -78,6 +82,9 @@ class Container:
     ended: simpy.Event | None = None  # fires with the exit code
     health: Health = Health.STARTING
     watchers: list[simpy.Event] = field(default_factory=list)  # fire when the health changes, or with None at the end
+    start_event: int = 0  # the seq of its ContainerStarted
+    able: Micros = 0  # how long after its start its health probes can succeed
+    program: Program | None = None  # only if it has needs, or has been made to hang
 
     @property
     def running(self) -> bool:
@@ -111,6 +118,8 @@ class Engine:
         self._tags: dict[str, str] = {}  # of images that are here: the digest that the tag means
         self.containers: dict[str, Container] = {}
         self.registry = Registry()
+        self.dependencies = Dependencies(self.env, host.trace)
+        self.memory = Memory(self)
         self._pulling: dict[str, Pull] = {}
         self._life = 0  # how often it has ended
         self._commands: dict[type, Callable[[Driver, Any], simpy.Event]] = {
@@ -134,7 +143,7 @@ class Engine:
     def _perform(self, driver: Driver, effect: Execute) -> simpy.Event:
         return self._commands[type(effect.command)](driver, effect.command)
 
-    def _draw(self, what: str, task: Task, times: Times) -> Micros:
+    def draw(self, what: str, task: Task, times: Times) -> Micros:
         low, high = times
         if low == high:
             return low
@@ -143,17 +152,22 @@ class Engine:
     def _prepare(self, driver: Driver, command: Prepare) -> simpy.Event:
         task = command.task
         done = simpy.Event(self.env)
-        if self._has(task.spec.container.image):
+        if self._has(task):
             return done.succeed(self._create(task))
         pull = self._pulling.get(task.spec.container.image) or self._pull(task, driver.out.cause)
         pull.waiting.setdefault(task.id, []).append(Waiting(task, done, driver.out.cause))
         return done
 
-    def _has(self, image: str) -> bool:
+    def cache(self, image: str) -> None:
+        """The host has this image from the beginning, in the version that the registry has now."""
+        self._keep(image, self.registry.digest(image))
+
+    def _has(self, task: Task) -> bool:
         """Is there nothing to pull, and nothing to wait for?"""
+        image, credentials = task.spec.container.image, task.spec.container.credentials
         if "@" in image:
             return kept_as(image) in self.images
-        if not self.registry.reaches(self.host.name):
+        if not self.registry.reaches(self.host.name) or self.registry.denies(self.host.name, image, credentials):
             return False
         digest = self.registry.digest(image)
         if not digest:
@@ -192,9 +206,14 @@ class Engine:
     def _pull(self, task: Task, cause: int) -> Pull:
         image, behaviour = task.spec.container.image, task.spec.container.behaviour
         reached = self.registry.reaches(self.host.name)
-        fails = behaviour.fail == "pull" or not reached or not self.registry.has(image)
+        denial = self.registry.denies(self.host.name, image, task.spec.container.credentials) if reached else None
+        fails = behaviour.fail == "pull" or not reached or denial is not None or not self.registry.has(image)
         pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
         times = behaviour.pull if reached else (PATIENCE, PATIENCE)
+        if denial is not None:
+            times = (DENIED_AFTER, DENIED_AFTER)
+            denied = PullDenied(self.host.name, image, denial.why)
+            cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
         delay = times[0] + self.registry.slower(self.host.name)
         if times[0] != times[1]:
             delay += rng.stream(self.host.seed, "pull", self.host.name, image).randint(*times) - times[0]
@@ -237,7 +256,7 @@ class Engine:
             return done.succeed(_no_container(task))
         if container.started_at is not None:
             return done.succeed(STARTED_BEFORE)
-        delay = self._draw("start", task, task.spec.container.behaviour.start)
+        delay = self.draw("start", task, task.spec.container.behaviour.start)
         timeout = simpy.Timeout(self.env, delay, (container, done, self._life, driver.out.cause))
         timeout.callbacks.append(self._started)
         return done
@@ -258,21 +277,25 @@ class Engine:
             fire(done, Failure(ContainerError(text)), cause)
             return
         container.started_at = self.env.now
+        behaviour = container.spec.spec.container.behaviour
         if health_check(container.spec.spec.container) is not None:
             self._tell_health(container, cause)
+            container.able = self.draw("health", container.spec, behaviour.health or behaviour.listen)
         self._tell_data(container, cause)
         if container.version:
             followed = TagFollowed(self.host.name, container.task, container.name, container.version)
             self.host.trace.record(followed, self.env.now, cause)
-        boots = self._draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
+        boots = self.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
         if boots:
             late = ContainerBoots(self.host.name, container.task, container.name, boots)
             self.host.trace.record(late, self.env.now, cause)
+        if behaviour.needs:
+            self.dependencies.add(self.program(container.task), cause)
         fact = ContainerStarted(self.host.name, container.task, container.name, container.service)
-        seq = self.host.trace.record(fact, self.env.now, cause)
-        behaviour = container.spec.spec.container.behaviour
+        seq = container.start_event = self.host.trace.record(fact, self.env.now, cause)
+        self.memory.started(container, seq)
         if behaviour.run is not None:
-            delay = self._draw("run", container.spec, behaviour.run)
+            delay = self.draw("run", container.spec, behaviour.run)
             timeout = simpy.Timeout(self.env, delay, (container, behaviour.exit, seq))
             timeout.callbacks.append(self._ran_out)
         self._probe(container, seq)
@@ -286,22 +309,29 @@ class Engine:
                 DataMounted(self.host.name, container.task, container.name, sources), self.env.now, cause
             )
 
-    # -- health checks: the probes themselves are not simulated, only when the first of them decides --
+    # -- health checks: only the probe that decides is simulated, unless the container has a `Program` --
     def _probe(self, container: Container, cause: int) -> None:
         check = health_check(container.spec.spec.container)
         if check is not None:
-            behaviour = container.spec.spec.container.behaviour
-            able = self._draw("health", container.spec, behaviour.health or behaviour.listen)
-            verdict = first_verdict(check, able)
+            verdict = first_verdict(check, container.able)
             timeout = simpy.Timeout(self.env, verdict.after, (container, self._life, verdict.health, cause))
             timeout.callbacks.append(self._judged)
 
     def _judged(self, event: Any) -> None:
         container: Container
         container, life, health, cause = event.value
-        if container.running and life == self._life:  # it is the engine that probes
-            container.health = health
-            self._tell_watchers(container, self._tell_health(container, cause))
+        if container.running and life == self._life and container.program is None:  # it is the engine that probes
+            self.set_health(container, health, cause)
+
+    def set_health(self, container: Container, health: Health, cause: int) -> None:
+        container.health = health
+        self._tell_watchers(container, self._tell_health(container, cause))
+
+    def program(self, task_id: str) -> Program:
+        """The program of a running container, through which it can be made to fail."""
+        container = self.containers[task_id]
+        container.program = container.program or Program(self, container)
+        return container.program
 
     def _tell_health(self, container: Container, cause: int) -> int:
         fact = ContainerHealthChanged(
@@ -328,7 +358,7 @@ class Engine:
     def _ran_out(self, event: Any) -> None:
         container, code, cause = event.value
         if container.running:
-            self._end(container, code, "exited", cause)
+            self.end(container, code, "exited", cause)
 
     def _wait(self, driver: Driver, command: Wait) -> simpy.Event:
         done = simpy.Event(self.env)
@@ -362,7 +392,7 @@ class Engine:
         code = behaviour.stop_exit
         if behaviour.on_stop == "complete" and not container.adopted:
             code = 0
-        delay, grace = self._draw("stop", task, behaviour.stop), _grace(task)
+        delay, grace = self.draw("stop", task, behaviour.stop), _grace(task)
         self._end_after(delay, container, code, None, cause)
         if delay > grace:
             self._end_after(grace, container, KILLED, self._life, cause)
@@ -380,12 +410,12 @@ class Engine:
     def _stopped(self, event: Any) -> None:
         container, code, life, cause = event.value
         if container.running and life in (None, self._life):
-            self._end(container, code, "stopped", cause)
+            self.end(container, code, "stopped", cause)
 
     def _remove(self, driver: Driver, command: Remove) -> simpy.Event:
         container = self.containers.pop(command.task_id, None)
         if container is not None and container.running:
-            self._end(container, KILLED, "killed", driver.out.cause)
+            self.end(container, KILLED, "killed", driver.out.cause)
         return simpy.Event(self.env).succeed()
 
     def _ask_storage(self, driver: Driver, command: Any) -> simpy.Event:
@@ -395,7 +425,7 @@ class Engine:
         return self.storage.ask(driver, command, name)
 
     # -- what the world does --
-    def _end(self, container: Container, code: int, why: str, cause: int) -> None:
+    def end(self, container: Container, code: int, why: str, cause: int) -> None:
         container.exit_code = code
         fact = ContainerExited(self.host.name, container.task, container.name, container.service, code, why)
         seq = self.host.trace.record(fact, self.env.now, cause)
@@ -407,7 +437,7 @@ class Engine:
         """A container's process dies (fault `kill`)."""
         container = self.containers[task_id]
         assert container.running, f"{container.name} does not run on {self.host.name}"
-        self._end(container, code, "killed", cause)
+        self.end(container, code, "killed", cause)
 
     def clear(self, cause: int) -> None:
         """All containers are killed and removed (`docker rm --force`), and no pull is waited for any more."""
@@ -416,7 +446,7 @@ class Engine:
         for container in containers.values():
             container.ended = None
             if container.running:
-                self._end(container, KILLED, "killed", cause)
+                self.end(container, KILLED, "killed", cause)
 
     def _ended(self, how: str, cause: int) -> None:
         """This engine is no more."""
@@ -428,7 +458,7 @@ class Engine:
             container.stopping = False
             container.adopted = True
             if container.running and how == "power":
-                self._end(container, FOUND_DEAD, "crash", cause)
+                self.end(container, FOUND_DEAD, "crash", cause)
             elif how == "stopped":
                 self._stop_and_remove(container, cause)
 

@@ -10,10 +10,11 @@ has none then.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 from random import Random
+from typing import NamedTuple
 
 from ..api.specs import Platform, Times
 from ..api.values import Micros
@@ -24,6 +25,8 @@ Images = Mapping[str, tuple[Platform, ...] | None]
 
 #: An engine gives up after this long (moby registry/auth.go `PingV2Registry`).
 PATIENCE: Micros = 15_000_000
+#: How long it takes until a pull is denied.
+DENIED_AFTER: Micros = 500_000
 
 
 @dataclass(eq=False)
@@ -35,13 +38,31 @@ class Trouble:
     dice: Random
 
 
+@dataclass(eq=False)
+class Expiry:
+    """Nodes whose pulls are denied if the service's credentials were sent before `at`. `cause`: the fault's event."""
+
+    nodes: frozenset[str]
+    at: Micros
+    cause: int
+
+
+class Denial(NamedTuple):
+    """Why a pull is denied, and the event that is responsible (0: none)."""
+
+    why: str
+    cause: int = 0
+
+
 class Registry:
     """By the image's name as the client sends it: with its tag, without `docker.io/library`."""
 
-    def __init__(self, images: Images | None = None, digests: bool = False) -> None:
+    def __init__(self, images: Images | None = None, digests: bool = False, private: Iterable[str] = ()) -> None:
         self.images = dict(images or {})
         self.digests = digests
+        self.private = tuple(private)
         self.troubles: list[Trouble] = []
+        self.expiries: list[Expiry] = []
         self._pushed: Counter[str] = Counter()
 
     def has(self, image: str) -> bool:
@@ -70,6 +91,16 @@ class Registry:
     def reaches(self, node: str) -> bool:
         return not any(node in trouble.nodes and trouble.by is None for trouble in self.troubles)
 
+    def denies(self, node: str, image: str, credentials: Micros | None) -> Denial | None:
+        """`credentials`: when they were sent. If no image is declared private, credentials expire for all images."""
+        private = any(is_within(image, prefix) for prefix in self.private)
+        if private and credentials is None:
+            return Denial("no credentials")
+        for expiry in self.expiries if private or not self.private else ():
+            if node in expiry.nodes and (credentials is None or credentials <= expiry.at):
+                return Denial("expired credentials", expiry.cause)
+        return None
+
     def slower(self, node: str) -> Micros:
         """How much longer a pull takes that this node begins now."""
         return sum(
@@ -81,6 +112,11 @@ def repository(image: str) -> str:
     """Its name without tag and digest; a colon before the last slash is a port's."""
     folder, slash, last = image.partition("@")[0].rpartition("/")
     return f"{folder}{slash}{last.partition(':')[0]}"
+
+
+def is_within(image: str, prefix: str) -> bool:
+    """Is `prefix` the image, its repository, or a registry or namespace that holds it?"""
+    return prefix in (image.partition("@")[0], repository(image)) or image.startswith(f"{prefix}/")
 
 
 def kept_as(image: str) -> str:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
-from pydantic import BeforeValidator, WithJsonSchema
+from pydantic import BeforeValidator, StrictBool, WithJsonSchema
 
 from ..api.messages import CreateConfig, CreateNetwork, CreateSecret, CreateService
 from ..api.specs import ConfigSpec, Global, GlobalJob, NetworkSpec, Replicated, ReplicatedJob, SecretSpec, ServiceSpec
 from ..errors import ClientError
 from .base import Asking, Order, ServiceName, Step, call, find_files
-from .resolve import resolve, warn
+from .resolve import resolve, warn, with_credentials
 from .scale import whole
 
 if TYPE_CHECKING:
@@ -29,6 +29,7 @@ class Create(Step):
 
     create: ServiceName
     max_concurrent: Concurrent | None = None
+    with_registry_auth: StrictBool = False
 
     def detail(self, order: Order) -> str:
         return describe(self._spec(order))
@@ -45,7 +46,7 @@ class Create(Step):
             order.book.services[order.targets[0]].mode, ReplicatedJob
         ):
             raise ClientError("max-concurrent can only be used with replicated-job mode")
-        spec = self._spec(order)
+        spec = with_credentials(cluster, self._spec(order), self.with_registry_auth)
         yield from find_files(cluster, order, spec)
         sent, warning = yield from resolve(cluster, order, spec)
         yield from call(cluster, order, CreateService(sent))

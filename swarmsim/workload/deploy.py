@@ -38,7 +38,7 @@ from ..api.specs import ServiceSpec
 from ..errors import ApiError, ClientError
 from ..trace.events import ClientSaid
 from .base import IMAGE, Asking, Order, Step, call
-from .resolve import resolve, warn
+from .resolve import keep_credentials, resolve, warn, with_credentials
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -102,9 +102,10 @@ class Deploy(Step):
     stand_in: StrictBool = False
     prune: StrictBool = False
     resolve_image: Resolve = "always"
+    with_registry_auth: StrictBool = False
 
     def detail(self, order: Order) -> str:
-        flags = ["prune"] * self.prune
+        flags = ["prune"] * self.prune + ["with-registry-auth"] * self.with_registry_auth
         flags += [f"resolve-image {self.resolve_image}"] if self.resolve_image != "always" else []
         return ", ".join([" + ".join(self.deploy), *flags])
 
@@ -135,16 +136,16 @@ class Deploy(Step):
             service = there.get(spec.name)
             if service is None:
                 client.say(f"Creating service {spec.name}", "service", spec.name)
-                made = spec
+                made = with_credentials(client.cluster, spec, self.with_registry_auth)
                 if self.resolve_image != "never":
-                    made, _ = yield from resolve(client.cluster, client.order, spec)  # its warning is not shown
+                    made, _ = yield from resolve(client.cluster, client.order, made)  # its warning is not shown
                 yield from client.must(f"failed to create service {spec.name}", CreateService(made))
                 continue
             client.say(f"Updating service {spec.name} (id: {service.id})", "service", spec.name)
-            wanted, warning = self.wanted(service, spec), ""
+            wanted, warning = with_credentials(client.cluster, self.wanted(service, spec), self.with_registry_auth), ""
             if self.asks_registry(service, spec):
                 wanted, warning = yield from resolve(client.cluster, client.order, wanted)
-            request = UpdateService(service.id, service.version, wanted)
+            request = UpdateService(service.id, service.version, keep_credentials(wanted, service.spec))
             yield from client.must(f"failed to update service {spec.name}", request)
             warn(client.cluster, client.order, warning, spec.task.container.image)
 

@@ -10,17 +10,20 @@ import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
-from pydantic import BeforeValidator, Field, StrictInt, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, Field, StrictBool, StrictInt, WithJsonSchema, model_validator
 
-from ..api.specs import PortConfig, PublishMode, ServiceSpec
+from ..api.specs import PortConfig, PublishMode, ResolutionMode, ServiceSpec
 from ..api.values import UNITS, Micros
-from ..trace.events import ClientStarted
+from ..trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from .base import Aim, Asking, Duration, Order, ServiceName, Step
+from .proxy import refresh_period
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 MAX_RATE = 1_000_000  # a second
+#: After this long IPVS forgets an idle TCP connection.
+IDLE_LIMIT: Micros = 900_000_000
 _RATE = re.compile(r"(\d+)\s*/\s*(s|m|min|h)")
 
 
@@ -54,6 +57,8 @@ class Request(Step):
     port: Annotated[StrictInt, Field(ge=1, le=65535)] | None = None
     takes: Duration = 50_000
     for_: Duration | None = Field(None, alias="for")
+    reuse: StrictBool = False
+    keepalive: Duration | None = None
 
     @model_validator(mode="after")
     def _goes_one_way(self) -> Request:
@@ -61,6 +66,8 @@ class Request(Step):
             raise ValueError("requests go to nodes, not to a manager; write to: w1 instead of `via`")
         if self.from_ is not None and (self.to is not None or self.port is not None):
             raise ValueError("another service asks by name; leave `to` and `port` out, or `from`")
+        if self.keepalive is not None and not self.reuse:
+            raise ValueError("`keepalive` is for connections that are reused; write reuse: true, or leave it out")
         return self
 
     def unfit(self, specs: Iterable[ServiceSpec], service: str, source: str | None) -> str:
@@ -102,11 +109,30 @@ class Request(Step):
             None if self.for_ is None else now + self.for_,
             bool(source) and order.book.encrypts(_common(order.book.specs(source), order.book.specs(order.targets[0]))),
         )
-        cluster.trace.record(started, now, order.cause)
+        self._record_route(cluster, order, started, cluster.trace.record(started, now, order.cause))
         if self.for_ is not None:
             import simpy  # a file is checked without it
 
             yield simpy.Timeout(cluster.env, self.for_)
+
+    def _record_route(self, cluster: Cluster, order: Order, e: ClientStarted, seq: int) -> None:
+        """What differs from the usual way, which is a new connection through the load balancer for each request."""
+        now = int(cluster.env.now)
+        service, *sources = (order.book.specs(name)[0] for name in (e.service, e.source) if name)
+        refresh = refresh_period(sources[0], service) if sources else 0
+        by_dns = bool(sources) and service.endpoint is not None and service.endpoint.mode is ResolutionMode.DNSRR
+        keepalives = [self.keepalive, *map(_keepalive, (service, *sources))]
+        kept = any(time is not None and time < IDLE_LIMIT for time in keepalives)
+        if refresh:
+            cluster.trace.record(ProxyListsTasks(e.entry, e.source, e.service, refresh), now, seq)
+        elif self.reuse and not (kept or by_dns or e.host_mode):
+            cluster.trace.record(ConnectionsIdle(e.entry, IDLE_LIMIT), now, seq)
+
+
+def _keepalive(spec: ServiceSpec) -> Micros | None:
+    """From the service's `sysctls`; its program is assumed to enable keepalives."""
+    seconds = str(spec.task.container.options.get("sysctls", {}).get("net.ipv4.tcp_keepalive_time", ""))
+    return int(seconds) * UNITS["s"] if seconds.isdecimal() else None
 
 
 def _common(theirs: Iterable[ServiceSpec], specs: Iterable[ServiceSpec]) -> str:

@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from ..api.specs import Placement, Platform, ServiceSpec
+from ..api.values import Micros
 from ..sim.registry import PATIENCE
 from ..trace.events import ClientSaid
 from .base import Asking, Order
@@ -36,7 +37,8 @@ def resolve(cluster: Cluster, order: Order, spec: ServiceSpec) -> Asking:
 
         yield simpy.Timeout(cluster.env, PATIENCE)
         return spec, NO_DIGEST.format(image=container.image)
-    digest = registry.digest(container.image) if container.behaviour.fail != "pull" else ""
+    denied = registry.denies(order.via or cluster.first_manager(), container.image, container.credentials)
+    digest = registry.digest(container.image) if container.behaviour.fail != "pull" and not denied else ""
     if not digest:
         return spec, NO_DIGEST.format(image=container.image)
     if "@" not in container.image:
@@ -49,6 +51,22 @@ def resolve(cluster: Cluster, order: Order, spec: ServiceSpec) -> Asking:
     if platforms:
         placement = replace(placement or Placement(), platforms=platforms)
     return replace(spec, task=replace(spec.task, container=container, placement=placement)), ""
+
+
+def with_credentials(cluster: Cluster, spec: ServiceSpec, sent: bool) -> ServiceSpec:
+    """The spec as the client has it: with fresh credentials if `--with-registry-auth` was given, else with none."""
+    return _credentials(spec, int(cluster.env.now) if sent else None)
+
+
+def keep_credentials(spec: ServiceSpec, now: ServiceSpec) -> ServiceSpec:
+    """An update that brings no credentials keeps those of the service (moby daemon/cluster/services.go)."""
+    return spec if spec.task.container.credentials is not None else _credentials(spec, now.task.container.credentials)
+
+
+def _credentials(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
+    if spec.task.container.credentials == sent_at:
+        return spec
+    return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials=sent_at)))
 
 
 def warn(cluster: Cluster, order: Order, warning: str, image: str) -> None:

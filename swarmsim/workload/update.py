@@ -19,7 +19,7 @@ from ..api.messages import UpdateService
 from ..api.specs import Placement, Replicated, ServiceMode, ServiceSpec
 from ..errors import ClientError, ScenarioError
 from .base import IMAGE, Asking, Order, ServiceName, Step, call, find_files, find_service
-from .resolve import resolve, warn
+from .resolve import keep_credentials, resolve, warn, with_credentials
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -38,6 +38,7 @@ class Update(Step):
 
     update: ServiceName
     force: StrictBool = False
+    with_registry_auth: StrictBool = False
 
     @property
     def patch(self) -> dict[str, Any]:
@@ -46,16 +47,18 @@ class Update(Step):
 
     def detail(self, order: Order) -> str:
         words = [f"{key} {value}" if isinstance(value, str) else key for key, value in self.patch.items()]
-        return ", ".join(words + ["force"] * self.force)
+        return ", ".join(words + ["force"] * self.force + ["with-registry-auth"] * self.with_registry_auth)
 
     def ask(self, cluster: Cluster, order: Order) -> Asking:
         service = yield from find_service(cluster, order)
-        spec = self._wanted(order, service.spec)
+        spec = with_credentials(cluster, self._wanted(order, service.spec), self.with_registry_auth)
         yield from find_files(cluster, order, spec, service.spec)
         image, warning = spec.task.container.image, ""
         if "image" in self.patch:  # else the registry is not asked (cli/command/service/update.go)
             spec, warning = yield from resolve(cluster, order, spec)
-        yield from call(cluster, order, UpdateService(service.id, service.version, spec))
+        yield from call(
+            cluster, order, UpdateService(service.id, service.version, keep_credentials(spec, service.spec))
+        )
         warn(cluster, order, warning, image)
 
     def _wanted(self, order: Order, now: ServiceSpec) -> ServiceSpec:

@@ -31,7 +31,9 @@ def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
 
     raft_only = {"propose", "change_members", "read", "campaign"}
     harmless = {"eavesdrop", "push", "ca"}
-    assert left_out == {"corrupt", "wipe", "deploy", "remove_stack"} | harmless | raft_only
+    assert (
+        left_out == {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory"} | harmless | raft_only
+    )
     assert known <= drawn
 
 

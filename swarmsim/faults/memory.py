@@ -1,0 +1,37 @@
+"""`memory`: nodes run out of memory (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, ClassVar
+
+from pydantic import BeforeValidator, Field, WithJsonSchema
+
+from ..api.values import format_size, parse_size
+from .base import Aim, Fault, Hit, Times
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+
+Size = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "string", "examples": ["1GiB"]})]
+
+
+class MemoryShortage(Fault):
+    """A process outside the swarm takes the memory of nodes, and the kernel kills the containers that do not fit."""
+
+    verb: ClassVar[str] = "memory"
+    aims: ClassVar[dict[str, str]] = {"memory": "nodes"}
+
+    memory: Aim
+    free: Size = 0
+    for_: Times | None = Field(None, alias="for")
+
+    def detail(self) -> str:
+        return f"{format_size(self.free) if self.free else 'nothing'} is left for containers"
+
+    def begin(self, cluster: Cluster, hit: Hit) -> None:
+        for node in hit.nodes:
+            cluster.engines[node].memory.shrink(self.free, hit.started)
+
+    def undo(self, cluster: Cluster, hit: Hit, done: None, cause: int) -> None:
+        for node in hit.nodes:
+            cluster.engines[node].memory.restore(hit.started)

@@ -1,0 +1,24 @@
+"""`oom`: containers run out of memory (docs/scenarios.md#faults). Over at once."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from .base import Aim, Fault, Hit
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+
+
+class Oom(Fault):
+    """The containers of tasks leak memory until the kernel kills them."""
+
+    verb: ClassVar[str] = "oom"
+    aims: ClassVar[dict[str, str]] = {"oom": "tasks"}
+
+    oom: Aim
+
+    def begin(self, cluster: Cluster, hit: Hit) -> None:
+        for node, task, _ in hit.tasks:
+            engine = cluster.engines[node]
+            engine.memory.leak(engine.containers[task], hit.started)

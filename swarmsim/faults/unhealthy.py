@@ -1,0 +1,39 @@
+"""`unhealthy`: containers keep running but stop working (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from ..sim.program import UNHEALTHY, Program
+from .base import Aim, Fault, Hit, Times
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+
+
+class Unhealthy(Fault):
+    """The containers of tasks hang: they fail their requests and their health probes."""
+
+    verb: ClassVar[str] = "unhealthy"
+    aims: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
+    stops: ClassVar[bool] = True
+
+    unhealthy: Aim
+    for_: Times | None = Field(None, alias="for")
+
+    def begin(self, cluster: Cluster, hit: Hit) -> list[Program]:
+        programs = [cluster.engines[node].program(task) for node, task, _ in hit.tasks]
+        for program in programs:
+            program.fail(_key(hit), "", UNHEALTHY, hit.started)
+        return programs
+
+    def undo(self, cluster: Cluster, hit: Hit, done: list[Program], cause: int) -> None:
+        for program in done:
+            program.recover(_key(hit), "", cause)
+
+
+def _key(hit: Hit) -> str:
+    """Faults may overlap, and no service has a space in its name."""
+    return f"fault {hit.started}"

@@ -1,0 +1,198 @@
+"""Which services are serving, as seen by the containers that need them (`x-sim: {needs: ...}`).
+
+A need is met while at least one container of the needed service accepts connections, is in the load balancers, has no
+problem of its own, and is not behind a partition. A job meets a need once one of its containers has exited with 0.
+
+All of this is read from the trace, starting when the first container with a need starts. Other runs pay nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import simpy
+
+from ..trace.events import (
+    ContainerBoots,
+    ContainerExited,
+    ContainerFailing,
+    ContainerHealthChanged,
+    ContainerRecovered,
+    ContainerStarted,
+    EndpointDropped,
+    FaultEnded,
+    FaultStarted,
+    PortBlocked,
+    ServiceChanged,
+)
+from ..trace.recorder import Recorded, Trace
+from .program import Program
+
+VXLAN = "4789"
+
+
+@dataclass
+class _Provider:
+    """A running container that others may need."""
+
+    service: str
+    node: str
+
+
+class Dependencies:
+    """One for the whole cluster."""
+
+    def __init__(self, env: simpy.Environment, trace: Trace) -> None:
+        self.env = env
+        self.trace = trace
+        self._dependents: dict[str, dict[str, Program]] = {}  # needed service -> task -> its program
+        self._providers: dict[str, _Provider] = {}  # by task
+        self._obstacles: dict[str, set[str]] = {}  # task -> why it does not serve
+        self._serving: dict[str, dict[str, str]] = {}  # service -> task -> node
+        self._services: dict[str, ServiceChanged] = {}
+        self._finished: set[str] = set()
+        self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
+        self._boots: dict[str, Recorded] = {}  # by task
+        self._partitions: dict[str, Recorded] = {}  # by timeline entry
+        self._changed: dict[str, int] = {}  # services to look at again, each with the cause
+        self._handlers: dict[type, Callable[[Recorded], None]] = {
+            ServiceChanged: self._service,
+            ContainerBoots: self._booting,
+            ContainerStarted: self._started,
+            ContainerExited: self._exited,
+            ContainerHealthChanged: lambda r: self._obstacle(r, "health", r.event.health != "healthy"),
+            ContainerFailing: lambda r: self._obstacle(r, "failing", True),
+            ContainerRecovered: lambda r: self._obstacle(r, "failing", False),
+            EndpointDropped: self._withdrawn,
+            FaultStarted: self._fault,
+            PortBlocked: self._port,
+            FaultEnded: self._fault_ended,
+        }
+
+    def add(self, program: Program, cause: int) -> None:
+        """A container with needs is about to start."""
+        if not self._dependents:
+            for recorded in self.trace.of(*self._handlers):
+                self._hear(recorded)
+            self.trace.listeners.append(self._hear)
+        for service, _ in program.behaviour.needs:
+            self._dependents.setdefault(service, {})[program.container.task] = program
+            self._check(program, service, self._reason(service) or cause)
+
+    def _reason(self, service: str) -> int:
+        """Why a container may not find the service: if it is serving somewhere, because of a partition."""
+        if self._serving.get(service) and self._partitions:
+            return max(recorded.seq for recorded in self._partitions.values())
+        return self._reasons.get(service, 0)
+
+    def _check(self, program: Program, service: str, cause: int) -> None:
+        node = program.container.node
+        met = service in self._finished or any(
+            self._reaches(node, to) for to in self._serving.get(service, {}).values()
+        )
+        if met and program.has_problem(service):
+            program.recover(service, service, cause)
+        elif not met and not program.has_problem(service):
+            program.fail(service, service, dict(program.behaviour.needs)[service], cause)
+
+    def _reaches(self, a: str, b: str) -> bool:
+        faults = (recorded.event for recorded in self._partitions.values())
+        return not any((a in e.nodes and b in e.peers) or (b in e.nodes and a in e.peers) for e in faults)
+
+    def _look_again(self, service: str, cause: int) -> None:
+        """Later in this microsecond, because a listener of the trace must not record events."""
+        if self._dependents.get(service):
+            if not self._changed:
+                self.env.timeout(0).callbacks.append(self._look)
+            self._changed[service] = cause
+
+    def _look(self, _: object) -> None:
+        changed, self._changed = self._changed, {}
+        for service, cause in changed.items():
+            for program in self._dependents[service].values():
+                self._check(program, service, cause)
+
+    # -- what happens --
+    def _hear(self, recorded: Recorded) -> None:
+        handler = self._handlers.get(type(recorded.event))
+        if handler is not None:
+            handler(recorded)
+
+    def _service(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        self._services[e.service] = e
+        self._reasons.setdefault(e.service, recorded.seq)
+
+    def _booting(self, recorded: Recorded) -> None:
+        self._boots[recorded.event.task] = recorded
+
+    def _started(self, recorded: Recorded) -> None:
+        e: ContainerStarted = recorded.event
+        self._providers[e.task] = _Provider(e.service, e.node)
+        boots = self._boots.pop(e.task, None)
+        left = 0 if boots is None else boots.at + boots.event.takes - self.env.now
+        if boots is not None and left > 0:
+            self._obstacle(boots, "booting", True)
+            self.env.timeout(left).callbacks.append(lambda _: self._obstacle(boots, "booting", False))
+        else:
+            self._update(e.task, recorded.seq)
+
+    def _exited(self, recorded: Recorded) -> None:
+        e: ContainerExited = recorded.event
+        service = self._services.get(e.service)
+        ends = service is not None and (service.mode.endswith("job") or service.condition != "any")
+        if ends and e.why == "exited" and not e.code:
+            self._finished.add(e.service)
+            self._look_again(e.service, recorded.seq)
+        self._obstacle(recorded, "exited", True)
+        del self._providers[e.task], self._obstacles[e.task]
+        for dependents in self._dependents.values():
+            dependents.pop(e.task, None)
+
+    def _withdrawn(self, recorded: Recorded) -> None:
+        provider = self._providers.get(recorded.event.task)
+        if provider is not None and provider.node == recorded.event.node:
+            self._obstacle(recorded, "withdrawn", True)
+
+    def _obstacle(self, recorded: Recorded, what: str, present: bool) -> None:
+        task = recorded.event.task
+        if present:
+            self._obstacles.setdefault(task, set()).add(what)
+        elif task in self._obstacles:
+            self._obstacles[task].discard(what)
+        self._update(task, recorded.seq)
+
+    def _update(self, task: str, seq: int) -> None:
+        provider = self._providers.get(task)
+        if provider is None:
+            return
+        service = self._services.get(provider.service)
+        serves = not self._obstacles.get(task) and not (service is not None and service.mode.endswith("job"))
+        serving = self._serving.setdefault(provider.service, {})
+        before = bool(serving)
+        if serves:
+            serving[task] = provider.node
+        else:
+            serving.pop(task, None)
+        if not (before and serving):
+            self._reasons[provider.service] = seq
+        if before != bool(serving) or self._partitions:
+            self._look_again(provider.service, seq)
+
+    def _fault(self, recorded: Recorded) -> None:
+        if recorded.event.kind == "partition":
+            self._partitions[recorded.event.entry] = recorded
+            self._links_changed(recorded.seq)
+
+    def _port(self, recorded: Recorded) -> None:
+        if recorded.event.port.partition("/")[0] != VXLAN:
+            self._partitions.pop(recorded.event.entry, None)
+
+    def _fault_ended(self, recorded: Recorded) -> None:
+        if self._partitions.pop(recorded.event.entry, None) is not None:
+            self._links_changed(recorded.seq)
+
+    def _links_changed(self, cause: int) -> None:
+        for service in self._dependents:
+            self._look_again(service, cause)

@@ -1,0 +1,83 @@
+"""The memory of one host, and the kernel's out-of-memory killer.
+
+A container uses what `x-sim: {memory: ...}` says, or else its reservation. It is killed if that exceeds its limit. If
+the containers of a host use more than the host has, the kernel kills the largest until the rest fit. The swarm learns
+nothing but the exit code 137: the node stays READY, and the scheduler goes on counting reservations only.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..api.specs import ResourceRequirements
+from ..trace.events import OutOfMemory
+
+if TYPE_CHECKING:
+    from .engine import Container, Engine
+
+_UNSET = ResourceRequirements()
+
+
+class Memory:
+    """`total` is in bytes."""
+
+    def __init__(self, engine: Engine) -> None:
+        self.engine = engine
+        self.total = 8 << 30
+        self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
+        self._in_use = False  # has a container said what it uses? Until then only reservations count, and they fit
+
+    def started(self, container: Container, seq: int) -> None:
+        """The container takes its memory at once, after its start has been reported."""
+        self._in_use = self._in_use or bool(container.spec.spec.container.behaviour.memory)
+        if self._in_use or self._shortages:
+            self.engine.env.timeout(0).callbacks.append(lambda _: self._allocate(container, seq))
+
+    def leak(self, container: Container, cause: int) -> None:
+        """The container grows until it reaches its limit, or until it is the largest on a full host."""
+        limit = _limit(container)
+        fits = 0 < limit <= self._available()
+        self._kill(container, "limit" if fits else "node", limit if fits else self._available(), cause)
+
+    def shrink(self, free: int, cause: int) -> None:
+        """Something outside the swarm leaves only `free` bytes, until `restore` is called with the same cause."""
+        self._shortages[cause] = free
+        self._reclaim(cause)
+
+    def restore(self, cause: int) -> None:
+        del self._shortages[cause]
+
+    def _available(self) -> int:
+        return min([self.total, *self._shortages.values()])
+
+    def _allocate(self, container: Container, cause: int) -> None:
+        if container.running and 0 < _limit(container) < _uses(container):
+            self._kill(container, "limit", _limit(container), cause)
+        self._reclaim(max(self._shortages, default=cause))
+
+    def _reclaim(self, cause: int) -> None:
+        available, running = self._available(), self.engine.running()
+        used = sum(map(_uses, running))
+        for container in sorted(running, key=self._score, reverse=True):
+            if available and used <= available:
+                return
+            used -= _uses(container)
+            self._kill(container, "node", available, cause)
+
+    def _score(self, container: Container) -> int:
+        """As Linux's `oom_badness`: `oom_score_adj` counts in thousandths of the host's memory."""
+        adjustment = int(container.spec.spec.container.options.get("oom_score_adj", 0))
+        return _uses(container) + adjustment * self.total // 1000
+
+    def _kill(self, c: Container, scope: str, size: int, cause: int) -> None:
+        event = OutOfMemory(c.node, c.task, c.name, c.service, scope, size)
+        self.engine.kill(c.task, cause=self.engine.host.trace.record(event, self.engine.env.now, cause))
+
+
+def _limit(container: Container) -> int:
+    return (container.spec.spec.resources or _UNSET).limits.memory_bytes
+
+
+def _uses(container: Container) -> int:
+    spec = container.spec.spec
+    return spec.container.behaviour.memory or (spec.resources or _UNSET).reservations.memory_bytes

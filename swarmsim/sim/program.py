@@ -1,0 +1,95 @@
+"""The program in a container, when it runs but does not work: it hangs, or a service that it needs is not serving.
+
+Such a container fails its requests. What else happens depends on the reaction to each problem: it exits after a
+timeout, it fails its health probes, or nothing happens and the swarm never notices. Containers without such a problem
+need no `Program`, because the result of their health check is known in advance (`api.health.first_verdict`).
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..api.health import Health, Probes, health_check
+from ..api.values import Micros
+from ..trace.events import ContainerFailing, ContainerRecovered
+
+if TYPE_CHECKING:
+    from .engine import Container, Engine
+
+EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
+
+
+class Program:
+    """Created for a container that runs or is about to. From then on it runs the container's health probes."""
+
+    def __init__(self, engine: Engine, container: Container) -> None:
+        assert container.started_at is not None, f"{container.name} has not started"
+        self.engine = engine
+        self.container = container
+        self.env = engine.env
+        self.behaviour = container.spec.spec.container.behaviour
+        self._started_at = container.started_at
+        self._problems: dict[str, tuple[str, int]] = {}  # by key: the reaction, and the seq of its event
+        self._cause = 0  # the event of its last recovery
+        self._probing = False
+        check = health_check(container.spec.spec.container)
+        self._probes = None if check is None else Probes.until(check, container.able, self._age)
+        if container.health is Health.STARTING:
+            self._schedule_probe()
+
+    @property
+    def _age(self) -> Micros:
+        return int(self.env.now) - self._started_at
+
+    def has_problem(self, key: str) -> bool:
+        return key in self._problems
+
+    def fail(self, key: str, needs: str, reaction: str, cause: int) -> None:
+        """A problem begins. `needs` is the service that is missing, or "" if the program hangs."""
+        c = self.container
+        if reaction == UNHEALTHY and self._probes is None:
+            reaction = FAIL
+        within = 0
+        if reaction == EXIT:
+            within = self.engine.draw("needs", c.spec, self.behaviour.needs_timeout)
+        elif reaction == UNHEALTHY and self._probes is not None:
+            within = self._probes.longest_to_notice
+        event = ContainerFailing(c.node, c.task, c.name, c.service, needs, reaction, within)
+        seq = self.engine.host.trace.record(event, self.env.now, cause)
+        self._problems[key] = (reaction, seq)
+        if reaction == EXIT:
+            self.env.timeout(within).callbacks.append(lambda _: self._give_up(key, seq))
+        if reaction != FAIL:
+            self._schedule_probe()
+
+    def recover(self, key: str, needs: str, cause: int) -> None:
+        """A problem is over. A container that has been declared unhealthy is stopped all the same."""
+        c = self.container
+        del self._problems[key]
+        if c.running and not self._problems and c.health is not Health.UNHEALTHY:
+            event = ContainerRecovered(c.node, c.task, c.name, c.service, needs)
+            self._cause = self.engine.host.trace.record(event, self.env.now, cause)
+
+    def _give_up(self, key: str, seq: int) -> None:
+        if self._problems.get(key) == (EXIT, seq) and self.container.running and not self.container.stopping:
+            self.engine.end(self.container, self.behaviour.exit or 1, "exited", seq)
+
+    # -- health probes: simulated one by one, but only while their result is in doubt --
+    def _schedule_probe(self) -> None:
+        if self._probes is not None and not self._probing:
+            self._probing = True
+            self.env.timeout(self._probes.next_after(self._age) - self._age).callbacks.append(self._probe)
+
+    def _probe(self, _: object) -> None:
+        c, probes = self.container, self._probes
+        assert probes is not None
+        self._probing = False
+        if not c.running or c.adopted or c.health is Health.UNHEALTHY:
+            return
+        problem = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
+        passed = not problem and self._age >= c.able
+        health = probes.record(self._age, passed)
+        if health is not c.health:
+            self.engine.set_health(c, health, problem or self._cause or c.start_event)
+        if not passed:
+            self._schedule_probe()

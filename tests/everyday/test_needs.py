@@ -1,0 +1,145 @@
+"""`x-sim: {needs: ...}`: outages cascade from a service to those that need it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.errors import ScenarioError
+from swarmsim.report.causes import causes
+from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerHealthChanged, ContainerStarted
+
+from .world import SECOND, on, page, run, service, serving, times, verdict
+
+THREE_ATTEMPTS = {"restart_policy": {"condition": "on-failure", "max_attempts": 3}}
+CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "retries": 3}}
+DB_OFF = {"at": "10s", "crash": "w1", "for": "20s"}
+
+
+def test_a_service_uses_up_its_attempts_before_its_database_listens() -> None:
+    result = run({"db": service(listen="40s"), "app": service(THREE_ATTEMPTS, needs="db")})
+
+    assert len(times(result, ContainerExited, service="app", code=1)) == 4
+    assert result.state == "FAIL"
+    assert [one.kind for one in verdict(result).violations] == ["not-restarted"]
+
+
+def test_without_a_limit_of_attempts_the_run_waits_until_the_service_is_up() -> None:
+    result = run({"db": service(listen="40s"), "app": service(needs="db")})
+
+    assert result.passed
+    assert result.history.entries.steady_at > 42 * SECOND
+    assert (serving(result, "app", 41), serving(result, "app")) == (0, 1)
+
+
+def test_a_service_that_retries_long_enough_does_not_exit() -> None:
+    result = run({"db": service(listen="40s"), "app": service(THREE_ATTEMPTS, needs="db", needs_timeout="1m")})
+
+    assert not times(result, ContainerExited)
+    assert (serving(result, "app", 41), serving(result, "app", 43)) == (0, 1)
+
+
+def test_an_outage_cascades_and_why_follows_the_chain_to_the_fault() -> None:
+    services = {
+        "db": service(on("w1")),
+        "api": service(on("w2"), needs={"db": "fail"}),
+        "web": service(on("w2"), needs="api"),
+    }
+    result = run(services, DB_OFF)
+
+    assert [serving(result, name, 10) for name in services] == [0, 0, 0]
+    assert [serving(result, name) for name in services] == [1, 1, 1]
+    assert not times(result, ContainerExited, service="api")
+    exited = next(r for r in result.trace.of(ContainerExited) if r.event.service == "web")
+    chain = [type(r.event).__name__ for r in result.trace.chain(exited.seq)]
+    assert chain == [
+        "ContainerExited",
+        "ContainerFailing",
+        "ContainerFailing",
+        "ContainerExited",
+        "HostCrashed",
+        "FaultStarted",
+    ]
+    assert "crash w1" in " ".join(causes(result.history, result.verdicts, "api", 12 * SECOND))
+    assert "api.1 fails requests: db is not serving" in page(result)
+
+
+def test_one_serving_replica_meets_a_need() -> None:
+    result = run({"db": service({"replicas": 2}), "app": service(needs="db")}, {"at": "10s", "kill": "db.1"})
+
+    assert all(at < 5 for at in times(result, ContainerFailing))
+
+
+@pytest.mark.parametrize(("port", "lost"), [({}, True), ({"port": 4789}, True), ({"port": 2377}, False)])
+def test_a_partition_hides_a_service_only_if_it_blocks_data(port: dict[str, Any], lost: bool) -> None:
+    partition = {"at": "10s", "partition": "w1", "peers": "w2", "for": "5s", **port}
+    result = run({"db": service(on("w1")), "app": service(on("w2"), needs={"db": "fail"})}, partition)
+
+    assert [serving(result, "app", at) for at in (9, 12, 16)] == [1, not lost, 1]
+
+
+@pytest.mark.parametrize(("outage", "replaced"), [("1s", False), ("20s", True)])
+def test_a_service_turns_unhealthy_only_if_enough_probes_fail(outage: str, replaced: bool) -> None:
+    services = {"db": service(on("w1")), "app": service(on("w2"), CHECK, needs={"db": "unhealthy"})}
+    result = run(services, {"at": "10s", "partition": "w1", "peers": "w2", "for": outage})
+
+    assert bool(times(result, ContainerHealthChanged, health="unhealthy")) is replaced
+    assert result.passed
+
+
+def test_requests_to_a_service_fail_while_its_need_is_not_met() -> None:
+    services = {"db": service(on("w1")), "app": service(on("w2"), {"ports": ["80:80"]}, needs={"db": "fail"})}
+    client = {"at": "5s", "request": "app", "rate": "10/s", "to": "w2"}
+    result = run(services, client, {"at": "10s", "partition": "w1", "peers": "w2", "for": "5s"})
+
+    assert result.history.clients[0].counts["failed"] == 50
+
+
+def test_a_job_meets_a_need_once_it_has_completed() -> None:
+    job = service({"mode": "replicated-job"}, run="20s")
+    result = run({"migrate": job, "app": service(needs={"migrate": "fail"})})
+
+    assert (serving(result, "app", 20), serving(result, "app")) == (0, 1)
+
+
+def test_gossip_makes_no_difference() -> None:
+    services = {"db": service(more={"networks": ["net"]}), "app": service(needs="db")}
+    update = {"at": "10s", "update": "db", "force": True}
+    scenario = swarmsim.Scenario(cluster={"managers": 2}, networks={"net": {}}, services=services, timeline=[update])
+
+    full = swarmsim.run(scenario)
+
+    assert len(times(full, ContainerStarted, service="app")) > 1
+    assert swarmsim.run(scenario, gossip=False).digest == full.digest
+
+
+def test_depends_on_is_ignored_with_a_warning_unless_it_is_treated_as_needs() -> None:
+    services = {"db": service(listen="40s"), "app": service(THREE_ATTEMPTS, {"depends_on": ["db"]})}
+
+    ignored, followed = run(services), run(services, depends_on="needs")
+
+    assert ignored.passed and "swarm ignores depends_on (app on db)" in page(ignored)
+    assert not followed.passed and not followed.scenario.warnings
+
+
+@pytest.mark.parametrize(
+    ("needs", "error"),
+    [
+        ("bd", "stack.yml:4: app needs `bd`, and there is no such service"),
+        ("app", "stack.yml:4: app needs app: none of them could ever serve"),
+        ("{db: crash}", "stack.yml:4: `x-sim`: `needs`: `crash` is not possible for db"),
+        ("[[db]]", "is not a service"),
+    ],
+)
+def test_a_wrong_need_is_refused_with_its_line(needs: str, error: str, tmp_path: Path) -> None:
+    (tmp_path / "stack.yml").write_text(
+        f"services:\n  db: {{image: db}}\n  app:\n    x-sim: {{needs: {needs}}}\n    image: app\n"
+    )
+
+    with pytest.raises(ScenarioError) as raised:
+        swarmsim.Scenario(cluster={"managers": 1}, stack=str(tmp_path / "stack.yml"))
+
+    assert error in str(raised.value)
