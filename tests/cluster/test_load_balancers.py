@@ -40,9 +40,9 @@ def test_a_running_container_is_learned_again_after_a_leave_that_arrived_late() 
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
         networks={"back": {}},
-        services={"web": on("m1"), "db": on("w1")},
+        services={"web": on("w1"), "db": on("m1")},
         timeline=[
-            {"at": "20s", "reorder": "w1", "direction": "out", "share": "100%", "by": "2s", "for": "1s"},
+            {"at": "20s", "reorder": "m1", "direction": "out", "share": "100%", "by": "2s", "for": "1s"},
             {"at": "20s", "kill": "db"},
         ],
         duration="200s",
