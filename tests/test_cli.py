@@ -683,6 +683,6 @@ def test_run_explains_a_node_too(folder: Path, capsys: pytest.CaptureFixture[str
 
     said = capsys.readouterr().out
     assert said.startswith(
-        "w1 at 90000.0 s: w1 and the others cannot read each other's gossip: it got its keys 86400.0 s ago"
+        "w1 at 90000.0 s: w1 and the other nodes cannot decrypt each other's gossip: its keys are 86400.0 s old"
     )
-    assert "3600.000  because partition w1 from m1" in said
+    assert "3600.000  because a fault starts: partition w1 from m1" in said

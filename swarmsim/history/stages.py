@@ -7,7 +7,7 @@ other evidence is credited to the store.
 
 from __future__ import annotations
 
-from enum import Enum, StrEnum, auto
+from enum import IntEnum, StrEnum, auto
 from typing import Any, NamedTuple
 
 from ..api.states import Component, TaskState, UpdateState
@@ -31,7 +31,7 @@ class Stage(StrEnum):
     STORE = "store"
 
 
-class Change(Enum):
+class Change(IntEnum):
     """What a write changed."""
 
     CREATED = auto()

@@ -66,13 +66,13 @@ def called(entry: str, verb: str) -> str:
 
 
 def after(history: History, root: int) -> str:
-    """`the crash`, `the end of the partition`, `the scale`, `` `second` ``; "" where it came of no entry."""
+    """`the crash`, `the end of the partition`, `the scale command`, `` `second` ``; "" where it came of no entry."""
     event = history.trace[root].event if root else None
     if isinstance(event, FaultStarted | FaultEnded):
         name = f"the {event.kind}" if event.entry == event.kind else f"`{event.entry}`"
         return f"the end of {name}" if isinstance(event, FaultEnded) else name
     if isinstance(event, StepSent):
-        return f"the {event.verb}" if event.entry in ("", event.verb) else f"`{event.entry}`"
+        return f"the {event.verb} command" if event.entry in ("", event.verb) else f"`{event.entry}`"
     return ""
 
 

@@ -139,8 +139,8 @@ def removed(group: Group[NodeRemoved], history: History) -> list[str]:
 
 
 def role(group: Group[NodeRoleChanged], history: History) -> list[str]:
-    article, s = ("a ", "") if len(group.notes) == 1 else ("", "s")
-    return [f"{_nodes(group)} now {article}{group.key.lower()}{s}"]
+    is_now, s = ("is now a", "") if len(group.notes) == 1 else ("are now", "s")
+    return [f"{_nodes(group)} {is_now} {group.key.lower()}{s}"]
 
 
 def disconnected(group: Group[NodeDisconnected], history: History) -> list[str]:

@@ -371,7 +371,7 @@ def test_page_says_what_was_overwritten() -> None:
         duration="5s",
     )
 
-    said = "m1 overwrites its log from index 3 on: it ended at index 4, and ends with index 3 of term 3 instead"
+    said = "m1 overwrites its log from index 3: the last entry was index 4 and is now index 3 of term 3"
     assert said in " ".join(swarmsim.story(result).replace("│", " ").split())
 
 

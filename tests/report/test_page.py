@@ -490,7 +490,7 @@ def test_an_update_is_told_by_what_runs_the_new_spec_not_by_what_stops() -> None
         "> update web: image web:2; m1 answers in 10 ms",
         "web.1 runs the new spec: 1 of 2",
         "web.2 runs the new spec: 2 of 2",
-        "update of web completed, 7.0 s after the update",
+        "update of web completed, 7.0 s after the update command",
     ]
 
 
@@ -552,7 +552,7 @@ def test_nodes_join_change_their_role_and_are_removed() -> None:
     assert rows(s.end(30))[1:-1] == [
         "> join w7: as worker; m1 answers in 10 ms",
         "w7 READY for the first time",
-        "w7 now a manager",
+        "w7 is now a manager",
         "w7 removed from the swarm",
     ]
     assert "w7" not in tables.node_ls(s.trace)
