@@ -27,18 +27,30 @@ from .violation import Violation, violation
 
 
 class FailingContainers:
-    """The containers that run and fail their requests. The runner waits for them, too."""
+    """The containers that run and fail their requests. The runner waits for them, too.
+
+    A container that the managers have given up, such as one behind a partition, does not count.
+    """
 
     def __init__(self) -> None:
         self.by_task: dict[str, Recorded] = {}
+        self._unwanted: set[str] = set()
         self.handlers: Handlers = {
             ContainerFailing: self._add,
             ContainerRecovered: self._drop,
             ContainerExited: self._drop,
+            TaskChanged: self._task,
         }
 
     def _add(self, recorded: Recorded) -> None:
-        self.by_task.setdefault(recorded.event.task, recorded)
+        if recorded.event.task not in self._unwanted:
+            self.by_task.setdefault(recorded.event.task, recorded)
+
+    def _task(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        if e.desired >= TaskState.SHUTDOWN or e.action == "REMOVE":
+            self._unwanted.add(e.task)
+            self._drop(recorded)
 
     def _drop(self, recorded: Recorded) -> None:
         self.by_task.pop(recorded.event.task, None)

@@ -61,7 +61,7 @@ from . import notes as kinds
 from .levels import levels
 from .notes import Note
 from .words_applications import WORDS as APPLICATION_WORDS
-from .words_applications import line_key
+from .words_applications import line_key, momentary
 
 Handler = Callable[[Recorded], None]
 
@@ -106,6 +106,7 @@ class Collector:
         trace = history.trace
         self._at_first = len([r for r in trace.of(StepSent) if not r.event.entry])
         self._answers = {history.roots[r.seq]: r for r in trace.of(StepAnswered)}
+        self._momentary = momentary(history)
         self._won = {(r.event.node, r.event.term) for r in trace.of(BecameLeader)}
         self.handlers: dict[type, Handler] = {
             SwarmReady: self._as_it_is,
@@ -285,7 +286,7 @@ class Collector:
 
     def _application(self, recorded: Recorded) -> None:
         key = line_key(recorded.event)
-        if key is not None:
+        if key is not None and recorded.seq not in self._momentary:
             self._note(recorded, recorded.event, key, root=0)
 
     # -- updates and jobs --

@@ -25,7 +25,10 @@ def full_name(history: History, stack: str, name: str) -> str:
     """Of a service or a task, where `name` leaves the stack's out: `web.1` of the stack shop is `shop_web.1`."""
     known = {*history.services.by_name, *(life.last.name for life in history.tasks.by_id.values())}
     longer = f"{stack}_{name}"
-    return longer if name not in known and longer in known else name
+    if name in known or longer in known:
+        return name if name in known else longer
+    of_others = [full for full in known if full.endswith(f"_{name}")]  # in another stack of the cluster
+    return of_others[0] if len(of_others) == 1 and name not in history.nodes.by_name else name
 
 
 def _told(recorded: Recorded) -> str:

@@ -16,8 +16,21 @@ from ..trace.events import (
     ProxyListsTasks,
     PullDenied,
 )
+from ..trace.recorder import Recorded
 from .lines import Group
 from .phrases import both, exact, names_of, spread
+
+
+def momentary(history: History) -> set[int]:
+    """Failures that end in the microsecond in which they begin, as when services start together: their events."""
+    began: dict[str, Recorded] = {}
+    found: set[int] = set()
+    for recorded in history.trace.of(ContainerFailing, ContainerRecovered):
+        if type(recorded.event) is ContainerFailing:
+            began.setdefault(recorded.event.task, recorded)
+        elif (first := began.pop(recorded.event.task)).at == recorded.at:
+            found |= {first.seq, recorded.seq}
+    return found
 
 
 def line_key(event: Any) -> str | None:

@@ -67,6 +67,16 @@ def test_an_outage_cascades_and_why_follows_the_chain_to_the_fault() -> None:
     assert "api.1 fails requests: db is not serving" in page(result)
 
 
+def test_an_old_container_behind_a_partition_does_not_fail_the_run() -> None:
+    workers = {"placement": {"constraints": ["node.role == worker"]}}
+    services = {"db": service(on("m1")), "app": service(workers, needs={"db": "fail"})}
+    result = run(services, {"at": "10s", "partition": "node running app.1"})
+
+    assert len(result.cluster.containers("app")) == 2
+    assert result.passed
+    assert "recovers" not in page(result), "db and app started in the same microsecond"
+
+
 def test_one_serving_replica_meets_a_need() -> None:
     result = run({"db": service({"replicas": 2}), "app": service(needs="db")}, {"at": "10s", "kill": "db.1"})
 
