@@ -9,7 +9,7 @@ This is the client's half of a deploy; the manager's half is `manager.validation
 
     source.py         a file or sections of a scenario: data, the line of each path, problems
     reader.py         YAML with line numbers                  units.py        durations, sizes, CPUs, shell words
-    slips.py          what only looks like YAML
+    slips.py          what only looks like YAML               edits.py        --set: changes by path
     interpolation.py  ${VARIABLES} and casts                  short_forms.py  8080:80/udp, data:/var/lib:ro
     schema.py         keys and types, version by version      images.py       image references
     decode.py         one form for each thing                 env_file.py     env_file, side files

@@ -19,6 +19,7 @@ from ..errors import Problem, ScenarioError
 from . import schema
 from .convert import Converter, Naming, external_warning
 from .decode import Config, Decoder
+from .edits import edit_sources
 from .interpolation import interpolate, set_with
 from .merge import merge
 from .source import KeyPath, Line, Source, stop
@@ -272,13 +273,14 @@ def load_stack(
     file: str = "",
     lines: Line | None = None,
     again: bool = False,
+    edits: Mapping[str, Any] | None = None,
 ) -> Stack:
     """Stack files, deployed as `docker stack deploy -c … NAME` would; raises `ScenarioError`.
 
     `stand_in`: side files that are missing are taken as empty. `overlay`: Compose sections of the scenario `file`,
     merged as a last `-c`; `lines` knows the line of each of their paths, and their side files are looked for beside
     the scenario. `again`: they were written over other files; what they add to services that these have no more is left
-    out.
+    out. `edits`: values by their path, which replace those in the files.
     """
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):
@@ -288,6 +290,9 @@ def load_stack(
         overlay = _still_there(overlay, sources)
     if overlay:
         sources.append(Source.of_sections(overlay, file, lines, Path(file).parent))
+    if edits:
+        stop(sources)
+        edit_sources(sources, edits, again)
     return Stack(_load(sources, env, stand_in), Naming(name))
 
 

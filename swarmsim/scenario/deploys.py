@@ -91,6 +91,7 @@ def _words(
         "env": {**env, **step.env},
         "stand_in": step.stand_in or stand_in,
         "overlay": sections or None,
+        "edits": item.get("set"),
     }
 
 

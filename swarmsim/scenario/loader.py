@@ -49,6 +49,7 @@ from .schema import (
     HostWords,
 )
 from .selectors import Known
+from .settings import Setting, is_size, lines_beside, naming, with_settings
 from .size import check_size
 from .stacks import apply_depends_on, check_needs, needs_warnings, stack_words, with_other_stacks
 from .suited import Assumed, Said, names, suit
@@ -124,6 +125,11 @@ class Scenario:
         slow = scenario.but(cluster={"network": {"latency": "50ms"}}, timeline=None)
         """
         return Scenario.of_words(_merged(self.words, words), self.file)
+
+    def with_settings(self, settings: Sequence[Setting]) -> Scenario:
+        """The same scenario with single keys overridden, as by `--set`."""
+        with naming(settings):
+            return Scenario.of_words(with_settings(self.words, settings), self.file)
 
     @classmethod
     def of_words(cls, words: Mapping[str, Any], file: str) -> Scenario:
@@ -219,7 +225,9 @@ def _merged(words: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]
 # ---- doors -----------------------------------------------------------------------------------------------
 
 
-def load(path: str | os.PathLike[str], more: Sequence[Mapping[str, Any]] = ()) -> Scenario:
+def load(
+    path: str | os.PathLike[str], more: Sequence[Mapping[str, Any]] = (), settings: Sequence[Setting] = ()
+) -> Scenario:
     """Read a scenario file; raises `ScenarioError` with all that is wrong. `more` are entries after its own."""
     file = os.fspath(path)
     data, line, text = _read(file)
@@ -228,7 +236,12 @@ def load(path: str | os.PathLike[str], more: Sequence[Mapping[str, Any]] = ()) -
         verbs = {key for entry in own if isinstance(entry, Mapping) for key in entry if key in VERBS}
         # What an option adds is not what the file's anchors mean: it gets a name of its own beside entries of its verb.
         data = {**data, "timeline": [*own, *_by_option(more, verbs)]}
-    return Scenario._of(data, file, line, text)
+    if not settings or not isinstance(data, Mapping):
+        return Scenario._of(data, file, line, text)
+    own = data.get("timeline")
+    data = with_settings(data, settings, keep=own[len(own) - len(more) :] if isinstance(own, list) else ())
+    with naming(settings):
+        return Scenario._of(data, file, lines_beside(line, settings), text)
 
 
 def _by_option(more: Sequence[Mapping[str, Any]], verbs: set[Any]) -> list[Mapping[str, Any]]:
@@ -255,6 +268,7 @@ def load_stack_file(
     stack: str = "",
     private_images: Sequence[str] = (),
     with_registry_auth: bool = False,
+    settings: Sequence[Setting] = (),
     **changes: Any,
 ) -> Scenario:
     """A stack file by itself (`swarmsim run shop.yml`), on the `cluster` that is given, or else on one that suits it.
@@ -271,31 +285,42 @@ def load_stack_file(
     words["stack"] = {"file": files, "name": called, "stand_in": stand_in}
     if with_registry_auth:
         words["stack"]["with_registry_auth"] = True
-    own = _read_stack(path, [path, *over], called, words["env"], stand_in)
-    own = with_other_stacks(own, words, path, words["env"], Problems(path, lambda at: 0)) or own
+    # Settings come first, so that the cluster satisfies the changed stack; those of the cluster itself come last.
+    last = [one for one in settings if one.keys[0] in ("cluster", "stack")]
+    words = with_settings(words, [one for one in settings if one not in last], keep=changes.get("timeline", ()))
+    env = words["env"] if isinstance(words.get("env"), Mapping) else {}
+    sizes = {one.path: one.value for one in last if is_size(one)}
+    managers, workers = sizes.get("cluster.managers", managers), sizes.get("cluster.workers", workers)
+    edits = words["stack"].get("set")
+    own = _read_stack(path, [path, *over], called, env, stand_in, edits)
+    own = with_other_stacks(own, words, path, env, Problems(path, lambda at: 0)) or own
     assumed: tuple[str, ...] = ()
     if cluster is not None:
         words["cluster"] = {**cluster, "nodes": {**cluster.get("nodes", {}), **(nodes or {})}}
     else:
         later = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
         paths = [[str(Path(path).parent / one) for one in files] for files in later]
-        stacks = [own, *(_read_stack(path, some, called, words["env"], stand_in) for some in paths)]
+        stacks = [own, *(_read_stack(path, some, called, env, stand_in, edits) for some in paths)]
         words["cluster"], assumed = _suited([one for one in stacks if one], Said(managers, workers), nodes or {}, path)
     if private_images:
         words["cluster"] = {**words["cluster"], "private_images": list(private_images)}
-    made = Scenario._of(words, path, lambda at: 0, "", own)
+    words = with_settings(words, last)
+    with naming(settings):
+        made = Scenario._of(words, path, lambda at: 0, "", None if any(one.keys[0] == "stack" for one in last) else own)
     made.assumed = assumed
     made.warnings += unmet(made.stack.services, made.hosts)
     return made
 
 
-def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, Any], stand_in: bool) -> Any:
+def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, Any], stand_in: bool, edits: Any) -> Any:
     """None where something is wrong: that is told with all else, when the whole is read."""
     from ..compose import load_stack
 
     try:
         check_stack_name(name)
-        return load_stack(files, name=name, env={k: _plain(v) for k, v in env.items()}, stand_in=stand_in, file=file)
+        return load_stack(
+            files, name=name, env={k: _plain(v) for k, v in env.items()}, stand_in=stand_in, file=file, edits=edits
+        )
     except (ScenarioError, ValueError):
         return None
 

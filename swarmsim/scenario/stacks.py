@@ -15,11 +15,11 @@ from .deploys import check_stack_name, stack_name
 from .problems import Problems, keyed, unknown_key
 from .words import did_you_mean, listed
 
-_KEYS = ("file", "name", "stand_in", "with_registry_auth")
+_KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
 
 
 def stack_words(words: Any, path: KeyPath, file: str, problems: Problems, more: Sequence[str] = ()) -> Any:
-    """`stack:`, or an item of `stacks:`, as {files, name, stand_in}; None if it is wrong. Paths start at `file`."""
+    """`stack:`, or an item of `stacks:`, as arguments of `load_stack`; None if it is wrong. Paths start at `file`."""
     key, before = path[0], len(problems.found)
     if isinstance(words, str):
         words = {"file": words}
@@ -38,12 +38,15 @@ def stack_words(words: Any, path: KeyPath, file: str, problems: Problems, more: 
     for flag in ("stand_in", "with_registry_auth"):
         if not isinstance(words.get(flag, False), bool):
             problems.add((*path, flag), f"`{flag}`: {said(words[flag])} is no boolean; write true or false")
+    if not isinstance(words.get("set", {}), Mapping):
+        problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = words.get("name", stack_name(files[0]))
     problems.check((*path, "name"), lambda: keyed("name", lambda: check_stack_name(name)))
     if len(problems.found) > before:
         return None
     base = Path(file).parent
-    return {"files": [str(base / f) for f in files], "name": name, "stand_in": words.get("stand_in", False)}
+    paths = [str(base / f) for f in files]
+    return {"files": paths, "name": name, "stand_in": words.get("stand_in", False), "edits": words.get("set")}
 
 
 def with_other_stacks(own: Any, data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: Problems) -> Any:

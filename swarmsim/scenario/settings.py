@@ -1,0 +1,123 @@
+"""`--set PATH=VALUE`: overrides of single keys, applied to a scenario's words before they are read.
+
+A scenario with settings is therefore checked like any file, and its `words` include them. The Compose keys of a stack
+file are not among those words, so their settings are kept under `stack: {set: ...}` (see `compose/edits.py`).
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
+from ..compose.reader import parse_yaml
+from ..compose.source import Line
+from ..errors import ScenarioError, SwarmsimError
+from .kinds import TOP_KEYS
+from .schema import COMPOSE_KEYS, ClusterWords
+from .words import did_you_mean
+
+
+class Setting(NamedTuple):
+    """One override, as the user wrote it."""
+
+    path: str
+    text: str
+
+    @classmethod
+    def parse(cls, text: str) -> Setting:
+        path, equals, value = text.partition("=")
+        if not equals or not path.strip():
+            raise SwarmsimError(f"--set: `{text}` is not PATH=VALUE; write for instance cluster.managers=5")
+        return cls(path.strip(), value.strip())
+
+    def __str__(self) -> str:
+        return f"--set {shlex.quote(f'{self.path}={self.text}')}"
+
+    @property
+    def keys(self) -> list[str]:
+        try:
+            return keys_of(self.path)
+        except ValueError as error:
+            raise SwarmsimError(f"--set: {error}") from None
+
+    @property
+    def value(self) -> Any:
+        """The text read as YAML on one line. None removes the key."""
+        value: Any = self.text
+        is_text = any(key in TEXT_MAPS for key in self.keys[:-1]) and self.text != "null"  # so TAG=1.10 stays 1.10
+        if self.text.startswith(("[", "{", '"', "'")) or (
+            self.text.replace(".", "").lstrip("+-").isalnum() and not is_text
+        ):
+            try:
+                value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
+            except ScenarioError as error:
+                raise SwarmsimError(f"{self}: {error.problems[0].text}") from None
+        if self.path in ("without", "components") and isinstance(value, str):
+            return None if value == "none" else [value]
+        return value
+
+
+def with_settings(words: Mapping[str, Any], settings: Sequence[Setting], keep: Sequence[Any] = ()) -> dict[str, Any]:
+    """The words after these settings, in their order. `keep`: entries of options, which stay in a new timeline."""
+    out = dict(words)
+    for setting in settings:
+        keys = setting.keys
+        if keys[0] not in TOP_KEYS:
+            raise SwarmsimError(f"{setting}: {_unknown(keys, out)}")
+        if isinstance(out.get("stack"), str) and keys[0] in ("stack", *COMPOSE_KEYS):
+            out["stack"] = {"file": out["stack"]}
+        try:
+            if keys[0] in COMPOSE_KEYS and isinstance(out.get("stack"), Mapping):
+                earlier = {k: v for k, v in (out["stack"].get("set") or {}).items() if k != setting.path}
+                out["stack"] = {**out["stack"], "set": {**earlier, setting.path: setting.value}}
+            elif keys == ["timeline"] and isinstance(setting.value, list | None):
+                out["timeline"] = [*(setting.value or ()), *keep]
+            else:
+                out = edited(out, keys, setting.value)
+        except ValueError as error:
+            raise SwarmsimError(f"{setting}: {error}") from None
+    return out
+
+
+def _unknown(keys: Sequence[str], words: Mapping[str, Any]) -> str:
+    """What to say of a path that does not begin with a key of scenarios."""
+    if keys[0].startswith("x-"):
+        return f"`{keys[0]}` has no effect, because anchors are resolved first; set the key where it is used"
+    known = [*paths_in(words), *(("cluster", key) for key in ClusterWords.model_fields)]
+    inner = next((path for path in known if path[-1] == keys[0]), None)
+    close = ".".join(map(str, inner)) if inner else did_you_mean(keys[0], TOP_KEYS)
+    if close:
+        return f"unknown key `{keys[0]}`; did you mean `{'.'.join([close, *keys[1:]])}`?"
+    return f"unknown key `{keys[0]}`; a path begins at the top of the file, such as services.web.deploy.replicas"
+
+
+def is_size(setting: Setting) -> bool:
+    """Is it a valid number or list of managers or workers, as `--managers` and `--workers` take it?"""
+    value = setting.value
+    is_names = isinstance(value, list) and all(isinstance(name, str) for name in value)
+    return setting.path in ("cluster.managers", "cluster.workers") and (type(value) is int or is_names)
+
+
+def lines_beside(line: Line, settings: Sequence[Setting]) -> Line:
+    """The lines of the file, except where a setting has put its value."""
+    changed = [setting.keys for setting in settings]
+    return lambda path: 0 if any(list(map(str, path[: len(keys)])) == keys for keys in changed) else line(path)
+
+
+@contextmanager
+def naming(settings: Sequence[Setting]) -> Iterator[None]:
+    """Name the settings in the file's usual errors, because the wrong value may not be in the file."""
+    try:
+        yield
+    except ScenarioError as error:
+        if not settings:
+            raise
+        given = " ".join(map(str, settings))
+        raise ScenarioError([replace(one, text=f"{one.text} (with {given})") for one in error.problems]) from None
+
+
+__all__ = ["Setting", "is_size", "lines_beside", "naming", "with_settings"]
