@@ -9,10 +9,9 @@ that last wrote the object; `created_at` and `updated_at` are simulated microsec
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Self
 
-from .dataclass import dataclass
 from .specs import (
     ClusterSpec,
     ConfigSpec,

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from enum import IntEnum
 from pathlib import PurePosixPath
 from typing import Any
 
-from .dataclass import dataclass
 from .states import Availability, Membership, NodeRole
 from .values import Micros
 

@@ -13,10 +13,9 @@ import difflib
 import math
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..api.dataclass import dataclass
 from . import short_forms, units
 from .source import KeyPath
 
