@@ -2,7 +2,7 @@
 
 The trace links a candidacy directly to the event that silenced the leader. A server knows nothing of that event: it
 only notices that heartbeats stay away. Candidacies that a `campaign` step, a leadership transfer or a won pre-vote
-started are not timeouts.
+started are not timeouts. If the trace leaves it open, no timeout is reported.
 """
 
 from __future__ import annotations
@@ -45,11 +45,15 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
     """The timeouts, by the seq of the candidacy that each one started."""
     found: dict[int, Timeout] = {}
     previous: dict[str, Any] = {}  # server -> the event that gave it its role
+    asked: set[str] = set()  # servers that a `campaign` step has asked; a slow disk can delay their candidacy
     membership = read_membership(trace)
-    for recorded in trace.of(ev.SwarmReady, *_ROLES):
+    for recorded in trace.of(ev.SwarmReady, ev.StepSent, *_ROLES):
         e = recorded.event
         if type(e) is ev.SwarmReady:
             previous = {name: ev.BecameFollower(name, 0, e.leader) for name in e.managers if name != e.leader}
+            continue
+        if type(e) is ev.StepSent:
+            asked.update(e.nodes if e.verb == "campaign" else ())
             continue
         before = previous.get(e.node)
         if recorded.at:
@@ -59,8 +63,10 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
         cause = trace[recorded.cause]
         won_pre_vote = type(before) is ev.BecamePreCandidate
         alone = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
-        if isinstance(cause.event, _WAITED_SINCE) and not won_pre_vote and not alone:
+        waited = isinstance(cause.event, _WAITED_SINCE) and cause.at < recorded.at
+        if waited and not (won_pre_vote or alone or e.node in asked):
             found[recorded.seq] = _timeout(recorded, cause, before)
+        asked.discard(e.node)
     return found
 
 

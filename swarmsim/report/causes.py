@@ -31,6 +31,8 @@ OF_NODES = (
     ev.LeaderUnknown,
     ev.GossipKeysOutdated,
 )
+#: In a Raft-only cluster a server is described by its role.
+OF_SERVERS = (ev.RaftRestarted, ev.BecameFollower, ev.BecamePreCandidate, ev.BecameCandidate, ev.BecameLeader)
 OF_TASKS = (
     ev.TaskChanged,
     ev.TaskPlaced,
@@ -101,7 +103,8 @@ def _last(history: History, kinds: tuple[type, ...], at: Micros, fits: Any) -> R
 
 def _of_node(history: History, name: str, at: Micros) -> Recorded | None:
     """A write that changed nothing visible explains nothing, unless it is all that is known of the node."""
-    found = [r for r in history.trace.of(*OF_NODES) if r.at <= at and r.event.node == name]
+    kinds = (*OF_NODES, *OF_SERVERS) if history.only_raft else OF_NODES
+    found = [r for r in history.trace.of(*kinds) if r.at <= at and r.event.node == name]
     changes = [r for r in found if r.seq not in history.actions or history.actions[r.seq].stage is not Stage.STORE]
     return next(reversed(changes or found[:1]), None)
 
@@ -132,7 +135,7 @@ def _unknown(history: History, verdicts: Iterable[Verdict], subject: str, at: Mi
     tasks = [life.last.name for life in history.tasks.by_id.values()]
     known = ["leader", *history.nodes.by_name, *history.services.by_name, *dict.fromkeys(tasks)]
     if subject in known or subject in history.tasks.by_id:
-        return f"nothing has happened to `{subject}` by {seconds(at)}; ask about a later time"
+        return f"nothing has happened to `{subject}` by {seconds(at)}" + "; ask about a later time" * (at < history.end)
     close = did_you_mean(subject, known)
     return f"`{subject}` is not in this run; " + (
         f"did you mean `{close}`?" if close else f"choose from {listed(known)}"

@@ -158,3 +158,25 @@ def test_followers_learn_of_a_crashed_leader_only_by_its_silence() -> None:
         "17.000 because m3's election timeout expires: no heartbeat from the leader m1 for at least 10.6 s "
         "6.428 because m1 goes down (power)"
     ) in text
+
+
+def test_a_campaign_that_a_slow_disk_delays_is_not_a_timeout() -> None:
+    timeline = [
+        {"at": "1s", "disk": "m3", "is": "slow", "by": "300ms"},
+        {"at": "1s", "campaign": "m2"},
+        {"at": "1100ms", "campaign": "m3"},
+    ]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "only": "raft"}, timeline=timeline, duration="3s"))
+
+    assert [r.at > 1_100_000 for r in result.trace.of(ev.BecameCandidate)] == [False, True]
+    assert not result.history.election_timeouts
+
+
+def test_why_explains_the_role_of_a_server_in_a_raft_only_cluster() -> None:
+    timeline = [{"at": "1s", "campaign": "m2"}]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "only": "raft"}, timeline=timeline, duration="2s"))
+
+    first, *_, root = causes(result.history, result.verdicts, "m3")
+
+    assert "m3 becomes a follower of m2 in term 3" in first
+    assert "the operator runs campaign m2" in root
