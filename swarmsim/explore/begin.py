@@ -15,16 +15,12 @@ from ..errors import SwarmsimError
 from ..faults import FAULTS, Fault
 from ..invariants import PROBE
 from ..scenario.loader import Scenario
-from ..trace.events import HARMLESS
 from ..workload import STEPS, RaftStep, Step
 from ..workload.volumes import CreateVolume
 
 Words = dict[str, Any]
 Verb = type[Fault] | type[Step]
 
-#: A drawn swarm signs for itself: what befalls external CAs is left out, as is what does no harm. So are the faults
-#: of applications: the swarm sees only a task that fails, and a seed must keep its scenario.
-LEFT_OUT = ("ca", *HARMLESS, "unhealthy", "oom", "memory")
 #: What a drawn scenario has of its own.
 NOT_OF_BASE = ("timeline", "expect", "seed", "duration", "budget", "checks")
 MODES: tuple[Words, ...] = (
@@ -48,8 +44,6 @@ HABITS: tuple[Words, ...] = (
 NEW_PARTS = ("join", "leave", "promote", "demote", "remove_node")
 #: In so many swarms messages take long: what is half done for a moment elsewhere is so for long enough to be hit.
 FAR, FAR_APART = 0.5, {"network": {"latency": "100ms"}}
-#: What a Raft group by itself does not notice: it has neither images nor certificates.
-OF_SWARMS = ("registry", "clock")
 #: How many groups have servers that are no members yet, and how many begin with one member.
 GROWS, FROM_ONE = 0.55, 0.1
 #: How a group may differ from SwarmKit's, and how often.
@@ -88,7 +82,7 @@ class Beginning:
 def verbs() -> tuple[Verb, ...]:
     """What can happen to a swarm and leaves it whole."""
     faults = [fault for fault in FAULTS if ends(fault) or "tasks" in fault.aims.values()]
-    faults = [fault for fault in faults if fault.verb not in LEFT_OUT]
+    faults = [fault for fault in faults if fault.generated]
     known = ("nodes", "service", "host", "cluster")
     steps = [step for step in STEPS if not issubclass(step, RaftStep) and step.aims.get(step.verb) in known]
     return *faults, *steps, *2 * [step for step in steps if step.verb in NEW_PARTS]
@@ -104,7 +98,7 @@ OFTEN = {"partition": 8, "crash": 4, "disk": 5, "delay": 2, "duplicate": 3}
 def _weighed() -> Iterator[Verb]:
     """What makes a leader of the past comes most often: it is cut off, or goes off."""
     for fault in FAULTS:
-        if fault.verb not in (*LEFT_OUT, *OF_SWARMS) and ends(fault):
+        if fault.generated and not fault.needs_swarm and ends(fault):
             yield from [fault] * OFTEN.get(fault.verb, 1)
     yield from (step for step in STEPS if issubclass(step, RaftStep))
 

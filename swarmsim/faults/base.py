@@ -73,6 +73,13 @@ class Fault(BaseModel):
     aims: ClassVar[dict[str, str]]
     stops: ClassVar[bool] = False  # may containers be stopped in an orderly way because of it?
     among: ClassVar[bool] = False  # does it befall the links among its nodes, too?
+    #: Gossip changes nothing else under this fault, so `test` need not simulate it. That is not so for a fault that
+    #: takes a random number for each packet, or that puts all packets of a host into one queue.
+    independent_of_gossip: ClassVar[bool] = False
+    delays_work: ClassVar[bool] = False  # do messages or writes take longer while it lasts?
+    holds_messages: ClassVar[bool] = False  # may messages still arrive late after it has ended?
+    needs_swarm: ClassVar[bool] = False  # is it without effect on a Raft-only cluster?
+    generated: ClassVar[bool] = True  # does `explore` use it?
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:

@@ -24,6 +24,8 @@ class ExternalCaFault(SlowFault):
     verb: ClassVar[str] = "ca"
     aims: ClassVar[dict[str, str]] = {"ca": "nodes"}
     slowed: ClassVar[str] = "each certificate"
+    independent_of_gossip: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # a generated swarm has no external CA
 
     ca: Aim
     is_: Literal["slow", "unreachable", "endless"] = Field(alias="is")

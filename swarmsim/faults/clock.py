@@ -27,6 +27,7 @@ class Clock(Fault):
 
     verb: ClassVar[str] = "clock"
     aims: ClassVar[dict[str, str]] = {"clock": "nodes"}
+    needs_swarm: ClassVar[bool] = True
 
     clock: Aim
     ahead: Duration | None = None

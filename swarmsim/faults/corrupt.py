@@ -23,6 +23,7 @@ class Corrupt(Fault):
 
     verb: ClassVar[str] = "corrupt"
     aims: ClassVar[dict[str, str]] = {"corrupt": "nodes"}
+    independent_of_gossip: ClassVar[bool] = True
 
     corrupt: Aim
     what: Literal["log", "snapshot", "key"] = "log"

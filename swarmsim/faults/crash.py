@@ -25,6 +25,7 @@ class Crash(HostFault):
 
     verb: ClassVar[str] = "crash"
     aims: ClassVar[dict[str, str]] = {"crash": "nodes"}
+    independent_of_gossip: ClassVar[bool] = True
 
     crash: Aim
     how: Literal["power", "process", "engine"] = "power"

@@ -16,6 +16,8 @@ class Delay(LinkFault):
 
     verb: ClassVar[str] = "delay"
     aims: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}
+    delays_work: ClassVar[bool] = True
+    holds_messages: ClassVar[bool] = True
 
     delay: Aim
     by: Times

@@ -23,6 +23,8 @@ class Disk(SlowFault):
     verb: ClassVar[str] = "disk"
     aims: ClassVar[dict[str, str]] = {"disk": "nodes"}
     slowed: ClassVar[str] = "each sync"
+    independent_of_gossip: ClassVar[bool] = True
+    delays_work: ClassVar[bool] = True
 
     disk: Aim
     is_: Literal["slow", "stalled", "full"] = Field(alias="is")

@@ -21,6 +21,8 @@ class Eavesdrop(Fault):
     verb: ClassVar[str] = "eavesdrop"
     aims: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}
     among: ClassVar[bool] = True
+    independent_of_gossip: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # it does no harm
 
     eavesdrop: Aim
     peers: Aim = None

@@ -17,6 +17,7 @@ class Kill(Fault):
 
     verb: ClassVar[str] = "kill"
     aims: ClassVar[dict[str, str]] = {"kill": "tasks"}
+    independent_of_gossip: ClassVar[bool] = True
 
     kill: Aim
 

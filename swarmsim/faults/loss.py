@@ -43,6 +43,7 @@ class Loss(LinkFault):
 
     verb: ClassVar[str] = "loss"
     aims: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}
+    independent_of_gossip: ClassVar[bool] = True
 
     loss: Aim
     share: Share

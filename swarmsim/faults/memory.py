@@ -20,6 +20,7 @@ class MemoryShortage(Fault):
 
     verb: ClassVar[str] = "memory"
     aims: ClassVar[dict[str, str]] = {"memory": "nodes"}
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
 
     memory: Aim
     free: Size = 0

@@ -15,6 +15,7 @@ class Oom(Fault):
 
     verb: ClassVar[str] = "oom"
     aims: ClassVar[dict[str, str]] = {"oom": "tasks"}
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
 
     oom: Aim
 

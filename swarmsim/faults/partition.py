@@ -23,6 +23,7 @@ class Partition(LinkFault):
     verb: ClassVar[str] = "partition"
     aims: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}
     stops: ClassVar[bool] = True  # on the nodes that were cut off, once their tasks have been replaced
+    independent_of_gossip: ClassVar[bool] = True
 
     partition: Aim
     port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "esp"] | None = None

@@ -20,6 +20,8 @@ class RegistryFault(SlowFault):
     verb: ClassVar[str] = "registry"
     aims: ClassVar[dict[str, str]] = {"registry": "nodes"}
     slowed: ClassVar[str] = "each pull"
+    independent_of_gossip: ClassVar[bool] = True
+    needs_swarm: ClassVar[bool] = True
 
     registry: Aim
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")

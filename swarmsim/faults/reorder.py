@@ -20,6 +20,7 @@ class Reorder(LinkFault):
 
     verb: ClassVar[str] = "reorder"
     aims: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}
+    holds_messages: ClassVar[bool] = True
 
     reorder: Aim
     share: Share

@@ -23,6 +23,8 @@ class Slow(Fault):
 
     verb: ClassVar[str] = "slow"
     aims: ClassVar[dict[str, str]] = {"slow": "nodes"}
+    delays_work: ClassVar[bool] = True
+    holds_messages: ClassVar[bool] = True
 
     slow: Aim
     by: Times

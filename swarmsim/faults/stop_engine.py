@@ -21,6 +21,7 @@ class StopEngine(HostFault):
 
     verb: ClassVar[str] = "stop_engine"
     aims: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}
+    independent_of_gossip: ClassVar[bool] = True
 
     stop_engine: Aim
 

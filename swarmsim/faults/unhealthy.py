@@ -19,6 +19,7 @@ class Unhealthy(Fault):
     verb: ClassVar[str] = "unhealthy"
     aims: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
     stops: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
 
     unhealthy: Aim
     for_: Times | None = Field(None, alias="for")

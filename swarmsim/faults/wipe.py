@@ -28,6 +28,7 @@ class Wipe(Fault):
 
     verb: ClassVar[str] = "wipe"
     aims: ClassVar[dict[str, str]] = {"wipe": "nodes"}
+    independent_of_gossip: ClassVar[bool] = True
 
     wipe: Aim
     what: Literal["raft", "swarm"] = "raft"
