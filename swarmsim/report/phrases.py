@@ -65,11 +65,14 @@ def called(entry: str, verb: str) -> str:
     return f" ({entry})" if entry and entry != verb else ""
 
 
+_FAULT_NOUNS = {"unhealthy": "hang", "oom": "memory leak", "memory": "memory shortage"}
+
+
 def after(history: History, root: int) -> str:
     """`the crash`, `the end of the partition`, `the scale command`, `` `second` ``; "" where it came of no entry."""
     event = history.trace[root].event if root else None
     if isinstance(event, FaultStarted | FaultEnded):
-        name = f"the {event.kind}" if event.entry == event.kind else f"`{event.entry}`"
+        name = f"the {_FAULT_NOUNS.get(event.kind, event.kind)}" if event.entry == event.kind else f"`{event.entry}`"
         return f"the end of {name}" if isinstance(event, FaultEnded) else name
     if isinstance(event, StepSent):
         return f"the {event.verb} command" if event.entry in ("", event.verb) else f"`{event.entry}`"

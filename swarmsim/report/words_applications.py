@@ -96,7 +96,7 @@ def proxy(group: Group[ProxyListsTasks], history: History) -> list[str]:
     e = group.first
     return [
         f"{e.proxy} bypasses the virtual IP: it lists the tasks of {e.service} every {exact(e.refresh)}",
-        "the label traefik.swarm.lbswarm=true makes Traefik use the virtual IP",
+        "with Traefik, the label traefik.swarm.lbswarm=true avoids that",
     ]
 
 

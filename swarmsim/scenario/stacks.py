@@ -145,4 +145,4 @@ def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
 
 
 def _needs(spec: ServiceSpec) -> tuple[tuple[str, str], ...]:
-    return getattr(spec.task.container.behaviour, "needs", ())
+    return spec.task.container.behaviour.needs

@@ -83,6 +83,7 @@ class Container:
     health: Health = Health.STARTING
     watchers: list[simpy.Event] = field(default_factory=list)  # fire when the health changes, or with None at the end
     start_event: int = 0  # the seq of its ContainerStarted
+    life: int = 0  # of the engine that started it, which alone probes it
     able: Micros = 0  # how long after its start its health probes can succeed
     program: Program | None = None  # only if it has needs, or has been made to hang
 
@@ -276,7 +277,7 @@ class Engine:
             text = START_FAILED.format(command=_command(container.spec))
             fire(done, Failure(ContainerError(text)), cause)
             return
-        container.started_at = self.env.now
+        container.started_at, container.life = self.env.now, self._life
         behaviour = container.spec.spec.container.behaviour
         if health_check(container.spec.spec.container) is not None:
             self._tell_health(container, cause)
@@ -314,14 +315,18 @@ class Engine:
         check = health_check(container.spec.spec.container)
         if check is not None:
             verdict = first_verdict(check, container.able)
-            timeout = simpy.Timeout(self.env, verdict.after, (container, self._life, verdict.health, cause))
+            timeout = simpy.Timeout(self.env, verdict.after, (container, verdict.health, cause))
             timeout.callbacks.append(self._judged)
 
     def _judged(self, event: Any) -> None:
         container: Container
-        container, life, health, cause = event.value
-        if container.running and life == self._life and container.program is None:  # it is the engine that probes
+        container, health, cause = event.value
+        if self.probes(container) and container.program is None:
             self.set_health(container, health, cause)
+
+    def probes(self, container: Container) -> bool:
+        """Is its health still checked? It is the engine that probes, so that ends with the engine."""
+        return container.running and container.life == self._life
 
     def set_health(self, container: Container, health: Health, cause: int) -> None:
         container.health = health

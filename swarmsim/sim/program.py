@@ -76,7 +76,7 @@ class Program:
 
     # -- health probes: simulated one by one, but only while their result is in doubt --
     def _schedule_probe(self) -> None:
-        if self._probes is not None and not self._probing:
+        if self._probes is not None and not self._probing and self.engine.probes(self.container):
             self._probing = True
             self.env.timeout(self._probes.next_after(self._age) - self._age).callbacks.append(self._probe)
 
@@ -84,7 +84,7 @@ class Program:
         c, probes = self.container, self._probes
         assert probes is not None
         self._probing = False
-        if not c.running or c.adopted or c.health is Health.UNHEALTHY:
+        if not self.engine.probes(c) or c.health is Health.UNHEALTHY:
             return
         problem = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
         passed = not problem and self._age >= c.able

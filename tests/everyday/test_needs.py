@@ -100,6 +100,21 @@ def test_a_service_turns_unhealthy_only_if_enough_probes_fail(outage: str, repla
     assert result.passed
 
 
+def test_a_container_that_was_created_before_its_node_crashed_is_probed_afterwards() -> None:
+    services = {"db": service(on("m1")), "app": service(on("w1"), CHECK, needs="db")}
+    result = run(services, {"at": "10s", "kill": "app"}, {"at": "12s", "crash": "w1", "for": "2s"})
+
+    assert result.passed
+
+
+def test_a_container_that_outlives_its_engine_still_notices_a_missing_service() -> None:
+    check = {"healthcheck": {"test": ["CMD", "probe"], "start_period": "1m"}}
+    services = {"db": service(on("m1")), "app": service(on("w1"), check, needs="db")}
+    result = run(services, {"at": "4s", "crash": "w1", "how": "process", "for": "1m"}, {"at": "20s", "kill": "db"})
+
+    assert times(result, ContainerExited, service="app", why="exited") == [21]
+
+
 def test_requests_to_a_service_fail_while_its_need_is_not_met() -> None:
     services = {"db": service(on("w1")), "app": service(on("w2"), {"ports": ["80:80"]}, needs={"db": "fail"})}
     client = {"at": "5s", "request": "app", "rate": "10/s", "to": "w2"}
