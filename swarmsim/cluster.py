@@ -1,8 +1,8 @@
 """A cluster: hosts with their nodes, one network, one trace. Who leads now, what really runs.
 
 `Cluster(description, seed)` is handed over formed, at 0 s: all managers are members, the first leads, every node is
-READY with its agent connected. (`tests/cluster` compares it with one that joined node by node.) For notebooks it also
-speaks in docker's words: `create`, `crash`, `run_until`, `nodes()`, `tasks()`.
+READY with its agent connected. (`tests/cluster` compares it with one that joined node by node.)
+`swarmsim.Cluster`, in `interactive.py`, wraps one and adds faults and Docker's commands as methods.
 """
 
 from __future__ import annotations

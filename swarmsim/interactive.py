@@ -1,4 +1,4 @@
-"""A cluster to play with in a notebook: build one, create a service, crash a node, look, in docker's columns.
+"""A live cluster for notebooks and scripts: create a service, crash a node, and look at Docker's tables.
 
     swarm = swarmsim.Cluster(managers=3, workers=3, seed=1)
     swarm.create("web", image="nginx:1.27", replicas=6)
@@ -7,186 +7,412 @@
     swarm.run_for("20s")
     swarm.plot()
 
-Every fault and every step of scenario files is a method here, with the same words: `partition`, `delay`, `update`,
-`promote`, `rollback` ... (docs/scenarios.md). Services are written as in Compose (`image=`, `deploy={...}`), durations
-as in a scenario ("30s"). Time passes only in `run_for` and `run_until`, and while a step waits for its answer.
+Every fault and every step of scenario files is a method here, with the same settings: `partition`, `delay`, `update`,
+`promote`, `rollback` and so on (docs/python.md). Time passes only in `run_for` and `run_until`, and while a step waits
+for its answer. The work is done by `runner.live.Simulation`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import os
+from collections.abc import Callable, Generator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from .api.specs import ClusterSpec, Platform
 from .api.values import Micros, parse_duration
-from .cluster import Cluster as SimulatedCluster
-from .cluster import describe
-from .compose import load_inline
-from .errors import SwarmsimError
-from .faults import FAULTS, Fault
+from .errors import SwarmsimError, relative, said
 from .faults.base import HostFault
-from .report import tables
-from .report.why import why
-from .runner.by_hand import HERE, ByHand
-from .runner.targets import NoMatch
-from .scenario.words import VERBS, did_you_mean
-from .trace.events import StepAnswered
+from .faults.crash import Crash
+from .files import replace_file
+from .report import raft_state, tables
+from .report.causes import causes
+from .report.why import full_name, why
+from .runner.live import Simulation
+from .runner.run import Result, Scenario, load
+from .scenario.selectors import flat, nodes
+from .scenario.words import VERBS, did_you_mean, listed
+from .scenario.writer import as_file, moved
+
+if TYPE_CHECKING:
+    from .raft.raft import RawNode
+    from .web import Page
 
 STEP: Micros = 10_000
 
+Steps = Generator[Any, Any, Any]
 
-class Cluster(SimulatedCluster):
-    """`managers` and `workers` are numbers of hosts: m1..., w1...; all else as `describe` takes it."""
+#: Settings that are keys at the top of a scenario. The others are keys of its `cluster:`.
+_TOP = ("without", "components", "checks", "env")
+#: Fields of `ClusterDescription` that are accepted as settings, too, although a scenario file has no such keys.
+_INTERNAL = ("latency", "loss", "fsync", "newcomer", "ways")
 
-    def __init__(self, managers: int = 3, workers: int = 3, seed: int = 1, **settings: Any) -> None:
-        super().__init__(describe(managers, workers, **settings), seed)
-        self._by_hand = ByHand(self, seed)
 
-    @property
-    def now(self) -> float:
-        """Seconds since the swarm was ready."""
-        return self.env.now / 1e6
+class Cluster:
+    """A swarm that runs while you act on it.
 
-    # -- time --
-    def run_for(self, duration: str) -> None:
-        """Let `duration` ("30s") pass."""
-        until = self.env.now + _duration(duration)
-        if until > self.env.now:
-            self.env.run(until=until)
+    `managers` and `workers` are numbers (3 each by default) or lists of names. `settings` are the other keys of a
+    scenario's `cluster:`, such as `network="wan"` or `only="raft"`, and also `without`, `components`, `checks` and
+    `env`. With `scenario=`, it starts from a `Scenario`, a scenario file or a stack file instead.
 
-    def run_until(self, condition: Callable[[], bool], within: str = "10m") -> float:
-        """Let time pass until `condition()` holds; gives the seconds. Raises `SwarmsimError` if it never does."""
-        if not callable(condition):
-            raise SwarmsimError("a condition is asked again and again; write lambda: swarm.running('web') == 6")
-        started = self.env.now
-        limit = started + _duration(within)
-        while not condition():
-            if self.env.now >= limit:
-                raise SwarmsimError(f"the condition did not hold within {within}")
-            self.env.run(until=self.env.now + STEP)
-        return (self.env.now - started) / 1e6
+    Other attributes, such as `trace`, `env`, `hosts` and `leader()`, are those of the simulated `cluster.Cluster`.
+    """
 
-    # -- what operators and the world do --
-    def do(self, verb: str, target: Any = None, **words: Any) -> tuple[str, ...]:
-        """Begin a fault, or take a step and wait for its answer; gives the nodes that were hit.
-
-        `swarm.do("crash", "one of workers", for_="30s")` is `{crash: one of workers, for: 30s}`, and the same as
-        `swarm.crash("one of workers", for_="30s")`.
-        """
-        written = {verb: target, **{key.rstrip("_"): value for key, value in words.items() if value is not None}}
-        try:
-            life = self._by_hand.begin(written)
-        except NoMatch as reason:
-            raise SwarmsimError(f"`{verb}`: {reason}") from None
-        label = life.entry.label
-        if isinstance(life.entry.what, Fault):
-            self.env.run(until=life.begun)
+    def __init__(
+        self,
+        managers: int | Sequence[str] | None = None,
+        workers: int | Sequence[str] | None = None,
+        seed: int | None = None,
+        *,
+        scenario: Scenario | str | os.PathLike[str] | None = None,
+        gossip: bool = True,
+        **settings: Any,
+    ) -> None:
+        if isinstance(managers, Scenario | os.PathLike) or (isinstance(managers, str) and not managers.isdigit()):
+            raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
+        self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
+        words = _scenario_words({"managers": managers, "workers": workers, **settings}, seed)
+        if scenario is None:
+            defaults = {"managers": 3, "workers": 0 if settings.get("only") else 3}
+            cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **words.pop("cluster", {})}
+            start = Scenario(cluster=cluster, **words)
         else:
-            self.env.run(until=life.ended)
-            answer = [r.event for r in self.trace.of(StepAnswered) if r.event.entry == label][-1]
-            if answer.error:
-                raise SwarmsimError(answer.error)
-        return self._by_hand.timeline.targets.get(label, ())
+            start = scenario if isinstance(scenario, Scenario) else load(scenario)
+            start = start.but(**words) if words else start
+        self.simulation = Simulation(start, gossip=gossip, overrides=self._overrides)
 
-    def __getattr__(self, name: str) -> Callable[..., tuple[str, ...]]:
+    def __getattr__(self, name: str) -> Any:
         if name in VERBS:
             act = partial(self.do, name)
             act.__doc__ = VERBS[name].__doc__
             return act
+        if name == "simulation" or name.startswith("__"):
+            raise AttributeError(name)
+        if hasattr(self.simulation.cluster, name):
+            return getattr(self.simulation.cluster, name)
         close = "" if name.startswith("_") else did_you_mean(name, dir(self))
         raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{close}`?" if close else ""))
 
     def __dir__(self) -> list[str]:
-        return sorted({*super().__dir__(), *VERBS})
+        inner = [name for name in dir(self.simulation.cluster) if not name.startswith("_")]
+        return sorted({*super().__dir__(), *inner, *VERBS})
 
-    def heal(self) -> None:
-        """All faults end that would last for ever: cuts are mended, hosts and engines start."""
-        self._end(self._by_hand.active())
+    # -- time --
+    @property
+    def now(self) -> float:
+        """Seconds since the swarm was ready."""
+        return self.simulation.now / 1e6
+
+    def run_for(self, duration: str) -> None:
+        """Let `duration` ("30s") pass."""
+        self.simulation.advance(_duration(duration))
+        self.simulation.check_running()
+
+    def run_until(self, condition: Callable[[], bool], within: str = "10m") -> float:
+        """Let time pass until `condition()` holds, and return the seconds. Raises `SwarmsimError` if it never does."""
+        if not callable(condition):
+            raise SwarmsimError("the condition must be a function; write lambda: swarm.running('web') == 6")
+        simulation = self.simulation
+        started = simulation.now
+        limit = started + _duration(within)
+        while not condition():
+            if simulation.now >= limit:
+                raise SwarmsimError(f"the condition did not hold within {within}")
+            simulation.advance(STEP)
+            simulation.check_running()
+        return (simulation.now - started) / 1e6
+
+    # -- your own SimPy processes --
+    def process(self, generator: Steps) -> Any:
+        """Add a SimPy process and return it. Inside it, `yield swarm.sleep("10s")` and `yield swarm.crash("w1")`."""
+        if not isinstance(generator, Generator):
+            raise SwarmsimError("a process is a generator; write swarm.process(autoscaler(swarm)), with `yield` in it")
+        return self.simulation.env.process(generator)
+
+    def sleep(self, duration: str) -> Any:
+        """A SimPy timeout for a process to yield."""
+        if self.simulation.env.active_process is None:
+            raise SwarmsimError(f"`sleep` is for processes; outside of one, write swarm.run_for({duration!r})")
+        return self.simulation.env.timeout(_duration(duration))
+
+    def _perform(self, steps: Steps) -> Any:
+        """Carry out an action and return its value. Inside a process, return a process to yield instead."""
+        env = self.simulation.env
+        if env.active_process is not None:
+            return env.process(_with_plain_errors(steps))
+        while True:
+            try:
+                event = next(steps)
+            except StopIteration as end:
+                return end.value
+            self.simulation.wait(event)
+            self.simulation.check_running()
+
+    # -- faults and commands --
+    def do(self, verb: str, target: Any = None, **words: Any) -> Any:
+        """Begin a fault, or send a command and wait for its answer. Returns the names of the nodes that were hit.
+
+        `swarm.do("crash", "one of workers", for_="30s")` is `{crash: one of workers, for: 30s}`, and the same as
+        `swarm.crash("one of workers", for_="30s")`.
+        """
+        settings = {key.rstrip("_"): value for key, value in words.items() if value is not None}
+        if verb == "deploy":
+            target = self._from_scenario_folder(target)
+        return self._perform(self._act({verb: target, **settings}))
+
+    def _act(self, words: Mapping[str, Any]) -> Steps:
+        simulation = self.simulation
+        yield simulation.next_turn()
+        fate = simulation.act(words)
+        if not fate.entry.is_fault:
+            yield fate.ended
+            if fate.error:
+                raise SwarmsimError(fate.error)
+        return simulation.timeline.targets.get(fate.entry.label, ())
+
+    def _from_scenario_folder(self, path: Any) -> Any:
+        """A caller's paths start at the working directory, and a scenario's at its file."""
+        if isinstance(path, list | tuple):
+            return [self._from_scenario_folder(one) for one in path]
+        if not isinstance(path, str | os.PathLike):
+            return path
+        folder = Path(self.simulation.scenario.file).parent
+        return os.fspath(path) if folder == Path() or os.path.isabs(path) else relative(os.fspath(path), folder)
 
     def create(
-        self, name: str, image: str, replicas: int | None = None, via: str | None = None, **compose: Any
-    ) -> None:
-        """`docker service create`: `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...)."""
-        service: dict[str, Any] = {key.replace("_", "-") if key == "x_sim" else key: v for key, v in compose.items()}
-        service["image"] = image
+        self, name: str, image: str | None = None, replicas: int | None = None, via: str | None = None, **compose: Any
+    ) -> Any:
+        """`docker service create`. `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
+
+        Without an image, it creates a service that the scenario or an earlier call has defined.
+        """
+        of_step = [field.alias or key for key, field in VERBS["create"].model_fields.items()]
+        settings = {key: compose.pop(key) for key in of_step if key in compose}
+        service = {"x-sim" if key == "x_sim" else key: value for key, value in compose.items()}
+        if image is not None:
+            service = {"image": image, **service}
         if replicas is not None:
             service["deploy"] = {**service.get("deploy", {}), "replicas": replicas}
-        self._by_hand.bring(name, load_inline({"services": {name: service}}, file=HERE, base=Path(), env={}))
-        self.do("create", name, via=via)
+        return self.do("create", name, service=service or None, via=via, **settings)
 
-    def scale(self, name: str, replicas: int, via: str | None = None) -> None:
+    def scale(self, name: str, replicas: int, via: str | None = None, **settings: Any) -> Any:
         """`docker service scale`."""
-        self.do("scale", name, replicas=replicas, via=via)
+        return self.do("scale", name, replicas=replicas, via=via, **settings)
 
-    def availability(self, node: str, value: str, via: str | None = None) -> None:
+    def join(self, name: Any, role: str | None = None, via: str | None = None, **settings: Any) -> Any:
+        """`docker swarm join` on a new host, or on one that is in no swarm. `role` is `worker` or `manager`."""
+        return self.do("join", name, **{"as_": role, "via": via, **settings})
+
+    def availability(self, node: str, value: str, via: str | None = None, **settings: Any) -> Any:
         """`docker node update --availability active|pause|drain`."""
         verbs = {"active": "activate", "pause": "pause", "drain": "drain"}
         if value not in verbs:
-            raise SwarmsimError(f"`{value}` is no availability; write {', '.join(verbs)}")
-        self.do(verbs[value], node, via=via)
+            raise SwarmsimError(f"`{value}` is not a valid availability; write {', '.join(verbs)}")
+        return self.do(verbs[value], node, via=via, **settings)
 
-    def crash(self, node: Any, how: str = "power", for_: str | None = None) -> None:
-        """The host goes off, silently (`power`), or its engine dies, and its containers run on (`process`)."""
-        self.do("crash", node, how=how, for_=for_)
+    def crash(self, node: Any, how: str | None = None, for_: str | None = None, **settings: Any) -> Any:
+        """The host loses power (`power`, the default), or its engine dies and its containers run on (`process`)."""
+        return self.do("crash", node, how=how, for_=for_, **settings)
 
-    def start(self, node: str) -> None:
-        """The engine of a host that went off starts again."""
-        if node not in self.hosts:
-            raise SwarmsimError(f"unknown node `{node}`; the cluster has {', '.join(self.names)}")
-        targets, off = self._by_hand.timeline.targets, [fault.verb for fault in FAULTS if issubclass(fault, HostFault)]
-        active = [life for life in self._by_hand.active() if life.entry.verb in off]
-        self._end([life for life in active if node in targets[life.entry.label]])
-        if not self.hosts[node].up:
-            raise SwarmsimError(f"`{node}` starts by itself when its fault is over: it has a duration")
+    def heal(self) -> Any:
+        """End all faults that have no duration: partitions heal, and hosts and engines start."""
+        return self._perform(self._heal())
 
-    def _end(self, lives: list[Any]) -> None:
-        for life in lives:
-            life.lifted.succeed()
-            self.env.run(until=life.ended)
+    def _heal(self) -> Steps:
+        yield self.simulation.end(self.simulation.active())
 
+    def start(self, node: Any) -> Any:
+        """Start hosts that are off: one, a list, a range or a group. Others that the same fault hit stay off."""
+        parts = flat(_checked(lambda: nodes(node, self.simulation.known)))
+        if not all(hasattr(part, "names") for part in parts):
+            raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {said(node)}")
+        return self._perform(self._start([name for part in parts for name in part.names]))
+
+    def _start(self, names: Sequence[str]) -> Steps:
+        simulation = self.simulation
+        yield simulation.next_turn()
+        targets = simulation.timeline.targets
+        holding = [
+            fate
+            for fate in simulation.timeline.lives.values()
+            if isinstance(fate.entry.what, HostFault) and fate.begun_at is not None and fate.ended_at is None
+            if any(name in names for name in targets[fate.entry.label])
+        ]
+        for fate in holding:
+            if fate.entry.lasts is not None:
+                name = next(name for name in names if name in targets[fate.entry.label])
+                raise SwarmsimError(f"`{name}` starts by itself when its fault is over, because that has a duration")
+        for fate in holding:  # a fault ends for all its nodes, so a new one keeps the others off
+            others = [name for name in targets[fate.entry.label] if name not in names]
+            if others:
+                how = {"how": fate.entry.what.how} if isinstance(fate.entry.what, Crash) else {}
+                simulation.act({fate.entry.verb: others, **how})
+        yield simulation.end(holding)
+
+    # -- state --
     def running(self, service: str) -> int:
-        """Containers of the service that really run, whatever managers believe."""
+        """How many containers of the service really run, whatever the managers believe."""
         return len(self.containers(service))
 
-    # -- looking --
+    def containers(self, service: str | None = None) -> list[Any]:
+        """The containers that really run, of one service or of all, oldest first."""
+        return self.simulation.cluster.containers(None if service is None else self._service(service))
+
+    def _service(self, name: str) -> str:
+        return str(_checked(lambda: self.simulation.service_name(name)))
+
+    def store(self, manager: str | None = None) -> Any:
+        """The replicated store as a manager has it; by default, as the leader has it."""
+        cluster = self.simulation.cluster
+        if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
+            raise SwarmsimError(f"{said(manager)} is not a manager; the managers are {listed(cluster.managers)}")
+        return cluster.store(manager)
+
+    def term(self, manager: str | None = None) -> int:
+        """The Raft term of a manager; by default, the highest term of all that are up."""
+        if manager is not None:
+            return self._raft(manager).current_term
+        return max((raft.current_term for _, raft in raft_state.servers(self.simulation.cluster) if raft), default=0)
+
+    def log(self, manager: str) -> list[raft_state.LogEntry]:
+        """The Raft log of a manager since its last snapshot: `index`, `term` and `committed` of each entry."""
+        return raft_state.log_of(self._raft(manager))
+
+    def _raft(self, manager: str) -> RawNode:
+        servers = dict(raft_state.servers(self.simulation.cluster))
+        if manager not in servers:
+            raise SwarmsimError(f"{said(manager)} is not a manager; the managers are {listed(list(servers))}")
+        raft = servers[manager]
+        if raft is None:
+            raise SwarmsimError(f"`{manager}` is not running Raft now; start it first")
+        return raft
+
+    # -- tables and explanations --
     def __repr__(self) -> str:
-        """The swarm as its managers see it."""
-        leader = self.leader()
-        head = f"swarm at {self.now:.1f} s, {leader} leads" if leader else f"swarm at {self.now:.1f} s, nobody leads"
-        return "\n\n".join([head, self.node_ls(), self.service_ls()])
+        """The swarm as its managers see it, or the servers of a Raft-only cluster."""
+        cluster = self.simulation.cluster
+        head = f"at {self.now:.1f} s, {cluster.leader() or 'nobody'} leads"
+        if cluster.spec.only:
+            return f"Raft-only cluster {head}\n\n{self.raft_ls()}"
+        return "\n\n".join([f"swarm {head}", self.node_ls(), self.service_ls()])
+
+    def raft_ls(self) -> str:
+        """A table of each manager's Raft role, term, vote, commit index and log."""
+        return raft_state.table(self.simulation.cluster)
+
+    def node_ls(self) -> str:
+        """The output of `docker node ls`."""
+        return tables.node_ls(self._swarm_trace())
+
+    def service_ls(self) -> str:
+        """The output of `docker service ls`."""
+        return tables.service_ls(self._swarm_trace())
+
+    def service_ps(self, service: str) -> str:
+        """The output of `docker service ps`."""
+        return tables.service_ps(self._swarm_trace(), self._service(service), now=self.simulation.now)
+
+    def _swarm_trace(self) -> Any:
+        if self.simulation.cluster.spec.only:
+            raise SwarmsimError("a Raft-only cluster has no Docker nodes or services; use raft_ls()")
+        return self.simulation.trace
+
+    def why(self, task: str) -> str:
+        """For a task (`web.3`, or an ID): why the scheduler placed it where it is.
+
+        For `leader`, a node, a service or a check: the chain of causes that `swarmsim why` prints.
+        """
+        result = self.result()
+        history = result.history
+        name = full_name(history, result.scenario.stack.name, task)
+        if name != "leader" and name not in history.nodes.by_name and name not in history.services.by_name:
+            if any(name == one.last.name or one.last.task.startswith(name) for one in history.tasks.by_id.values()):
+                return why(result.trace, name)
+        return "\n".join(causes(history, result.verdicts, name))
+
+    def settings(self) -> Mapping[str, Any]:
+        cluster = self.simulation.cluster
+        return {"managers": list(cluster.managers), "workers": list(cluster.workers), "seed": cluster.seed}
+
+    # -- results --
+    def result(self) -> Result:
+        """The `Result` of a run that ends now, as `swarmsim.run` returns it. The cluster can go on afterwards."""
+        return self.simulation.result()
+
+    @property
+    def verdicts(self) -> list[Any]:
+        """The verdict of each check and expectation so far."""
+        return self.result().verdicts
+
+    def html(self) -> Page:
+        """The HTML report of all that has happened so far; a notebook shows it."""
+        return self.result().html()
 
     def plot(self, path: str | Path | None = None) -> Any:
-        """The figure of all that happened so far, saved to `path` where one is given."""
+        """The figure of all that has happened so far, saved to `path` if one is given."""
         from .plots import run_figure
 
-        figure = run_figure(self.trace, end=max(self.now, 1.0))
+        figure = run_figure(self.simulation.trace, end=max(self.now, 1.0))
         if path is not None:
             figure.savefig(path)
         return figure
 
-    def node_ls(self) -> str:
-        """The columns of `docker node ls`, as the managers see it."""
-        return tables.node_ls(self.trace)
+    def export(self) -> Scenario:
+        """All that was done so far as a scenario. A run of it has the digest of `result()`."""
+        if self._overrides:
+            raise SwarmsimError(
+                f"a scenario cannot express how {listed([f'`{key}`' for key in self._overrides])} was given; "
+                'use the keys of `cluster:`, such as network={"latency": "1ms"}'
+            )
+        return self.simulation.export()
 
-    def service_ps(self, service: str) -> str:
-        """The columns of `docker service ps`."""
-        return tables.service_ps(self.trace, service, now=int(self.env.now))
+    def save(self, path: str | os.PathLike[str], overwrite: bool = False) -> None:
+        """Write `export()` as a scenario file for `swarmsim run`."""
+        file, scenario = os.fspath(path), self.export()
+        if os.path.lexists(file) and not overwrite:
+            raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
+        comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
+        replace_file(file, [as_file(moved(scenario.words, scenario.file, file, same_digest=True), comments)])
 
-    def why(self, task: str) -> str:
-        """Why the task (`web.3`, or an id) is where it is: how the nodes stood, and what refused the others."""
-        return why(self.trace, task)
 
-    def service_ls(self) -> str:
-        """The columns of `docker service ls`."""
-        return tables.service_ls(self.trace)
+def _is_internal(key: str, value: Any) -> bool:
+    """Is the setting given as the simulator's own objects, and not as a scenario would write it?"""
+    if key == "images" and isinstance(value, Mapping):
+        return any(one is None or (isinstance(one, tuple) and isinstance(one[0], Platform)) for one in value.values())
+    if key == "latency" and isinstance(value, str | Mapping | list):
+        raise SwarmsimError(f'latency is a setting of the network; write network={{"latency": {value!r}}}')
+    if key == "loss" and not isinstance(value, int | float):
+        raise SwarmsimError(f'loss is a setting of the network; write network={{"loss": {value!r}}}')
+    if key == "fsync" and not isinstance(value, tuple):
+        raise SwarmsimError(f'fsync is a setting of Raft; write raft={{"fsync": {value!r}}}')
+    return key in _INTERNAL or (key == "swarm" and isinstance(value, ClusterSpec))
 
-    def settings(self) -> Mapping[str, Any]:
-        return {"managers": list(self.managers), "workers": list(self.workers), "seed": self.seed}
+
+def _scenario_words(settings: dict[str, Any], seed: int | None) -> dict[str, Any]:
+    """The settings of a `Cluster`, where a scenario has them."""
+    cluster = {key: value for key, value in settings.items() if value is not None and (key, value) != ("only", "")}
+    words = {key: cluster.pop(key) for key in _TOP if key in cluster}
+    if cluster.pop("bare", False):
+        swarm = cluster.get("swarm", {})
+        cluster["swarm"] = {**swarm, "ready": False} if isinstance(swarm, Mapping) else swarm
+    return {**({"cluster": cluster} if cluster else {}), **words, **({} if seed is None else {"seed": seed})}
+
+
+def _with_plain_errors(steps: Steps) -> Steps:
+    """SimPy rebuilds an exception from its arguments to raise it in another process; subclasses take other ones."""
+    try:
+        return (yield from steps)
+    except SwarmsimError as error:
+        raise SwarmsimError(str(error)) from None
+
+
+def _checked(read: Callable[[], Any]) -> Any:
+    try:
+        return read()
+    except ValueError as error:
+        raise SwarmsimError(str(error)) from None
 
 
 def _duration(text: str) -> Micros:
-    try:
-        return parse_duration(text)
-    except ValueError as error:
-        raise SwarmsimError(str(error)) from None
+    return int(_checked(lambda: parse_duration(text)))

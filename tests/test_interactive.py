@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -119,3 +120,152 @@ def test_a_node_leaves_and_joins_again_by_dockers_words() -> None:
 
     assert "Down" in gone
     assert [line.split()[2] for line in swarm.node_ls().splitlines() if " w2 " in line] == ["Ready", "Down"]
+
+
+def test_join_is_the_step_of_the_language(swarm: swarmsim.Cluster) -> None:
+    assert swarm.join("w9") == ("w9",)
+    swarm.join("m9", as_="manager")
+    swarm.run_for("5s")
+
+    assert "w9" in swarm.workers
+    assert "m9" in swarm.managers
+
+
+def test_methods_take_all_settings_of_their_entries(swarm: swarmsim.Cluster) -> None:
+    swarm.scale("web", 5, via="m2")
+    swarm.crash("w1", torn=False)
+    with pytest.raises(SwarmsimError, match="not a swarm manager"):
+        swarm.scale("web", 6, via="w2", refused="not a swarm manager")
+    swarm.run_for("2m")
+
+    assert swarm.result().passed
+
+
+@pytest.mark.parametrize("fault", ["crash", "stop_engine"])
+def test_start_starts_only_the_hosts_that_it_names(swarm: swarmsim.Cluster, fault: str) -> None:
+    swarm.do(fault, ["m3", "w1", "w2"])
+
+    def off() -> list[str]:
+        swarm.run_for("5s")
+        return [name for name, host in swarm.hosts.items() if not host.up]
+
+    swarm.start("w1")
+    assert off() == ["m3", "w2"]
+    swarm.start("workers")
+    assert off() == ["m3"]
+    swarm.heal()
+    assert off() == []
+    assert swarmsim.run(swarmsim.Scenario(**swarm.export().words)).digest == swarm.result().digest
+
+
+def test_a_cluster_takes_the_settings_of_a_scenario() -> None:
+    swarm = swarmsim.Cluster(["a"], ["b"], network="wan", swarm={"election_tick": 3}, nodes={"b": {"cpus": 2}})
+
+    assert (swarm.managers, swarm.workers) == (["a"], ["b"])
+    assert swarm.spec.swarm.election_tick == 3
+    assert swarm.spec.latency != swarmsim.Cluster().spec.latency
+    assert swarm.spec.hosts[1].cpus == 2
+
+
+@pytest.mark.parametrize(
+    ("settings", "said"),
+    [
+        ({"managers": 0}, "0 managers are not possible"),
+        ({"raft": {"electoin": "1s"}}, "did you mean `election`"),
+        ({"network": {"latency": 5}}, "has no unit"),
+        ({"netwrok": "wan"}, "did you mean `network`"),
+        ({"latency": "5ms"}, "write network="),
+        ({"without": ["nothing"]}, "no rule"),
+        ({"seed": "x"}, "seed"),
+        ({"managers": "worker-crash"}, "write scenario="),
+    ],
+)
+def test_a_wrong_setting_gets_the_error_of_a_scenario(settings: dict[str, Any], said: str) -> None:
+    with pytest.raises(SwarmsimError, match=said):
+        swarmsim.Cluster(**settings)
+
+
+def test_settings_given_as_internal_objects_work_but_cannot_be_exported() -> None:
+    swarm = swarmsim.Cluster(1, 0, latency=(5_000, 6_000), gossip=False)
+
+    assert (swarm.spec.latency, swarm.spec.gossip) == ((5_000, 6_000), False)
+    with pytest.raises(SwarmsimError, match="`latency`"):
+        swarm.export()
+
+
+def test_a_raft_only_cluster_shows_roles_terms_logs_and_causes() -> None:
+    raft = swarmsim.Cluster(managers=3, only="raft", raft={"tick": "100ms"})
+    first = raft.term()
+    raft.propose("m1", entries=2)
+    raft.run_for("1s")
+    raft.crash("leader")
+    raft.run_for("10s")
+    leader = raft.leader()
+
+    assert raft.term() == raft.term(leader) > first
+    assert [(e.term, e.committed) for e in raft.log(leader)[-3:]] == [(first, True), (first, True), (raft.term(), True)]
+    roles = dict(line.split()[:2] for line in repr(raft).splitlines()[3:])
+    assert roles == {"m1": "off", "m2": "follower", "m3": "follower", leader: "leader"}
+    assert "m1" in raft.why("leader")
+    assert "<html" in raft.html()
+    with pytest.raises(SwarmsimError, match="raft_ls"):
+        raft.node_ls()
+
+
+@pytest.mark.parametrize("method", ["running", "containers", "service_ps", "why", "term", "log", "store"])
+def test_a_query_for_an_unknown_name_is_an_error(swarm: swarmsim.Cluster, method: str) -> None:
+    with pytest.raises(SwarmsimError, match="`wbe`"):
+        getattr(swarm, method)("wbe")
+
+
+def test_a_cluster_started_from_a_stack_is_saved_as_a_file_that_repeats_it(tmp_path: Path) -> None:
+    swarm = swarmsim.Cluster(scenario="shop", seed=3)
+    swarm.run_until(lambda: swarm.running("web") == 3)
+    swarm.create("cache2", image="redis:7")
+    swarm.crash("one of workers")
+    swarm.run_for("30s")
+    file = tmp_path / "saved.yaml"
+
+    swarm.save(file)
+
+    assert swarmsim.run(file).digest == swarm.result().digest
+    assert swarm.result().again == "swarmsim.run(scenario, seed=3)"
+    with pytest.raises(SwarmsimError, match="exists"):
+        swarm.save(file)
+
+
+def test_a_process_waits_reads_state_and_acts(swarm: swarmsim.Cluster) -> None:
+    seen = []
+
+    def operator() -> Any:
+        yield swarm.sleep("10s")
+        seen.append((yield swarm.crash("node running web.1")))
+        for wrong in (lambda: swarm.crash("w9"), lambda: swarm.create("web", image="nginx")):
+            try:
+                yield wrong()
+            except SwarmsimError as error:
+                seen.append(str(error))
+        yield swarm.scale("web", swarm.running("web") + 3, via=swarm.leader())
+        yield swarm.heal()
+
+    node = next(container.node for container in swarm.containers() if container.name == "web.1")
+    process = swarm.process(operator())
+    swarm.run_for("2m")
+
+    assert not process.is_alive
+    assert seen[0] == (node,)
+    assert "unknown node `w9`" in seen[1]
+    assert "name conflicts" in seen[2]
+    assert swarm.running("web") == 6
+    assert swarmsim.run(swarm.export()).digest == swarm.result().digest
+
+
+def test_a_refusal_that_a_process_ignores_is_raised_by_run_for(swarm: swarmsim.Cluster) -> None:
+    def careless() -> Any:
+        swarm.scale("wbe", 3)
+        yield swarm.sleep("1s")
+
+    swarm.process(careless())
+
+    with pytest.raises(SwarmsimError, match="unknown service `wbe`"):
+        swarm.run_for("2s")

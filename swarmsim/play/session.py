@@ -7,6 +7,8 @@ from typing import Any, NamedTuple
 
 from ..api.values import Micros, format_duration, parse_duration
 from ..errors import SwarmsimError
+from ..runner.description import USE_DIGESTS
+from ..runner.live import Simulation
 from ..runner.run import run
 from ..scenario.loader import Scenario
 from ..scenario.writer import as_file
@@ -14,6 +16,9 @@ from ..scenario.writer import as_file
 MINUTE: Micros = 60_000_000
 #: A run that ends by itself goes on for as long as this, so that there is time to act.
 AT_LEAST: Micros = 2 * MINUTE
+
+#: The name of the download.
+SAVED_AS = "scenario.yaml"
 
 #: What is played where no file is named.
 EXAMPLE = {
@@ -34,7 +39,10 @@ class Done(NamedTuple):
 
 
 class Session:
-    """A scenario that grows while it is played. `result` is always the whole run."""
+    """A live simulation that has always been advanced to `until`, so that the page can show all of it.
+
+    To act at an earlier time, it is simulated again from the start. `result` is the whole run.
+    """
 
     def __init__(self, scenario: Scenario, seed: int | None = None) -> None:
         self.scenario = scenario
@@ -44,21 +52,26 @@ class Session:
 
     def words(self) -> dict[str, Any]:
         """The scenario as it is played now."""
-        return self._words(self.done, self.until)
-
-    def _words(self, done: list[Done], until: Micros) -> dict[str, Any]:
-        before = dict(self.scenario.words)
-        timeline = [*(before.pop("timeline", None) or []), *(one.entry for one in done)]
-        expect = before.pop("expect", None)
-        more = {"expect": expect} if expect else {}
-        return {**before, "timeline": timeline, **more, "duration": format_duration(until), "seed": self.seed}
+        return self.result.scenario.words
 
     def _run(self, done: list[Done], until: Micros) -> None:
-        """Only what can be run is kept. Raises `SwarmsimError` where the words are wrong."""
-        made = Scenario.of_words(self._words(done, until), self.scenario.file)
-        made.question = self.scenario.question
-        self.result = run(made, self.seed)
-        self.done, self.until = done, until
+        """Only what can be run is kept. Raises `SwarmsimError` if an action is invalid or has no target."""
+        scenario = self.scenario
+        if any(verb in one.words for one in done for verb in USE_DIGESTS):
+            scenario = scenario.but(cluster={"digests": True})
+            scenario.question = self.scenario.question
+        simulation = Simulation(scenario, self.seed)
+        for one in done:
+            simulation.advance_to(one.at)
+            simulation.act(one.words)
+        self._show(simulation, until)
+        self.done = done
+
+    def _show(self, simulation: Simulation, until: Micros) -> None:
+        simulation.advance_to(until)
+        self.result = simulation.result(self.scenario.file)
+        self.result.scenario.called = SAVED_AS
+        self._simulation, self.until = simulation, until
 
     def act(self, at: Micros, words: Mapping[str, Any]) -> None:
         """Do it at that moment. What was done by hand after it belongs to another course, and is dropped."""
@@ -79,7 +92,7 @@ class Session:
 
     def go_on(self, by: str = "1m") -> None:
         """The run lasts longer."""
-        self._run(self.done, self.until + parse_duration(by))
+        self._show(self._simulation, self.until + parse_duration(by))
 
     def _one(self, index: int) -> Done:
         if not 0 <= index < len(self.done):

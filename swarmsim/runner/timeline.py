@@ -28,7 +28,7 @@ from ..scenario.moments import STEADY, Moment
 from ..scenario.schema import Entry
 from ..scenario.selectors import NODE_OF_EVENT
 from ..sim import rng
-from ..sim.clock import Clock, trigger
+from ..sim.clock import Clock, ImmediateProcess, trigger
 from ..trace.events import DrawMade, EntryNotFired
 from ..workload.base import Book, Order, Step
 from ..workload.create import Create, CreateObject
@@ -39,6 +39,7 @@ from .targets import NoMatch, check_joined, resolve_nodes, resolve_tasks
 if TYPE_CHECKING:
     from ..cluster import Cluster
     from ..scenario.loader import Scenario
+    from ..trace.recorder import Trace
 
 Life = Generator[simpy.Event, Any, None]
 
@@ -50,16 +51,18 @@ LATE = 9  # after all else of the microsecond
 class Fate:
     """What became of one entry in this run."""
 
-    __slots__ = ("begun", "begun_at", "ended", "ended_at", "entry", "lifted", "reason")
+    __slots__ = ("begun", "begun_at", "ended", "ended_at", "entry", "error", "lifted", "reason", "started")
 
     def __init__(self, env: Clock, entry: Entry) -> None:
         self.entry = entry
         self.begun = simpy.Event(env)
         self.ended = simpy.Event(env)
-        self.lifted = simpy.Event(env)  # ends a fault without `for`; nobody does so in a run of a file
+        self.lifted = simpy.Event(env)  # ends a fault without `for`; only a live simulation does so
         self.begun_at: Micros | None = None
         self.ended_at: Micros | None = None
         self.reason = ""  # why it did not fire
+        self.error = ""  # of a step that was refused
+        self.started = 0  # of a fault: the seq of its FaultStarted
 
     @property
     def over(self) -> bool:
@@ -156,7 +159,7 @@ class Timeline:
                 return
             offset = self.env.now + self._draw(dice, "wait", *entry.wait, draws)
         when, last = offset, self.scenario.duration
-        if last is not None and when > last:
+        if last is not None and when > last and not self.scenario.stops_early:
             self._not_fired(life, f"its moment, {format_duration(when)}, is after the end of the run")
             return
         yield self._at(when, BEGIN + entry.index)
@@ -223,12 +226,12 @@ class Timeline:
             self.trace.record(DrawMade(entry.label, what, value), self.env.now, 0)
 
     def begin_now(self, entry: Entry) -> Fate:
-        """An entry that no file holds begins at once. Raises `NoMatch` where it cannot."""
+        """A live entry begins at once, within the current event. Raises `NoMatch` where it cannot."""
         draws: list[tuple[str, str]] = []
         begin = self._aim(entry, rng.stream(self.seed, "entry", entry.stream), draws)
         self._tell_draws(entry, draws)
         life = self.lives[entry.label] = Fate(self.env, entry)
-        self.env.process(begin(life))
+        ImmediateProcess(self.env, begin(life), entry.label).start()
         return life
 
     # -- targets, then the act --
@@ -291,6 +294,7 @@ class Timeline:
         fault = life.entry.what
         assert isinstance(fault, Fault)
         with fault.active(self.cluster, hit):
+            life.started = hit.started
             self._begun(life)
             if not fault.instant:
                 if hit.duration is None:
@@ -302,9 +306,22 @@ class Timeline:
     def _step(self, life: Fate, order: Order) -> Life:
         step = life.entry.what
         assert isinstance(step, Step)
+        self._bring(life.entry)
         self._begun(life)
         yield from step.carry_out(self.cluster, order)
+        life.error = order.error
         self._ended(life)
+
+    def _bring(self, entry: Entry) -> None:
+        """The stack or service of a live entry is unknown to the entries before it."""
+        if entry.stack is None:
+            return
+        if entry.stack.name:
+            self.book.deploys[entry.label] = entry.stack
+        else:
+            (spec,) = entry.stack.services
+            self.book.services[spec.name] = spec
+            self.book.note(spec, entry.stack, {})
 
     # -- what became of it --
     def _begun(self, life: Fate) -> None:
@@ -345,20 +362,21 @@ class Timeline:
         if not self.steady.triggered:
             trigger(self.env, self.steady, ANCHOR, value=reason)
 
-    def close(self, at: Micros) -> None:
-        """The run is over: what has not begun never will."""
+    def close(self, at: Micros, copy: Trace | None = None) -> None:
+        """Record which entries have not begun when the run ends: in its trace, or in a `copy` of it."""
+        trace = self.trace if copy is None else copy
         for life in self.lives.values():
             if life.begun_at is None and not life.reason:
                 anchor = life.entry.at.anchor
                 when = life.entry.when
-                life.reason = (
+                reason = (
                     f"`when: {when.text}` never came"
                     if when is not None
                     else f"`{anchor}` never came"
                     if anchor
                     else "the run ended before it"
                 )
-                self.trace.record(EntryNotFired(life.entry.label, life.reason), at, 0)
+                trace.record(EntryNotFired(life.entry.label, reason), at, 0)
 
     # -- for the end of the run --
     def when(self, moment: Moment) -> Micros | None:

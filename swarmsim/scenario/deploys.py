@@ -7,12 +7,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ..compose.images import sent
 from ..compose.reader import STANDARD_INPUT, read_yaml
 from ..errors import ScenarioError, said
 from ..workload.deploy import Deploy
+from ..workload.update import Update
 from .problems import Problems
 from .schema import COMPOSE_KEYS
 from .words import listed
@@ -107,6 +110,17 @@ def _read(words: dict[str, Any], file: str, problems: Problems) -> Any:
 
 def stacks(own: Any, deploys: Mapping[str, Any]) -> list[Any]:
     return [*([own] if own is not None else []), *deploys.values()]
+
+
+def images_used(all_stacks: Sequence[Any], steps: Sequence[Any]) -> list[str]:
+    """The images that services have at some time, as the client sends them."""
+    files = [spec.task.container.image for one in all_stacks for spec in one.services]
+    words = [step.patch.get("image") for step in steps if isinstance(step, Update)]
+    updated = []
+    for image in filter(None, words):
+        with suppress(ValueError):  # told where it stands
+            updated.append(sent(str(image)))
+    return list(dict.fromkeys([*files, *updated]))
 
 
 def stack_names(own: Any, deploys: Mapping[str, Any]) -> list[str]:

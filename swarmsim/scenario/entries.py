@@ -40,7 +40,7 @@ def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
     if not isinstance(data, list | tuple):
         problems.add(("timeline",), f"`timeline` must be a list, not {said(data)}; write - {{at: 10s, crash: w1}}")
         return [], False
-    read = [_draft(i, words, problems) for i, words in enumerate(data)]
+    read = [read_draft(i, words, problems) for i, words in enumerate(data) if not is_live(words)]
     found = [d for d in read if d is not None]
     times = Counter(d.verb for d in found if not isinstance(d.name, moments.ByOption))
     many = {verb for verb, number in times.items() if number > 1}
@@ -65,10 +65,18 @@ def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
     return [one for some in every for one in some], len(found) == len(read)
 
 
-def _draft(index: int, words: Any, problems: Problems) -> Draft | None:
+def is_live(words: Any) -> bool:
+    """Was the entry recorded in a live simulation? `live_entries` reads those."""
+    return isinstance(words, Mapping) and words.get("live") is True
+
+
+def read_draft(index: int, words: Any, problems: Problems) -> Draft | None:
     path = ("timeline", index)
     if not isinstance(words, Mapping):
         problems.add(path, f"an entry must be a mapping, not {said(words)}; write - {{at: 10s, crash: w1}}")
+        return None
+    if "live" in words:
+        problems.add((*path, "live"), f"`live` must be true, not {said(words['live'])}; otherwise leave it out")
         return None
     verb = _verb(words, path, problems)
     if verb is None:

@@ -13,7 +13,7 @@ from typing import Any
 from ..compose.reader import read_yaml
 from .schema import COMPOSE_KEYS
 
-_RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "seed", "name")
+_RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
 #: Keys at the top of a scenario.
 TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", *COMPOSE_KEYS, *_RUN)
 #: Keys that stand at the top of files for `docker compose`.

@@ -11,7 +11,6 @@ import os
 import re
 import shlex
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from copy import copy
 from functools import partial
 from pathlib import Path
@@ -26,12 +25,12 @@ from ..sim.links import Way
 from ..workload import RaftStep
 from ..workload.deploy import Deploy
 from ..workload.push import Push
-from ..workload.update import Update
 from ..workload.volumes import CreateVolume
 from . import entries, selectors
-from .deploys import Wanted, check_stack_name, read_deploys, stack_name, stack_names, stacks
+from .deploys import Wanted, check_stack_name, images_used, read_deploys, stack_name, stack_names, stacks
 from .expectations import expectations
 from .kinds import TOP_KEYS, foreign, is_stack
+from .live_entries import LiveEntries
 from .moments import ByOption, Moments
 from .physics import spare, way
 from .placeable import unmet
@@ -87,7 +86,8 @@ class Scenario:
     budget: BudgetWords  # for `explore`
     by_invariants: bool = False  # `checks: invariants`, or `compare`
     compares: bool = False
-    duration: Micros | None
+    duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
+    stops_early: bool = False  # it is `stop_at`, so entries and expectations may lie after it
     seed: int
     question: str
     expectation: str
@@ -159,7 +159,7 @@ class Scenario:
 
     def miss(self, images: Sequence[str]) -> None:
         """No registry has these images."""
-        used = _images(stacks(self.stack, self.deploys), [entry.what for entry in self.timeline])
+        used = images_used(stacks(self.stack, self.deploys), [entry.what for entry in self.timeline])
         wanted = {image: sent(image) for image in images}
         for image, name in wanted.items():
             if name not in used:
@@ -207,7 +207,7 @@ class Scenario:
     @property
     def later(self) -> list[str]:
         """Services that a `create` entry names: they wait for it."""
-        return [e.aims["create"] for e in self.timeline if e.verb == "create"]
+        return [e.aims["create"] for e in self.timeline if e.verb == "create" and not e.live]
 
 
 def _merged(words: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
@@ -434,7 +434,7 @@ def _build(
         what = "the file is empty" if not data else f"a scenario is a mapping, not {said(data)}"
         raise ScenarioError([Problem(file, 0, f"{what}; write cluster: {{managers: 3}} and what runs on it")])
     _top(data, problems)
-    duration = _duration(data, problems)
+    duration, stop_at = _duration(data, "duration", problems), _duration(data, "stop_at", problems)
     seed = _seed(data, problems)
     off = _without(data, problems)
     components = _components(data, file, problems)
@@ -458,24 +458,31 @@ def _build(
         check_needs(stacks(stack, deploys), problems)
     known = _known(hosts, stack, deploys)
     known.bare = cluster is not None and not cluster.swarm.ready
-    known.images = [image for image in _images(stacks(stack, deploys), [d.what for d in drafts]) if "@" not in image]
+    known.images = [
+        image for image in images_used(stacks(stack, deploys), [d.what for d in drafts]) if "@" not in image
+    ]
     ways, behind, outside = _physics(cluster, known, problems) if cluster else ((), {}, ())
     ready = cluster is not None and stack is not None
     built = entries.entries(drafts, known, duration, problems, stack, ready, deploys)
+    ordinary, of_expectations = built, known
+    if ready and isinstance(data.get("timeline"), list | tuple) and any(map(entries.is_live, data["timeline"])):
+        live = LiveEntries(data, _env(data, problems), file, known, built, stack, deploys)
+        built, of_expectations = [*built, *live.read_all(problems)], live.known
+        of_expectations.aliases = {**of_expectations.aliases, **known.aliases}
     timeline = Moments(built, duration)
-    known.entries = timeline
+    known.entries = of_expectations.entries = timeline
     if ordered:  # an anchor may name an entry that is itself in error
         entries.check_anchors(built, timeline, problems)
     # An unknown anchor may be an entry that is itself in error: not told twice.
     expect = expectations(
-        data.get("expect"), known if cluster and stack is not None else None, problems, anchors=ordered
+        data.get("expect"), of_expectations if cluster and stack is not None else None, problems, anchors=ordered
     )
     if cluster is not None and cluster.only:
         _only_raft(data, cluster, built, expect, problems)
     elif cluster is not None:
         _not_of_a_swarm(built, problems)
-    _disks_without_a_log(built, known, problems)
-    _volumes_without_a_plugin(built, hosts, problems)
+    _disks_without_a_log(ordinary, known, problems)
+    _volumes_without_a_plugin(ordinary, hosts, problems)
     _platforms_unsaid(cluster, built, expect, stack, problems)
     _nodes_of_paths(stack, known, problems)
     large = check_size(_services(stack), hosts, built, duration or 0, problems)
@@ -491,7 +498,9 @@ def _build(
     made.by_invariants = checks != "standard"
     made.compares = checks == "compare"
     made.budget = budget or BudgetWords()
-    made.duration, made.seed, made.without, made.components = duration, seed, off, components
+    made.stops_early = stop_at is not None and (duration is None or stop_at < duration)
+    made.duration = stop_at if made.stops_early else duration
+    made.seed, made.without, made.components = seed, off, components
     made.question = said_at_top.get("question", "")
     made.expectation = said_at_top.get("expect", "")
     made.source = said_at_top.get("source", "")
@@ -502,6 +511,26 @@ def _build(
         made.warnings += unmet(_global(made.services), hosts, options=False)
     made.words = dict(data)
     made.known, made.moments = known, timeline
+
+
+def live_entries_of(scenario: Scenario) -> LiveEntries:
+    """The reader for further live entries of a scenario."""
+    env = _env(scenario.words, Problems(scenario.file, lambda path: 0))
+    words, timeline = scenario.words, scenario.timeline
+    reader = LiveEntries(words, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
+    for entry in timeline:
+        if entry.live:
+            reader.keep(entry)
+    return reader
+
+
+def check_live_entries(scenario: Scenario, built: list[Entry], problems: Problems) -> None:
+    """The checks of a whole file that also apply to its live entries."""
+    if scenario.cluster.only:
+        _only_raft({}, scenario.cluster, built, [], problems)
+    else:
+        _not_of_a_swarm(built, problems)
+    check_size({}, scenario.hosts, built, 0, problems)
 
 
 def _global(services: Mapping[str, ServiceSpec]) -> list[ServiceSpec]:
@@ -521,20 +550,20 @@ def _top(data: Mapping[Any, Any], problems: Problems) -> None:
             problems.add((), "`cluster` is missing; write cluster: {managers: 3, workers: 3}")
 
 
-def _duration(data: Mapping[Any, Any], problems: Problems) -> Micros | None:
-    if "duration" not in data:
+def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros | None:
+    if key not in data:
         return None
 
     def read() -> Micros:
         try:
-            micros: Micros = parse_duration(data["duration"])
+            micros: Micros = parse_duration(data[key])
         except ValueError as error:
-            raise ValueError(f"`duration`: {error}") from None
+            raise ValueError(f"`{key}`: {error}") from None
         if not 0 < micros <= TEN_YEARS:
-            raise ValueError(f"`duration`: `{data['duration']}` is not possible; write more than 0s, at most ten years")
+            raise ValueError(f"`{key}`: `{data[key]}` is not possible; write more than 0s, at most ten years")
         return micros
 
-    found: Micros | None = problems.check(("duration",), read)
+    found: Micros | None = problems.check((key,), read)
     return found
 
 
@@ -790,33 +819,15 @@ def _nodes_of_paths(stack: Any, known: Known, problems: Problems) -> None:
                 problems.check(path, partial(keyed, key, partial(known.node, node)))
 
 
-def _images(all_stacks: Sequence[Any], steps: Sequence[Any]) -> list[str]:
-    """Those that services have at some time, as the client sends them."""
-    files = [spec.task.container.image for one in all_stacks for spec in _services(one).values()]
-    words = [step.patch.get("image") for step in steps if isinstance(step, Update)]
-    updated = []
-    for image in filter(None, words):
-        with suppress(ValueError):  # told where it stands
-            updated.append(sent(str(image)))
-    return list(dict.fromkeys([*files, *updated]))
-
-
 def _known(hosts: list[HostWords], stack: Any, deploys: Mapping[str, Any]) -> Known:
-    services = list({name: None for one in stacks(stack, deploys) for name in _services(one)})
-    aliases: dict[str, str] = {}
-    for full in services:
-        for i, letter in enumerate(full):
-            if letter == "_" and full[i + 1 :] and full[i + 1 :] not in services:
-                short = full[i + 1 :]
-                aliases[short] = "" if short in aliases else full
-    return Known(
+    known = Known(
         managers=[h.name for h in hosts if h.role == "manager"],
         workers=[h.name for h in hosts if h.role == "worker"],
         labels={h.name: h.labels for h in hosts if h.labels},
-        services=services,
-        aliases=aliases,
         stacks=stack_names(stack, deploys),
     )
+    known.add_services([name for one in stacks(stack, deploys) for name in _services(one)])
+    return known
 
 
 __all__ = ["Scenario", "beside", "is_stack", "load", "load_stack_file", "questions"]

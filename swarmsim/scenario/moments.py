@@ -95,6 +95,10 @@ class Placed(Protocol):
     def at(self) -> Moment: ...
 
     @property
+    def live(self) -> bool:
+        """Was it recorded in a live simulation? Then its verb is not an anchor for it."""
+
+    @property
     def lasts(self) -> tuple[Micros, Micros] | None:
         """A fault's `for`."""
 
@@ -117,7 +121,7 @@ class Moments:
         self._by_label = {e.label: e for e in entries}
         self._by_verb: dict[str, list[Placed]] = {}
         for e in entries:
-            if not isinstance(e.name, ByOption):
+            if not isinstance(e.name, ByOption) and not e.live:
                 self._by_verb.setdefault(e.verb, []).append(e)
         self._earliest: dict[str, Micros | None] = {}
 

@@ -49,6 +49,7 @@ class Draft:
     when: Any = None  # the words of its condition
     wait: tuple[Micros, Micros] = (0, 0)
     repeat: Repeat = ONCE
+    live: bool = False
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:

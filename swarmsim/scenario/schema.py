@@ -316,6 +316,7 @@ class ClusterWords(Words):
     only: Literal["raft"] | None = None  # the managers are a Raft group and nothing else
     images: ImagesWord = Field(default_factory=dict)  # what the registry has, where that is not all
     private_images: PrivateWord = ()  # images, repositories or registries that need credentials
+    digests: StrictBool = False  # resolve image tags to digests even if no entry of the timeline needs that
     probes: Literal["lazy", "exact"] = "lazy"  # whether gossip sends probes that cannot fail
 
     @model_validator(mode="after")
@@ -530,6 +531,8 @@ class Entry:
     via: str | None = None
     when: Expectation | EventAwaited | None = None  # what it waits for, from `at` on
     wait: tuple[Micros, Micros] = (0, 0)  # and how much later it begins
+    live: bool = False  # recorded in a live simulation
+    stack: Any = None  # the compose.Stack that a live `deploy` or `create` brings
 
     @property
     def stream(self) -> str:
@@ -635,6 +638,7 @@ def json_schema() -> dict[str, Any]:
             "checks": {"enum": list(CHECK_SETS), "description": "invariants: judge as swarmsim explore does"},
             "budget": of(BudgetWords),
             "duration": _DURATION,
+            "stop_at": _DURATION,
             "seed": {"type": "integer", "minimum": 0, "maximum": MAX_SEED},
             "name": {"type": "string"},
         },
@@ -652,8 +656,11 @@ def _entry_schema(of: Any, verb: str) -> dict[str, Any]:
         "times": {"type": "integer", "minimum": 2, "description": "how often in all, with `every`"},
         "every": {"type": "string", "description": "from one beginning to the next: 10s"},
         "parallel": {"type": "integer", "minimum": 1, "description": "so many nodes at a time"},
+        "live": {"const": True, "description": "recorded in a live simulation"},
         **schema["properties"],
     }
+    if verb == "create":
+        schema["properties"]["service"] = {"type": "object", "description": "with live: true, a Compose service"}
     schema["anyOf"] = [{"required": ["at"]}, {"required": ["when"]}]
     return schema
 

@@ -121,6 +121,18 @@ class Known:
         return [*self.managers, *self.workers]
 
     # -- services --
+    def add_services(self, names: Sequence[str]) -> None:
+        """More services, each with its short names: `web` for `shop_web`."""
+        services = dict.fromkeys(self.services)
+        new = [name for name in dict.fromkeys(names) if name not in services]
+        services |= dict.fromkeys(new)
+        aliases = dict(self.aliases)
+        for full in new:
+            for i, letter in enumerate(full):
+                if letter == "_" and (short := full[i + 1 :]) and short not in services:
+                    aliases[short] = "" if short in aliases else full
+        self.services, self.aliases = list(services), aliases
+
     def service(self, word: Any) -> str:
         """The full name of a service; `web` will do for `shop_web` where one service ends so."""
         if not isinstance(word, str):

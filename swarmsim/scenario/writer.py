@@ -11,6 +11,7 @@ from typing import Any
 
 from ..compose.reader import STANDARD_INPUT
 from ..errors import printable, relative
+from ..workload.deploy import FOLDER_END
 
 Words = dict[str, Any]
 
@@ -49,24 +50,41 @@ def as_flow(value: Any) -> str:
     return _ESCAPED.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))
 
 
-def moved(words: Words, source: str, target: str) -> Words:
-    """The words of the file `source` for saving as `target`: their relative paths lead to the same files from there."""
+def moved(words: Words, source: str, target: str, same_digest: bool = False) -> Words:
+    """The words of the file `source` for saving as `target`: their relative paths lead to the same files from there.
 
-    def paths(value: Any) -> Any:
+    The trace, and so the digest, has the paths of stack files as they are written. With `same_digest`, they become
+    `FOLDER/./PATH`, of which the trace has only `PATH`.
+    """
+    folder, new_folder = os.path.dirname(source), os.path.realpath(Path(target).parent)
+
+    def paths(value: Any, in_trace: bool) -> Any:
         if isinstance(value, list):
-            return [paths(one) for one in value]
+            return [paths(one, in_trace) for one in value]
         if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
             return value
-        return relative(os.path.join(os.path.dirname(source), value), os.path.realpath(Path(target).parent))
+        if not in_trace:
+            return relative(os.path.join(folder, value), new_folder)
+        before, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
+        way = relative(os.path.realpath(os.path.join(folder, before)), new_folder)
+        return written if way == "." and FOLDER_END not in written else f"{way}{FOLDER_END}{written}"
 
-    def under(key: str, body: Any) -> Any:
-        return {**body, key: paths(body[key])} if isinstance(body, Mapping) and key in body else body
+    def under(key: str, body: Any, in_trace: bool = False) -> Any:
+        return {**body, key: paths(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
+
+    def stack(item: Any) -> Any:
+        return under("file", paths(item, same_digest), same_digest)
+
+    def entry(item: Any) -> Any:
+        item = under("deploy", item, same_digest)
+        return {**item, "service": under("env_file", item["service"])} if "service" in item else item
 
     out = dict(words)
     if "stack" in out:
-        out["stack"] = under("file", paths(out["stack"]))
-    if out.get("timeline"):
-        out["timeline"] = [under("deploy", entry) for entry in out["timeline"]]
+        out["stack"] = stack(out["stack"])
+    for key, each in (("stacks", stack), ("timeline", entry)):
+        if out.get(key):
+            out[key] = [each(item) for item in out[key]]
     for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):
         if out.get(section):
             out[section] = {name: under(key, body) for name, body in out[section].items()}

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from enum import IntEnum
 from itertools import chain, islice
@@ -127,6 +128,22 @@ class Trace:
         for listener in self.listeners:
             listener(recorded)
         return seq
+
+    def amend(self, seq: int, event: Any) -> None:
+        """Replace an event, for a fact that is known only later: how long a fault lasted that was ended by hand."""
+        old = self[seq]
+        assert type(event) is type(old.event), f"event {seq} cannot become a {type(event).__name__}"
+        self.events[seq - 1] = new = old._replace(event=event)
+        self._digest = None
+        if seq <= self._sorted:
+            same = self._by_kind[type(event)]
+            same[bisect_left(same, (seq,))] = new
+
+    def copy(self) -> Trace:
+        """The events so far, without the listeners."""
+        made = Trace(self.verbose)
+        made.events, made.optional, made.counts = list(self.events), list(self.optional), dict(self.counts)
+        return made
 
     def note(self, kind: str, at: Micros, *fields: Any) -> None:
         """Count something too frequent to record; kept as well when the run is verbose, outside the digest."""

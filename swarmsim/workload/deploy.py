@@ -87,6 +87,9 @@ Resolve = Annotated[str, BeforeValidator(resolve_image), WithJsonSchema({"enum":
 Variables = Annotated[dict[str, str], BeforeValidator(variables), WithJsonSchema({"type": "object"})]
 StackName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a stack's name"})]
 
+#: What comes before this in a path is left out of the trace, so that a scenario can move and keep its digest.
+FOLDER_END = "/./"
+
 
 class Deploy(Step):
     """A stack file is deployed, for the first time or again: what changed is updated, what is new is made."""
@@ -107,7 +110,7 @@ class Deploy(Step):
     def detail(self, order: Order) -> str:
         flags = ["prune"] * self.prune + ["with-registry-auth"] * self.with_registry_auth
         flags += [f"resolve-image {self.resolve_image}"] if self.resolve_image != "always" else []
-        return ", ".join([" + ".join(self.deploy), *flags])
+        return ", ".join([" + ".join(file.split(FOLDER_END, 1)[-1] for file in self.deploy), *flags])
 
     def ask(self, cluster: Cluster, order: Order) -> Asking:
         client = Client(cluster, order)

@@ -1,0 +1,289 @@
+"""One simulation of a scenario. `swarmsim.run` runs it to its end; `swarmsim.Cluster` and `play` drive it live.
+
+    simulation = Simulation(scenario, seed=1)
+    simulation.advance(10_000_000)                       # times are whole microseconds
+    fate = simulation.act({"crash": "leader"})           # any entry of a timeline, without `at`
+    simulation.advance(30_000_000)
+    simulation.wait(simulation.end([fate]))
+    result = simulation.result()                         # at any time, and the simulation can go on
+    swarmsim.run(result.scenario).digest == result.digest
+
+The last line holds because an action is taken exactly where an entry of a file would begin: after the entries of that
+microsecond and before all its other events. That point is called a *turn*. `advance` always stops at a turn. If other
+events of the current microsecond have run already, the next turn is one microsecond later.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from copy import copy
+from dataclasses import replace
+from typing import Any
+
+import simpy
+from simpy.core import EmptySchedule, StopSimulation
+from simpy.events import URGENT
+
+from ..api.values import Micros, format_duration
+from ..cluster import Cluster
+from ..components.named import blaming
+from ..errors import SwarmsimError
+from ..scenario.loader import Scenario
+from ..scenario.schema import TEN_YEARS
+from ..scenario.selectors import Known
+from ..sim.clock import trigger
+from ..trace.events import RunEnded
+from ..trace.recorder import Recorded, Trace
+from .actions import Actions
+from .collector import collecting_seldom
+from .description import describe, needs_gossip
+from .loops import LoopWatch
+from .result import Result
+from .timeline import ANCHOR, END, Fate, Timeline
+from .triggers import Triggers
+from .watch import Watch
+
+#: Why a run ended that `until` has ended.
+ENOUGH = "enough was seen"
+
+# Priorities within a microsecond. A turn comes after the timeline's entries and before SimPy's own 0 and 1.
+STOP, TURN, AFTER_TURN = ANCHOR - 1, -2, -1
+
+
+class Simulation:
+    """A cluster with the timeline of a scenario.
+
+    A live simulation has no end: it ignores the scenario's `duration`, and entries wait for their anchors for as long
+    as it goes on. With `live=False` only `run_to_end` may be called. `hear` is called with each event. `overrides`
+    replace fields of the `ClusterDescription`, and are not part of an exported scenario.
+    """
+
+    def __init__(
+        self,
+        scenario: Scenario,
+        seed: int | None = None,
+        *,
+        live: bool = True,
+        verbose: bool = False,
+        hear: Callable[[Recorded], None] | None = None,
+        gossip: bool = True,
+        overrides: Mapping[str, Any] | None = None,
+    ) -> None:
+        from ..checks import Bound, ConvergenceWatch
+
+        began = time.perf_counter()
+        self.scenario = scenario
+        self.seed = scenario.seed if seed is None else seed
+        self.live = live
+        self.stopped = ""  # why a live simulation cannot go on
+        self.trace = Trace(verbose=verbose)
+        if hear is not None:
+            self.trace.listeners.append(hear)
+        description = replace(describe(scenario), gossip=gossip, **overrides or {})
+        self.cluster = Cluster(description, self.seed, self.trace)
+        self.env = self.cluster.env
+        if live:
+            scenario = copy(scenario)
+            scenario.duration, scenario.stops_early = TEN_YEARS, True
+        self.timeline = Timeline(scenario, self.cluster, self.seed)
+        self._watch = Watch(scenario, self.cluster, self.timeline, ConvergenceWatch(), Bound())
+        if any(entry.when is not None for entry in scenario.timeline):
+            self.timeline.triggers = Triggers(scenario, self.cluster)
+        self.timeline.start()
+        self._turn_at: Micros | None = None  # the microsecond whose turn is not over yet
+        self._turn_ending = False
+        # At 0s the entries begin as their processes start, so the first turn comes behind those.
+        first_turn = self._turn(0, URGENT) if live else None
+        self._watch.start()
+        LoopWatch(self.env, self.trace)
+        self._took = time.perf_counter() - began
+        if first_turn is not None:
+            self._actions = Actions(self.scenario, self.timeline)
+            self.wait(first_turn)
+
+    # -- a run of a file --
+    def run_to_end(self, until: Callable[[Recorded], bool] | None = None) -> Result:
+        """Run until the scenario's duration is over, all is decided, or `until` returns True for an event."""
+        assert not self.live, "a live simulation has no end"
+        began, scenario = time.perf_counter(), self.scenario
+        conditions = [] if until is None else [until]
+        observer = None
+        if scenario.by_invariants:
+            from ..invariants import Observer
+
+            observer = Observer(scenario, self.cluster.chronicle)
+            conditions.append(observer.hear)
+        ended_at, why = self._run_until(conditions)
+        self.timeline.close(ended_at)
+        self.trace.record(RunEnded(why), ended_at, 0)
+        misconduct, wrong = ((), 0) if observer is None else (observer.found(), observer.wrong_event)
+        took = self._took + time.perf_counter() - began
+        return Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, misconduct, wrong, _run)
+
+    def _run_until(self, conditions: Sequence[Callable[[Recorded], bool]]) -> tuple[Micros, str]:
+        """Returns when the run ended, and why."""
+        env, duration = self.env, self.scenario.duration
+        over, enough = self._watch.ended, simpy.Event(env)
+        if duration is not None:
+            over = simpy.Event(env)
+            trigger(env, over, STOP, duration + 1 - env.now, "duration")  # the last microsecond is simulated whole
+
+        def hear(recorded: Recorded) -> None:
+            for holds in conditions:
+                if not enough.triggered and holds(recorded):
+                    enough.succeed()
+
+        if conditions:
+            for recorded in list(self.trace):  # what happened before anybody listened
+                hear(recorded)
+            self.trace.listeners.append(hear)
+        if conditions and duration is not None:
+            over.callbacks.append(StopSimulation.callback)
+        why = env.run(until=simpy.AnyOf(env, [enough, over]) if conditions else over)
+        if why == "duration":
+            return env.now - 1, why
+        if isinstance(why, str):
+            return env.now, why
+        return env.now, ENOUGH if enough.triggered else str(over.value)
+
+    # -- time --
+    @property
+    def now(self) -> Micros:
+        return self.env.now
+
+    def advance(self, by: Micros) -> None:
+        """Let that much time pass. Stops earlier if the swarm gets into an endless loop; see `stopped`."""
+        self.advance_to(self.now + by)
+
+    def advance_to(self, at: Micros) -> None:
+        if at < self.now:
+            raise SwarmsimError(f"time cannot go back from {format_duration(self.now)} to {format_duration(at)}")
+        if at > TEN_YEARS:
+            raise SwarmsimError(f"{format_duration(at)} is too late; a simulation lasts at most ten years")
+        if at > self.now:
+            self.wait(self._turn(at))
+
+    def wait(self, event: simpy.Event) -> None:
+        """Let time pass until a SimPy event has happened, such as `Fate.ended` or a process."""
+        step = self.env.step
+        with self._stepping():
+            while event.callbacks is not None and not self.stopped:
+                step()
+
+    @contextmanager
+    def _stepping(self) -> Iterator[None]:
+        if self.env.active_process is not None:
+            raise SwarmsimError("a process cannot advance the simulation or take its result; use `yield` to wait")
+        began = time.perf_counter()
+        try:
+            with collecting_seldom(), blaming(self.scenario.components):
+                try:
+                    yield
+                except StopSimulation as stop:
+                    self.stopped = str(stop.args[0])
+                except EmptySchedule:
+                    raise SwarmsimError("the awaited event will never happen: nothing is left to simulate") from None
+        finally:
+            self._took += time.perf_counter() - began
+
+    # -- turns --
+    def next_turn(self) -> simpy.Event:
+        """The earliest point at which to act. A SimPy process yields this before it calls `act`."""
+        return self._turn(self.now if self._turn_at == self.now else self.now + 1)
+
+    def _turn(self, at: Micros, priority: int = TURN) -> simpy.Event:
+        event = simpy.Event(self.env)
+        event.callbacks.append(self._begin_turn)
+        trigger(self.env, event, priority, at - self.now)
+        return event
+
+    def _begin_turn(self, _: simpy.Event) -> None:
+        self._turn_at = self.now
+        if not self._turn_ending:
+            self._turn_ending = True
+            event = simpy.Event(self.env)
+            event.callbacks.append(self._end_turn)
+            trigger(self.env, event, AFTER_TURN)
+
+    def _end_turn(self, _: simpy.Event) -> None:
+        self._turn_ending = False
+        if self.env.peek() == self.now:  # otherwise nothing else happens in this microsecond, and the turn goes on
+            self._turn_at = None
+
+    # -- actions --
+    def act(self, words: Mapping[str, Any]) -> Fate:
+        """Begin a fault or send a command, such as `{"crash": "w1", "for": "30s"}`, and record it for the export.
+
+        It does not wait for a command's answer: that is in `Fate.error` once `Fate.ended` has happened. Raises
+        `SwarmsimError`, and records nothing, if the action is invalid or has no target.
+        """
+        if self.env.active_process is None:
+            self.wait(self.next_turn())
+        elif self._turn_at != self.now:
+            raise SwarmsimError("a process must `yield simulation.next_turn()` before it acts")
+        self.check_running()
+        with blaming(self.scenario.components):
+            return self._actions.begin(words)
+
+    def active(self) -> list[Fate]:
+        """The faults that are in force and have no duration."""
+        lives = [life for life in self.timeline.lives.values() if life.entry.is_fault and life.entry.lasts is None]
+        return [life for life in lives if life.begun_at is not None and life.ended_at is None]
+
+    def end(self, faults: Sequence[Fate]) -> simpy.Event:
+        """End some of the `active` faults; returns the event to wait for. In the export they get a `for`."""
+        self.check_running()
+        # In a file, the faults that end come first in their microsecond.
+        first = self._turn_at == self.now and self.trace.events[-1].at < self.now
+        at = self.now if first or not faults else self.now + 1
+        self._actions.limit(faults, at)
+        for fate in faults:
+            trigger(self.env, fate.lifted, END + fate.entry.index, at - self.now)
+        return self._turn(at) if faults else self.next_turn()
+
+    def check_running(self) -> None:
+        """Raises `SwarmsimError` if the simulation cannot go on."""
+        if self.stopped:
+            raise SwarmsimError(f"the simulation stopped at {format_duration(self.now)} because of {self.stopped}")
+
+    @property
+    def known(self) -> Known:
+        """The nodes and services that actions may name now."""
+        return self._actions.known()
+
+    def service_name(self, name: str) -> str:
+        """The full name of a service: `web` may stand for `shop_web`. Raises `ValueError` if there is none."""
+        return self._actions.reader.known.service(name)
+
+    # -- results --
+    def export(self, file: str = "Scenario") -> Scenario:
+        """The scenario with all actions so far, ending now. A run of it has the digest of `result()`.
+
+        Its paths are relative to `file`. The default stands for a scenario that exists only in Python.
+        """
+        if not self.now:
+            self.advance(1)  # a run lasts at least that long
+        with self._stepping():
+            while self.env.peek() == self.now and not self.stopped:
+                self.env.step()
+        return self._actions.scenario(self.seed, file)
+
+    def result(self, file: str = "Scenario") -> Result:
+        """The result of a run that ends now. Its trace is a copy, but its `cluster` is the live one."""
+        scenario = self.export(file)
+        if scenario.by_invariants:  # they follow a run from its start and end it at the first violation
+            return _run(scenario, self.seed)
+        trace, why = self.trace.copy(), self.stopped or "duration"
+        self.timeline.close(self.now, trace)
+        trace.record(RunEnded(why), self.now, 0)
+        return Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took)
+
+
+def _run(scenario: Scenario, seed: int, gossip: bool = True) -> Result:
+    with collecting_seldom(), blaming(scenario.components):
+        return Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario)).run_to_end()
+
+
+__all__ = ["ENOUGH", "Simulation"]

@@ -1,0 +1,131 @@
+"""Timeline entries with `live: true`: actions taken during a live simulation (docs/scenarios.md#recorded-actions).
+
+The other entries of a scenario were already running when such an action was taken, so it must not change their labels,
+their anchors or the meaning of their selectors. Live entries are therefore read after all others, one at a time. A live
+simulation reads its actions with the same class, which is why its exported file means the same as what was done.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from copy import copy
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from ..errors import ScenarioError, said
+from ..workload.deploy import Deploy
+from . import entries
+from .deploys import Wanted, images_used, read_deploys
+from .problems import Problems
+from .repeated import KEYS as REPEATS
+from .schema import Entry
+from .selectors import Known
+from .stacks import apply_depends_on, check_needs
+
+
+class LiveEntries:
+    """Reads live entries in order. `known` and `timeline` are those of the scenario's other entries."""
+
+    def __init__(
+        self,
+        words: Mapping[str, Any],
+        env: Mapping[str, str],
+        file: str,
+        known: Known,
+        timeline: Sequence[Entry],
+        stack: Any,
+        deploys: Mapping[str, Any],
+    ) -> None:
+        self.words = words
+        self.env = env
+        self.file = file
+        self.known = copy(known)
+        self.known.bare = True  # roles and membership may have changed, so the engine decides what a host can do
+        self.stack = stack
+        self._stacks = {"": stack, **deploys}  # by the label of the entry that brought each
+        self._created: dict[str, Any] = {}  # the name of a service -> the stack in which `service:` defined it
+        self._labels = {entry.label for entry in timeline}
+        self._ordinals: Counter[str] = Counter()
+        for entry in timeline:
+            self._ordinals[entry.verb] = max(self._ordinals[entry.verb], entry.ordinal)
+
+    def read_all(self, problems: Problems) -> list[Entry]:
+        """The live entries of the scenario's timeline."""
+        found = []
+        for index, words in enumerate(self.words.get("timeline") or ()):
+            entry = self.read(index, words, problems) if entries.is_live(words) else None
+            if entry is not None:
+                self.keep(entry)
+                found.append(entry)
+        return found
+
+    def read(self, index: int, words: Mapping[str, Any], problems: Problems) -> Entry | None:
+        """One entry, or None if it has problems. Later entries know of it only after `keep`."""
+        path, before = ("timeline", index), len(problems.found)
+        for key in ("when", *REPEATS):
+            if key in words:
+                problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
+        defines = "create" in words and "service" in words
+        rest = {key: value for key, value in words.items() if key != "live" and not (defines and key == "service")}
+        draft = entries.read_draft(index, rest, problems) if len(problems.found) == before else None
+        if draft is None:
+            return None
+        draft.live = True
+        draft.ordinal = self._ordinals[draft.verb] + 1
+        draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.ordinal > 1 else draft.verb)
+        if draft.label == draft.verb and draft.label in self._labels and not draft.name:
+            draft.label += " 1"
+        if draft.label in self._labels:
+            problems.add((*path, "name"), f"two entries are called `{draft.label}`; names must be unique")
+        stack = None
+        if defines:
+            stack = self._define(words["create"], words["service"], path, problems)
+        elif isinstance(draft.what, Deploy):
+            wanted = [Wanted(index, draft.label, draft.what)]
+            stack = read_deploys(wanted, self.words, self.file, self.env, self.stack, problems).get(draft.label)
+        if stack is not None:
+            apply_depends_on(self.words, [stack], problems)
+            check_needs([*self._stacks.values(), stack], problems)
+        if len(problems.found) > before:
+            return None
+        known, stacks = copy(self.known), self._stacks
+        if stack is not None:
+            known.add_services([spec.name for spec in stack.services])
+            stacks = {**stacks, draft.label: stack}
+        own = stack if defines else self._created.get(str(words.get("create")), self.stack)
+        (entry,) = entries.entries([draft], known, None, problems, own, True, stacks)
+        return replace(entry, live=True, stack=stack) if len(problems.found) == before else None
+
+    def _define(self, name: Any, service: Any, path: tuple[Any, ...], problems: Problems) -> Any:
+        """`{create: db, service: {image: postgres}}` as a stack with that one service."""
+        from ..compose import load_inline
+
+        if not isinstance(name, str):
+            problems.add((*path, "create"), f"`create`: {said(name)} is not a valid name; expected a string")
+            return None
+        line = problems.line(path)
+        try:
+            sections, base = {"services": {name: service}}, Path(self.file).parent
+            return load_inline(sections, file=problems.file, base=base, env=self.env, lines=lambda _: line)
+        except ScenarioError as error:
+            problems.adopt(error)
+            return None
+
+    def keep(self, entry: Entry) -> None:
+        """Let later entries name the hosts, services, stacks and images that this one brings."""
+        known, stack = self.known, entry.stack
+        self._labels.add(entry.label)
+        self._ordinals[entry.verb] = entry.ordinal
+        if entry.verb == "join":
+            known.workers = [*known.workers, *(name for name in entry.aims["join"].names if name not in known.names)]
+        if stack is not None:
+            self._stacks[entry.label] = stack
+            known.add_services([spec.name for spec in stack.services])
+            if stack.name:
+                known.stacks = list(dict.fromkeys([*known.stacks, stack.name]))
+            else:
+                self._created[stack.services[0].name] = stack
+        images = images_used([] if stack is None else [stack], [entry.what])
+        known.images = list(dict.fromkeys([*known.images, *(image for image in images if "@" not in image)]))
