@@ -63,7 +63,7 @@ nbformat.write(notebook, path)
 endef
 export EXECUTE
 
-notebooks/%.ipynb: notebooks/%.py | $(VENV)/.installed-notebooks
+notebooks/%.ipynb: notebooks/%.py | $(VENV)/.installed-test
 	$(BIN)/jupytext --quiet --to ipynb --update --output $@ $<
 	$(BIN)/python -c "$$EXECUTE" $@
 
@@ -90,8 +90,4 @@ $(VENV)/.installed: pyproject.toml constraints.txt | $(BIN)/python
 
 $(VENV)/.installed-test: $(VENV)/.installed
 	$(INSTALL) --no-build-isolation --editable '.[test]'
-	@touch $@
-
-$(VENV)/.installed-notebooks: $(VENV)/.installed
-	$(INSTALL) --no-build-isolation --editable '.[notebooks]'
 	@touch $@

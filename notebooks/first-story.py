@@ -185,10 +185,10 @@ print("\ncontainers on w1:", sum(container.node == "w1" for container in swarm.c
 # %%
 from pathlib import Path
 
-print(Path("../scenarios/worker-crash.yaml").read_text())
+scenario = swarmsim.load("worker-crash")  # the name of a scenario that comes with swarmsim, or the path of a file
+print(Path(scenario.file).read_text())
 
 # %%
-scenario = swarmsim.load("../scenarios/worker-crash.yaml")
 result = swarmsim.run(scenario, seed=1)
 
 for verdict in result.verdicts:

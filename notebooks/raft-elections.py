@@ -47,7 +47,7 @@ for name, experiment in EXPERIMENTS.items():
 # a network, disks, and a leader that crashes.
 
 # %%
-scenario = swarmsim.load("../scenarios/experiments/raft-figure-16.yaml")
+scenario = swarmsim.load("raft-figure-16")
 print(Path(scenario.file).read_text())
 
 # %%
@@ -397,7 +397,7 @@ for demand in experiment.table(samples).demands:
 # %%
 from swarmsim import plots
 
-scenario = swarmsim.load("../scenarios/experiments/partial-cloudflare.yaml").but(duration="3s", expect=None)
+scenario = swarmsim.load("partial-cloudflare").but(duration="3s", expect=None)
 result = swarmsim.run(scenario, seed=1)
 plots.lanes(result.trace, end=3).figure
 

@@ -30,19 +30,17 @@ from pathlib import Path
 
 import swarmsim
 
-FOLDER = Path("../scenarios/ablation")
-
 
 def show(rule: str) -> swarmsim.Result:
     """Run the scenario that leaves this rule off, print what happened, and what of it must never happen."""
-    result = swarmsim.run(swarmsim.load(FOLDER / f"{rule}.yaml"), seed=1)
+    result = swarmsim.run(rule, seed=1)
     print(swarmsim.story(result))
     return result
 
 
 def in_force(rule: str) -> swarmsim.Result:
     """The same moments, with the rule in force."""
-    scenario = swarmsim.load(FOLDER / f"{rule}.yaml")
+    scenario = swarmsim.load(rule)
     scenario.switch(off=[], on=[rule])
     return swarmsim.run(scenario, seed=1)
 
@@ -82,7 +80,7 @@ print("violated:", broken(in_force("one-vote")) or "nothing")
 # not written its vote to the disk:
 
 # %%
-print(broken(swarmsim.run(FOLDER / "persist-vote.yaml", seed=1)))
+print(broken(swarmsim.run("persist-vote", seed=1)))
 
 # %% [markdown]
 # ## Figure 8
@@ -91,7 +89,7 @@ print(broken(swarmsim.run(FOLDER / "persist-vote.yaml", seed=1)))
 # why, in five steps. This is the same schedule, down to the letters:
 
 # %%
-print((FOLDER / "commit-own-term.yaml").read_text())
+print(Path(swarmsim.load("commit-own-term").file).read_text())
 
 # %% [markdown]
 # **Predict:** at which moment is s1's first entry on a majority? Who may be elected after that, and by whom?
@@ -151,8 +149,7 @@ from swarmsim.ablation import RULES
 from swarmsim.raft.ablation import RULES as RULES_OF_RAFT
 
 for rule in RULES_OF_RAFT:
-    file = FOLDER / f"{rule}.yaml"
-    off, on = swarmsim.run(swarmsim.load(file), seed=1), in_force(rule)
+    off, on = swarmsim.run(rule, seed=1), in_force(rule)
     lost = broken(off) or f"safe in this run; at stake: {RULES[rule].fails}"
     kept = broken(on)
     assert off.passed and not kept

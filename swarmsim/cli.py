@@ -20,6 +20,7 @@ from typing import Annotated, Any
 
 import typer
 
+from .commands.examples import examples
 from .commands.experiment import experiment
 from .commands.explore import explore
 from .commands.list import list_
@@ -75,6 +76,7 @@ app.command(short_help="Break a swarm by hand, in a browser.")(play)
 app.command(short_help="Minimize a failing scenario.")(shrink)
 app.command(short_help="Reproduce a published experiment with Raft or gossip.")(experiment)
 app.command(short_help="Check files without running them.")(validate)
+app.command(short_help="Copy the example scenarios and notebooks into a folder.")(examples)
 
 
 @app.command()

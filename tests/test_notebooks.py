@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import cache
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import jupytext
 import nbformat
@@ -24,10 +25,11 @@ def committed(source: Path) -> NotebookNode:
 
 @cache
 def executed(source: Path) -> NotebookNode:
-    """The source, run as Jupyter would: in its own folder. Raises if a cell does."""
+    """The source, run as Jupyter would run a copy that is alone in a folder. Raises if a cell does."""
     notebook = jupytext.read(source)
-    resources = {"metadata": {"path": str(FOLDER)}}
-    return NotebookClient(notebook, timeout=120, coalesce_streams=True, resources=resources).execute()
+    with TemporaryDirectory() as folder:
+        resources = {"metadata": {"path": folder}}
+        return NotebookClient(notebook, timeout=120, coalesce_streams=True, resources=resources).execute()
 
 
 def cells(notebook: NotebookNode) -> list[tuple[str, str]]:

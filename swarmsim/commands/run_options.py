@@ -41,7 +41,7 @@ class RunOptions:
         from ..scenario.loader import is_stack, load
         from ..scenario.shipped import found
 
-        called, file = file, found(file)
+        called, file = file, found(file, stack=given != StackOptions() or self.failure is not None)
         more = Added(list(self.crash), list(self.request), [])
         again = more.options()
         if is_stack(file):

@@ -84,7 +84,7 @@ class StackOptions:
         from ..scenario.loader import load
         from ..scenario.shipped import found
 
-        file = found(file)
+        file = found(file, stack=self != StackOptions())
         if not is_stack_file(file):
             return load(file)
         scenario = self.load(file, [])

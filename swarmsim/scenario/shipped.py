@@ -1,20 +1,42 @@
-"""The scenarios and pages that come with the program: `swarmsim run worker-crash`, `swarmsim docs scenarios`.
+"""The scenarios, notebooks and pages that come with the program: `swarmsim run worker-crash`, `swarmsim docs scenarios`.
 
 In a clone they stand beside the program, else they are installed with it (pyproject.toml, force-include).
 """
 
 from __future__ import annotations
 
+import difflib
+import os
 from pathlib import Path
+
+from ..errors import Problem, ScenarioError
 
 CLONE = Path(__file__).parents[2]
 INSTALLED = Path(__file__).parents[1] / "shipped"
 FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios").is_dir() else INSTALLED
 
 
-def scenarios() -> dict[str, Path]:
-    """By their names: the file's, without its ending."""
-    return {path.stem: path for path in sorted((FOLDER / "scenarios").rglob("*.y*ml"))}
+#: What `swarmsim examples` copies: each folder, and the extensions of its files.
+EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py",)}
+
+
+def scenarios(stack: bool = False) -> dict[str, Path]:
+    """By their file names without the extension. Stack files end with .yml, and scenarios with .yaml.
+
+    Where a scenario and its stack file have the same name, the name means the scenario, unless `stack` is true.
+    """
+    paths = sorted((FOLDER / "scenarios").rglob("*.y*ml"))
+    preferred = [path for path in paths if (path.suffix == ".yml") is stack]
+    return {path.stem: path for path in (*paths, *preferred)}
+
+
+def example_files() -> list[Path]:
+    return [
+        path
+        for folder, suffixes in EXAMPLES.items()
+        for path in sorted((FOLDER / folder).rglob("*"))
+        if path.suffix in suffixes and not path.parent.name.startswith(".")
+    ]
 
 
 def pages() -> dict[str, Path]:
@@ -22,12 +44,30 @@ def pages() -> dict[str, Path]:
     return {path.stem: path for path in sorted((FOLDER / "docs").glob("*.md"))}
 
 
-def found(file: str) -> str:
-    """The path of the scenario that a plain name means, where no file has that name."""
-    if "/" in file or "." in file or Path(file).exists():
+def found(file: str, stack: bool = False) -> str:
+    """The path of the shipped file that a plain name means, if no file has that name; otherwise `file` itself.
+
+    Raises `ScenarioError`, with a hint, for a missing path that looks like one of the shipped files.
+    """
+    if os.path.lexists(file):
         return file
-    path = scenarios().get(file)
-    return file if path is None else str(path)
+    shipped = scenarios(stack)
+    if file in shipped:
+        return str(shipped[file])
+    hint = _hint(file, shipped)
+    if hint:
+        raise ScenarioError([Problem(file, 0, f"no such file or folder; {hint}")])
+    return file
 
 
-__all__ = ["FOLDER", "INSTALLED", "found", "pages", "scenarios"]
+def _hint(file: str, shipped: dict[str, Path]) -> str:
+    path, copy = Path(file), "copy the examples here with `swarmsim examples .`"
+    if path.stem in shipped and path.suffix in (".yaml", ".yml"):
+        return f"for the example that comes with swarmsim, write `{path.stem}`, or {copy}"
+    if path.parts[:1] == ("scenarios",) and os.path.exists(FOLDER / path):
+        return f"to get the one that comes with swarmsim, {copy}"
+    close = difflib.get_close_matches(file, shipped, 1, 0.8) if file == path.stem else []
+    return f"did you mean the example `{close[0]}`?" if close else ""
+
+
+__all__ = ["FOLDER", "INSTALLED", "example_files", "found", "pages", "scenarios"]
