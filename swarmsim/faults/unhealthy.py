@@ -24,6 +24,11 @@ class Unhealthy(Fault):
     unhealthy: Aim
     for_: Times | None = Field(None, alias="for")
 
+    @property
+    def instant(self) -> bool:
+        """Without `for` there is nothing to undo: the hang ends with the container."""
+        return self.for_ is None
+
     def begin(self, cluster: Cluster, hit: Hit) -> list[Program]:
         programs = [cluster.engines[node].program(task) for node, task, _ in hit.tasks]
         for program in programs:

@@ -42,6 +42,7 @@ from ..trace.events import (
 )
 from . import rng
 from .clock import fire
+from .container import Container
 from .dependencies import Dependencies
 from .driver import Driver, Failure
 from .host import Host
@@ -62,34 +63,6 @@ START_FAILED = (
 
 #: Exit codes of a container that ends by SIGKILL (128 + the signal's number), and of one that is found dead.
 KILLED, FOUND_DEAD = 137, 255
-
-
-@dataclass(eq=False, slots=True)
-class Container:
-    """A task's container on a node. `exit_code` None while it has not ended."""
-
-    task: str
-    name: str
-    service: str
-    slot: int
-    node: str
-    spec: Task
-    started_at: Micros | None = None
-    exit_code: int | None = None
-    version: str = ""  # what the image's tag meant here, where no digest says it
-    stopping: bool = False  # it was told to, by this engine
-    adopted: bool = False  # it was started by an engine that died since
-    ended: simpy.Event | None = None  # fires with the exit code
-    health: Health = Health.STARTING
-    watchers: list[simpy.Event] = field(default_factory=list)  # fire when the health changes, or with None at the end
-    start_event: int = 0  # the seq of its ContainerStarted
-    life: int = 0  # of the engine that started it, which alone probes it
-    able: Micros = 0  # how long after its start its health probes can succeed
-    program: Program | None = None  # only if it has needs, or has been made to hang
-
-    @property
-    def running(self) -> bool:
-        return self.started_at is not None and self.exit_code is None
 
 
 class Waiting(NamedTuple):
@@ -335,8 +308,9 @@ class Engine:
     def program(self, task_id: str) -> Program:
         """The program of a running container, through which it can be made to fail."""
         container = self.containers[task_id]
-        container.program = container.program or Program(self, container)
-        return container.program
+        program: Program = container.program or Program(self, container)
+        container.program = program
+        return program
 
     def _tell_health(self, container: Container, cause: int) -> int:
         fact = ContainerHealthChanged(

@@ -7,13 +7,9 @@ nothing but the exit code 137: the node stays READY, and the scheduler goes on c
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ..api.specs import ResourceRequirements
 from ..trace.events import OutOfMemory
-
-if TYPE_CHECKING:
-    from .engine import Container, Engine
+from .container import Container, Runtime
 
 _UNSET = ResourceRequirements()
 
@@ -21,7 +17,7 @@ _UNSET = ResourceRequirements()
 class Memory:
     """`total` is in bytes."""
 
-    def __init__(self, engine: Engine) -> None:
+    def __init__(self, engine: Runtime) -> None:
         self.engine = engine
         self.total = 8 << 30
         self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
@@ -31,7 +27,7 @@ class Memory:
         """The container takes its memory at once, after its start has been reported."""
         self._in_use = self._in_use or bool(container.spec.spec.container.behaviour.memory)
         if self._in_use or self._shortages:
-            self.engine.env.timeout(0).callbacks.append(lambda _: self._allocate(container, seq))
+            self.engine.host.env.timeout(0).callbacks.append(lambda _: self._allocate(container, seq))
 
     def leak(self, container: Container, cause: int) -> None:
         """The container grows until it reaches its limit, or until it is the largest on a full host."""
@@ -71,7 +67,7 @@ class Memory:
 
     def _kill(self, c: Container, scope: str, size: int, cause: int) -> None:
         event = OutOfMemory(c.node, c.task, c.name, c.service, scope, size)
-        self.engine.kill(c.task, cause=self.engine.host.trace.record(event, self.engine.env.now, cause))
+        self.engine.kill(c.task, cause=self.engine.host.trace.record(event, self.engine.host.env.now, cause))
 
 
 def _limit(container: Container) -> int:

@@ -7,14 +7,10 @@ need no `Program`, because the result of their health check is known in advance 
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ..api.health import Health, Probes, health_check
 from ..api.values import Micros
 from ..trace.events import ContainerFailing, ContainerRecovered
-
-if TYPE_CHECKING:
-    from .engine import Container, Engine
+from .container import Container, Runtime
 
 EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
 
@@ -22,11 +18,11 @@ EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
 class Program:
     """Created for a container that runs or is about to. From then on it runs the container's health probes."""
 
-    def __init__(self, engine: Engine, container: Container) -> None:
+    def __init__(self, engine: Runtime, container: Container) -> None:
         assert container.started_at is not None, f"{container.name} has not started"
         self.engine = engine
         self.container = container
-        self.env = engine.env
+        self.env = engine.host.env
         self.behaviour = container.spec.spec.container.behaviour
         self._started_at = container.started_at
         self._problems: dict[str, tuple[str, int]] = {}  # by key: the reaction, and the seq of its event
