@@ -193,4 +193,4 @@ def stack_items(data: Mapping[str, Any], own: Any) -> dict[str, Mapping[str, Any
 
 def first_deploy(item: Mapping[str, Any]) -> Deploy:
     """The `deploy` step that one of them stands for."""
-    return Deploy(deploy=item["file"])
+    return Deploy(deploy=item["file"], with_registry_auth=item.get("with_registry_auth", False))
