@@ -20,6 +20,7 @@ from typing import Annotated, Any
 
 import typer
 
+from .commands.diff import diff
 from .commands.examples import examples
 from .commands.experiment import experiment
 from .commands.explore import explore
@@ -30,6 +31,7 @@ from .commands.replay import replay
 from .commands.run import run
 from .commands.shrink import shrink
 from .commands.survive import survive
+from .commands.sweep import sweep
 from .commands.test import test
 from .commands.validate import validate
 from .commands.why import why
@@ -70,6 +72,8 @@ app.command(short_help="Run a scenario or a stack file.")(run)
 app.command(short_help="Try the failures that matter on a stack file.")(survive)
 app.command(short_help="Search for situations that a swarm does not recover from.")(explore)
 app.command()(test)
+app.command(short_help="Compare settings over many seeds.")(sweep)
+app.command(short_help="Show where two runs differ.")(diff)
 app.command(short_help="Write the page of a saved trace.")(replay)
 app.command(short_help="Say why something is as it is.")(why)
 app.command(short_help="Break a swarm by hand, in a browser.")(play)

@@ -41,7 +41,7 @@ class RunOptions:
         from ..scenario.loader import is_stack, load
         from ..scenario.shipped import found
 
-        called, file = file, found(file, stack=given != StackOptions() or self.failure is not None)
+        called, file = file, found(file, stack=bool(given.for_stacks()) or self.failure is not None)
         more = Added(list(self.crash), list(self.request), [])
         again = more.options()
         if is_stack(file):
@@ -56,7 +56,8 @@ class RunOptions:
             raise SwarmsimError("--failure is for stack files; in a scenario write `timeline`")
         else:
             given.check_unused()
-            scenario = load(file, more=more.entries())
+            scenario = load(file, more=more.entries(), settings=given.settings())
+            again += given.again()
         scenario.called, scenario.options = called, " ".join(again)
         scenario.miss(self.missing)
         scenario.switch(self.without, self.with_)

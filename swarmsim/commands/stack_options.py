@@ -17,6 +17,7 @@ from ..errors import SwarmsimError
 
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
+    from ..scenario.settings import Setting
 
 
 @dataclass(frozen=True)
@@ -64,11 +65,25 @@ class StackOptions:
     prune: Annotated[
         bool, typer.Option("--prune", help="On redeploy, remove services that are no longer in the file.")
     ] = False
+    set: Annotated[
+        tuple[str, ...],
+        typer.Option(metavar="PATH=VALUE", help="Override a key of the scenario or stack, such as cluster.managers=5."),
+    ] = ()
+
+    def settings(self) -> list[Setting]:
+        from ..scenario.settings import Setting
+
+        return [Setting.parse(text) for text in self.set]
+
+    def for_stacks(self) -> list[str]:
+        """The given options that only a stack file takes, which are all but `--set`."""
+        given = [field.name for field in fields(self) if getattr(self, field.name) != field.default]
+        return [_flag(name) for name in given if name != "set"]
 
     def check_unused(self) -> None:
         """For a scenario, which says all of it itself."""
-        if self != StackOptions():
-            given = ", ".join(_flag(field.name) for field in fields(self) if getattr(self, field.name) != field.default)
+        if self.for_stacks():
+            given = ", ".join(self.for_stacks())
             verb = "are" if "," in given else "is"
             raise SwarmsimError(f"{given} {verb} for stack files; in a scenario write `cluster` and `stack`")
 
@@ -84,9 +99,11 @@ class StackOptions:
         from ..scenario.loader import load
         from ..scenario.shipped import found
 
-        file = found(file, stack=self != StackOptions())
+        file = found(file, stack=bool(self.for_stacks()))
         if not is_stack_file(file):
-            return load(file)
+            scenario = load(file, settings=self.settings())
+            scenario.options = " ".join(map(str, self.settings()))
+            return scenario
         scenario = self.load(file, [])
         scenario.options = " ".join(self.again())
         return scenario
@@ -105,6 +122,7 @@ class StackOptions:
             stand_in=self.stand_in,
             over=self.over,
             stack=self.stack,
+            settings=self.settings(),
             timeline=[*timeline, *self._deploys(file)],
         )
 

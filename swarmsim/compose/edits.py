@@ -1,4 +1,4 @@
-"""Changes to YAML data by path, such as `services.web.deploy.replicas`: what `--set` does.
+"""Changes to YAML data by path, such as `services.web.deploy.replicas`: what `--set` does (docs/sweeps.md#set).
 
 An edit has the effect of changing the file. Docker's merge of a second file would not: it appends to lists, and it
 ignores `false` and empty values.

@@ -16,12 +16,28 @@ The modules, by the job that they belong to:
     generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:
                             sequence, after_election, comeback, objects, outage, phases, rollouts, rush
     `swarmsim shrink`       shrink
+    `swarmsim sweep`        grid, axes, grid_results, intervals
     measuring from Python   sweep (one scenario on many seeds), measure
     `swarmsim experiment`   experiments, distributions (comparison with published results)
 """
+
+from typing import TYPE_CHECKING, Any
 
 from .measure import Measure, Span
 from .shrink import shrink
 from .sweep import sweep
 
-__all__ = ["Measure", "Span", "shrink", "sweep"]
+if TYPE_CHECKING:
+    from .grid import run_grid
+
+
+def __getattr__(name: str) -> Any:
+    """`run_grid` imports the simulation, which `validate` does not need."""
+    if name != "run_grid":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from .grid import run_grid
+
+    return run_grid
+
+
+__all__ = ["Measure", "Span", "run_grid", "shrink", "sweep"]

@@ -8,16 +8,12 @@ from ..api.objects import NodeCsiInfo
 from ..api.specs import ClusterSpec
 from ..api.states import Availability
 from ..cluster import FSYNC, ClusterDescription, HostSpec
+from ..faults import Fault
 from ..scenario.loader import Scenario
 from ..scenario.physics import numbers
 from ..scenario.schema import CSI, EventAwaited, HostWords
 from ..trace.events import BY_GOSSIP
 from ..workload.request import Request
-
-#: The faults under which gossip moves nothing else.
-APART = (
-    "ca", "corrupt", "crash", "disk", "eavesdrop", "kill", "loss", "partition", "registry", "stop_engine", "wipe",
-)  # fmt: skip
 
 #: The entries that need a registry which tells versions of an image apart by their digests.
 USE_DIGESTS = ("push", "registry")
@@ -36,7 +32,7 @@ def needs_gossip(scenario: Scenario) -> bool:
         or scenario.by_invariants
         or scenario.cluster.probes == "exact"
         or any(isinstance(one.what, Request) for one in scenario.timeline)
-        or any(one.is_fault and one.verb not in APART for one in scenario.timeline)
+        or any(isinstance(one.what, Fault) and not one.what.independent_of_gossip for one in scenario.timeline)
         or any(isinstance(one.when, EventAwaited) and one.when.event in by_gossip for one in scenario.timeline)
     )
 

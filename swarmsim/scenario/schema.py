@@ -9,13 +9,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 from ipaddress import IPv4Network
 from typing import Annotated, Any, ClassVar, Literal, Self, TypeVar
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, WithJsonSchema, model_validator
 
-from ..api.dataclass import dataclass
 from ..api.objects import LINUX
 from ..api.specs import GenericResource, Platform, read_platform, read_platforms
 from ..api.states import TaskState, UpdateState

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..api.dataclass import dataclass
 from ..compose.images import sent
 from ..faults.loss import parse_share
 from .words import GROUPS, VERBS, did_you_mean, listed

@@ -1,0 +1,88 @@
+"""`swarmsim diff`: where two runs first differ, and how their outcomes differ (docs/sweeps.md#diff)."""
+
+from __future__ import annotations
+
+import sys
+from dataclasses import replace
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from ..errors import SwarmsimError
+from .option_groups import with_option_groups
+from .output import say
+from .run_options import RunOptions
+from .seeds import MAX_SEED
+from .stack_options import StackOptions
+from .sweep import load_variant
+
+if TYPE_CHECKING:
+    from ..report.diff import Side
+    from ..scenario.settings import Setting
+
+
+@with_option_groups
+def diff(
+    a: Annotated[str, typer.Argument(metavar="A", help="A trace, a scenario or a stack file.")],
+    changes: RunOptions,
+    given: StackOptions,
+    b: Annotated[str | None, typer.Argument(metavar="[B]", help="Another one; default: a variant of A.")] = None,
+    seed: Annotated[
+        list[int] | None, typer.Option(min=0, max=MAX_SEED, help="The seed of both runs; give it twice for one each.")
+    ] = None,
+) -> int:
+    """Compare two runs: the first meaningful difference, its cause, and the outcomes.
+
+    A --set with two values gives one to each run. If nothing else distinguishes the runs, A is the file as it is, and
+    B has the --set, --without, --with and --with-component options. Exit code: 0 if the runs are identical, else 1.
+    """
+    from ..explore.axes import Axis
+    from ..report.diff import compared
+    from ..trace.reader import is_trace_file
+
+    axes = [Axis.parse(text) for text in given.set]
+    seeds: list[int | None] = [*seed] if seed else [None]
+    if len(seeds) > 2 or any(axis.size > 2 for axis in axes):
+        raise SwarmsimError("diff compares two runs; give --seed and each --set at most two values, or use sweep")
+    if all(map(is_trace_file, (a, b or a))) and (seed or changes != RunOptions() or given != StackOptions()):
+        raise SwarmsimError("a trace cannot be changed by options; name the scenario instead")
+    first, second = ([axis.settings()[end] for axis in axes] for end in (0, -1))
+    plain = changes
+    if b is None and first == second and len(seeds) == 1:
+        first, plain = [], replace(changes, without=(), with_=(), with_component=())
+        if not second and plain == changes:
+            raise SwarmsimError("nothing to compare; name a second file, or an option such as --set cluster.managers=5")
+    runs = [_side(a, plain, given, first, seeds[0]), _side(b or a, changes, given, second, seeds[-1])]
+    for letter, (_, name) in zip("AB", runs, strict=True):
+        say(f"{letter}: {name}")
+    (ours, _), (theirs, _) = runs
+    verdicts = [side.verdicts for side in (ours, theirs) if side.verdicts is not None]
+    if ours.history.trace.digest() == theirs.history.trace.digest() and verdicts[:1] == verdicts[-1:]:
+        say("The runs are identical.")
+        return 0
+    say("\n".join(["", *compared(ours, theirs)]))
+    return 1
+
+
+def _side(
+    file: str, changes: RunOptions, given: StackOptions, settings: list[Setting], seed: int | None
+) -> tuple[Side, str]:
+    """The run, and the command or the file that it comes from."""
+    from ..history import History
+    from ..report.diff import Side
+    from ..report.saved import saved_result
+    from ..runner.run import run
+    from ..trace.reader import is_trace_file, read_trace_file
+
+    if not is_trace_file(file):
+        result = run(load_variant(file, changes, given, settings), seed)
+        return Side(result.history, {one.name: str(one.state) for one in result.verdicts}), result.again
+    trace = read_trace_file(file)
+    saved = saved_result(trace)
+    for warning in saved.warnings:
+        say(f"warning: {file}: {warning}", file=sys.stderr)
+    verdicts = {one.name: str(one.state) for one in saved.verdicts} if trace.result else None
+    return Side(History(trace), verdicts), file
+
+
+__all__ = ["diff"]

@@ -1,0 +1,215 @@
+"""`swarmsim sweep`: what changes if a setting changes? (docs/sweeps.md)"""
+
+from __future__ import annotations
+
+import io
+import json
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from decimal import Decimal
+from functools import partial
+from math import inf, isinf
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any
+
+import typer
+
+from ..errors import SwarmsimError
+from .option_groups import with_option_groups
+from .output import file_name, room_for, say, write
+from .progress import progress_bar
+from .run_options import RunOptions
+from .seeds import parse_seeds
+from .stack_options import StackOptions
+from .where import Dask, Jobs, runs_on
+
+if TYPE_CHECKING:
+    from ..explore.grid_results import Grid
+    from ..explore.intervals import Estimate
+    from ..runner.result import Result
+    from ..scenario.loader import Scenario
+    from ..scenario.settings import Setting
+
+FORMATS = ("svg", "png", "pdf")
+Measures = Annotated[
+    list[str] | None,
+    typer.Option(
+        metavar="NAME",
+        help="Measure only this: down, degraded, recovery, leaderless, lost, starts, false-downs, or MODULE:FUNCTION.",
+    ),
+]
+
+
+@with_option_groups
+def sweep(
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
+    changes: RunOptions,
+    given: StackOptions,
+    seeds: Annotated[str, typer.Option(metavar="A..B", help="The seeds on which every variant runs.")] = "1..100",
+    measure: Measures = None,
+    service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
+    figure: Annotated[
+        str | None, typer.Option(metavar="FILE", help="SVG, PNG or PDF; '' for none; default: out/NAME-sweep.svg.")
+    ] = None,
+    csv: Annotated[str | None, typer.Option(metavar="FILE", help="Write one row for each run.")] = None,
+    json_: Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the statistics and runs.")] = None,
+    log: Annotated[
+        str | None, typer.Option(metavar="FILE", help="Save progress to this file and resume from it.")
+    ] = None,
+    jobs: Jobs = None,
+    dask: Dask = None,
+) -> int:
+    """Run every combination of some settings on the same seeds, and compare the results.
+
+    Give each --set a list or a range: --set cluster.managers=3,5,7 --set cluster.network.latency=10ms..50ms:20ms
+    """
+    from ..explore.axes import Axis
+    from ..explore.grid import Plan
+    from ..scenario.words import count_of
+
+    started = time.perf_counter()
+    names = [name.strip() for text in measure or () for name in text.split(",")]
+    measures = [_Function(name, file) if ":" in name else name for name in dict.fromkeys(names)]
+    axes = [Axis.parse(text) for text in given.set]
+    plan = Plan(partial(load_variant, file, changes, given), axes, parse_seeds(seeds), measures, service)
+    figure = f"out/{file_name(plan.name)}-sweep.svg" if figure is None else figure
+    kind = Path(figure).suffix.lower().lstrip(".")
+    if figure and kind not in FORMATS:
+        raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
+    room_for(figure or None, csv, json_, log)
+    saved = None if log is None else plan.open_log(log)
+    if saved is not None and saved.outdated:
+        say(f"{log}: {count_of(len(saved.outdated), 'result')} from another version of swarmsim, kept but not used")
+    with runs_on(dask, jobs), progress_bar() as progress:
+        grid = plan.run(jobs, saved, progress)
+    if csv is not None:
+        write(csv, grid.csv_lines())
+    if json_ is not None:
+        write(json_, _json(grid))
+    if figure:
+        picture = io.BytesIO()
+        grid.plot().savefig(picture, format=kind)
+        write(figure, [picture.getvalue()])
+    for line in _report(grid):
+        say(line)
+    reused = saved.reused if saved is not None else 0
+    runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
+    parts = [
+        f"{count_of(len(grid.variants), 'variant')} × {count_of(len(grid.seeds), 'seed')}",
+        f"{reused} taken from {log}" if reused else "",
+        f"{runs} in {time.perf_counter() - started:.1f} s",
+        figure and f"figure: {figure}",
+    ]
+    say(" · ".join(filter(None, parts)))
+    return 0
+
+
+def load_variant(file: str, changes: RunOptions, given: StackOptions, settings: Sequence[Setting]) -> Scenario:
+    """As `swarmsim run` loads it with these `--set` options."""
+    return changes.load(file, replace(given, set=tuple(f"{one.path}={one.text}" for one in settings)))
+
+
+class _Function:
+    """`--measure MODULE:FUNCTION`. It is pickled as its name, and each process finds it where components are found."""
+
+    def __init__(self, name: str, file: str) -> None:
+        from ..components.named import _load
+
+        self.name, self.file = name, file
+        module, _, self.__name__ = name.partition(":")
+        try:
+            if not all(part.isidentifier() for part in (*module.split("."), self.__name__)):
+                raise ValueError(f"`{name}` is not MODULE:FUNCTION; write for instance mine:moves")
+            found = getattr(_load(module, [str(Path(file).resolve().parent), str(Path.cwd())]), self.__name__, None)
+            if not callable(found):
+                raise ValueError(f"`{module}` has no function `{self.__name__}`")
+        except ValueError as error:
+            raise SwarmsimError(f"--measure: {str(error).replace('module:Class', 'module:function')}") from None
+        self.function: Callable[[Result], float] = found
+        self.__module__ = module  # for `fingerprint`
+
+    def __call__(self, result: Result) -> float:
+        return self.function(result)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _Function, (self.name, self.file)
+
+
+def _json(grid: Grid) -> Iterator[str]:
+    """The runs are written one by one, so that they are never all in memory as objects."""
+    from ..explore.grid_results import plain
+
+    yield json.dumps(grid.summary(), indent=2).removesuffix("\n}") + ',\n  "runs": ['
+    for n, record in enumerate(grid.runs()):
+        yield f"{',' if n else ''}\n    {json.dumps(plain(record))}"
+    yield "\n  ]\n}\n"
+
+
+# ---- the tables ------------------------------------------------------------------------------------------
+
+
+def _report(grid: Grid) -> Iterator[str]:
+    from ..explore.grid_results import title
+
+    zero = [measure for measure in grid.measures if grid.is_zero(measure)]
+    for measure, rows in grid.rows.items():
+        if measure not in zero:
+            head = ["median", "95th percentile", "worst", "not recovered", "difference", "higher/lower"]
+            cells = [
+                [
+                    _shown(row.median),
+                    _shown(row.p95),
+                    _number(row.worst),
+                    str(row.never or ""),
+                    _shown(row.difference, "+"),
+                    f"{row.higher}/{row.lower}" if row.difference else "",
+                ]
+                for row in rows
+            ]
+            yield from _table(grid, title(measure), head, cells, [row.again for row in rows])
+    rates = grid.pass_rates
+    if all(one.rate.value == 1 and not one.not_recovered for one in rates):
+        yield f"Every run passed and recovered. Pass rate (%) of each variant: {_shown(rates[0].rate, scale=100)}."
+    else:
+        head = ["passed", "not recovered", "difference"]
+        cells = [
+            [_shown(one.rate, scale=100), str(one.not_recovered), _shown(one.difference, "+", 100)] for one in rates
+        ]
+        yield from _table(grid, "pass rate (%)", head, cells, [one.again for one in rates])
+    if zero:
+        yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
+    yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
+    if len(grid.variants) > 1:
+        yield "Differences are from the first row, seed by seed; * marks an interval that excludes zero."
+
+
+def _table(grid: Grid, title: str, head: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:
+    """Columns that are empty in every row are left out."""
+    last = [path.rpartition(".")[2] for path in grid.axes]
+    names = last if len(set(last)) == len(last) else list(grid.axes)
+    rows = [[*names, *head], *([*grid.labels(one), *row] for one, row in zip(grid.variants, cells, strict=True))]
+    columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
+    widths = [max(map(len, column)) for column in columns]
+    yield title
+    for row in zip(*columns, strict=True):
+        yield ("  " + "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True))).rstrip()
+    yield from (f"    {command}" for command in commands)
+    yield ""
+
+
+def _shown(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
+    if estimate is None:
+        return ""
+    value, low, high = ("?" if one is None else _number(one * scale, sign) for one in estimate)
+    return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
+
+
+def _number(value: float, sign: str = "") -> str:
+    if isinf(value):
+        return "never" if value == inf and not sign else f"{value:+}"
+    text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"
+    return ("-" if value < 0 else sign if value else "") + text
+
+
+__all__ = ["load_variant", "sweep"]

@@ -1,0 +1,261 @@
+"""Parameter sweeps: every combination of some settings, run on the same seeds (docs/sweeps.md).
+
+    grid = run_grid("crash.yaml", {"cluster.managers": [3, 5, 7]}, range(1, 201))
+    grid.to_dataframe()
+
+A variant is loaded exactly as `swarmsim run --set` loads it, so every value can be reproduced with that command.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import time
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from concurrent.futures import Executor, ThreadPoolExecutor
+from contextlib import nullcontext
+from dataclasses import dataclass
+from functools import partial
+from itertools import product
+from math import inf, isnan, prod
+from typing import Any, NamedTuple, SupportsFloat
+from uuid import uuid4
+
+from ..components.named import name_of
+from ..errors import ScenarioError, SwarmsimError
+from ..history.metrics import METRICS, Reading, has_recovered
+from ..runner.run import Result, run
+from ..scenario.loader import Scenario, is_stack, load, load_stack_file
+from ..scenario.settings import Setting
+from ..scenario.shipped import found
+from ..scenario.words import did_you_mean, listed
+from ..scenario.writer import as_flow
+from .axes import Axis
+from .fingerprint import fingerprint
+from .grid_results import Grid, Run, Variant
+from .in_order import DIED, InOrder
+from .log import Log
+from .processes import processors
+
+#: Reads the scenario with these settings. It is sent to worker processes.
+LoadWith = Callable[[Sequence[Setting]], Scenario]
+#: The name of one of `METRICS`, or the user's function, which gives a number for a run.
+MeasureOf = str | Callable[[Result], float]
+
+MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
+
+
+def run_grid(
+    scenario: Scenario | str | os.PathLike[str],
+    axes: Mapping[str, Iterable[Any]],
+    seeds: Iterable[int] = range(1, 101),
+    *,
+    measures: Sequence[MeasureOf] = (),
+    service: str | None = None,
+    jobs: int | None = None,
+    log: str | None = None,
+) -> Grid:
+    """Run a scenario or stack file with every combination of `axes`, which maps each path to its values.
+
+    `measures`: names of built-in measures, or functions of a `Result`; default: all built-in ones. With `jobs=1`
+    everything runs in this process, so a measure may be a lambda.
+    """
+    read = scenario.with_settings if isinstance(scenario, Scenario) else partial(_load, found(os.fspath(scenario)))
+    texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
+    given = [Axis(path, [_text(path, value) for value in values]) for path, values in texts.items()]
+    plan = Plan(read, given, list(dict.fromkeys(seeds)), measures, service)
+    with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
+        return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool)
+
+
+def _text(path: str, value: Any) -> str:
+    """A Python value as `--set` takes it; without quotes where they are not needed."""
+    value = value.item() if hasattr(value, "dtype") else name_of(value) if isinstance(value, type) else value
+    is_plain = isinstance(value, str) and re.fullmatch(r"[\w%.:/+-]+", value)
+    return value if is_plain and Setting(path, value).value in (value, [value], None) else as_flow(value)
+
+
+def _load(file: str, settings: Sequence[Setting]) -> Scenario:
+    scenario = load_stack_file(file, settings=settings) if is_stack(file) else load(file, settings=settings)
+    scenario.options = " ".join(map(str, settings))
+    return scenario
+
+
+def _again(scenario: Scenario, settings: Sequence[Setting]) -> Callable[[int], str]:
+    """The command that repeats the run of a seed; for a `Scenario` that was given as an object, the call."""
+    if settings and not scenario.options:
+        values = {one.path: [one.value] for one in settings}
+        return lambda seed: f"run_grid(scenario, {values}, [{seed}])"
+    words = ["swarmsim run", shlex.quote(scenario.called or scenario.file), scenario.options]
+    return lambda seed: " ".join([*filter(None, words), f"--seed {seed}"])
+
+
+class Plan:
+    """A sweep whose variants have all been loaded once, so that no mistake waits for its turn."""
+
+    def __init__(
+        self,
+        read: LoadWith,
+        axes: Sequence[Axis],
+        seeds: Sequence[int],
+        measures: Sequence[MeasureOf] = (),
+        service: str | None = None,
+    ) -> None:
+        self.seeds, self.measures, self.service = seeds, _named(measures or list(METRICS)), service
+        self.read = read
+        _check(read, axes, seeds)
+        self.variants = []
+        for settings in product(*(axis.settings() for axis in axes)):
+            scenario = _checked(read, settings)
+            _services(scenario, service, ())
+            self.variants.append(Variant(settings, _again(scenario, settings)))
+        self.name = scenario.name
+        self._loads = [partial(read, variant.settings) for variant in self.variants]
+        self._code = [getattr(one, "func", one) for one in self.measures.values() if callable(one)]
+
+    def open_log(self, path: str) -> Log[Run]:
+        """The seeds are not part of the header, so a sweep can be extended with more of them."""
+        measures = {
+            name: repr(getattr(one, "args", "")) + repr(getattr(one, "keywords", ""))
+            for name, one in self.measures.items()
+        }
+        subject = {"variants": [one().words for one in self._loads], "measures": measures, "service": self.service}
+        return Log(
+            path,
+            "sweep",
+            subject,
+            fingerprint(self._loads, self._code),
+            key=lambda one: (one.variant, one.seed),
+            encode=Run._asdict,
+            decode=lambda line: Run(**line),
+        )
+
+    def run(
+        self,
+        jobs: int | None = None,
+        log: Log[Run] | None = None,
+        progress: Callable[[int, int], None] | None = None,
+        pool: Executor | None = None,
+    ) -> Grid:
+        grid = Grid(self.name, self.seeds, self.variants, list(self.measures))
+        total = len(self.variants) * len(self.seeds)
+        work = _Work(uuid4().hex, self.read, self.measures, self.service)
+        runs = (_Job(n, seed, one.settings) for n, one in enumerate(self.variants) for seed in self.seeds)
+        known = (lambda job: log.get((job.variant, job.seed))) if log else None
+        jobs = min(jobs or processors(), total)
+        results = InOrder(work, runs, self._died, jobs, known, loads=self._loads, code=self._code, pool=pool)
+        for done, one in enumerate(log.keep(results) if log else results, 1):
+            self.variants[one.variant].add(one)
+            if progress is not None:
+                progress(done, total)
+        return grid
+
+    def _died(self, job: _Job) -> Run:
+        raise RuntimeError(f"{DIED}: {self.variants[job.variant].again(job.seed)}")
+
+
+def _named(measures: Sequence[MeasureOf]) -> dict[str, MeasureOf]:
+    named: dict[str, MeasureOf] = {}
+    for one in dict.fromkeys(measures):
+        if isinstance(one, str) and one not in METRICS:
+            close = did_you_mean(one, METRICS)
+            instead = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
+            raise SwarmsimError(f"--measure: there is no measure `{one}`; {instead}")
+        name = one if isinstance(one, str) else getattr(one, "func", one).__name__
+        if name in named or (callable(one) and name in (*METRICS, *Grid.COLUMNS, "pass")):
+            raise SwarmsimError(f"--measure: the name `{name}` is already in use; rename your function")
+        named[name] = one
+    return named
+
+
+def _check(read: LoadWith, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
+    paths = [axis.path for axis in axes]
+    for path in paths:
+        if path == "seed":
+            raise SwarmsimError("--set seed: every variant runs on the same seeds; write --seeds 1..200")
+        if paths.count(path) > 1:
+            raise SwarmsimError(f"--set {path} is given twice; write its values in one list, such as 3,5,7")
+    variants = prod(axis.size for axis in axes)
+    if not variants or not seeds:
+        raise SwarmsimError("a sweep needs at least one seed, and one value on each axis")
+    if variants > MAX_VARIANTS or variants * len(seeds) > MAX_RUNS:
+        scenario, started = read([axis.first() for axis in axes]), time.process_time()
+        run(scenario, seeds[0], gossip=False)
+        hours = (time.process_time() - started) * variants * len(seeds) / 3600
+        size = f"{variants:,} variants × {len(seeds):,} seeds are {variants * len(seeds):,} runs"
+        cost = f"{hours:,.0f} hours" if hours >= 2 else f"{max(1, round(hours * 60))} min"
+        limit = f"a sweep has at most {MAX_VARIANTS:,} variants and {MAX_RUNS:,} runs"
+        raise SwarmsimError(f"{size}, about {cost} of processor time; {limit}. Use fewer values or seeds")
+
+
+def _checked(read: LoadWith, settings: Sequence[Setting]) -> Scenario:
+    try:
+        return read(settings)
+    except ScenarioError as error:
+        for one in settings:
+            if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", one.text):
+                raise SwarmsimError(f"{error}\nto sweep over {one.text}, add a step: FIRST..LAST:STEP") from None
+        raise
+
+
+def _services(scenario: Scenario, service: str | None, present: Iterable[str]) -> list[str]:
+    """Those of `present` that are measured. Raises if the scenario does not have `service`."""
+    if service is None:
+        return list(present)
+    known = scenario.known
+    name = service if service in known.services else known.aliases.get(service)
+    if not name:
+        raise SwarmsimError(f"--service: there is no service `{service}`; the services are {listed(known.services)}")
+    return [name] if name in present else []
+
+
+# ---- in a worker -----------------------------------------------------------------------------------------
+
+_loaded: dict[tuple[str, int], Scenario] = {}  # the variant that this process ran last
+
+
+class _Job(NamedTuple):
+    variant: int
+    seed: int
+    settings: tuple[Setting, ...]
+
+
+@dataclass(frozen=True)
+class _Work:
+    """Runs one variant on one seed."""
+
+    sweep: str
+    read: LoadWith
+    measures: dict[str, MeasureOf]
+    service: str | None
+
+    def __call__(self, job: _Job) -> Run:
+        variant, seed, settings = job
+        if (self.sweep, variant) not in _loaded:
+            _loaded.clear()
+            _loaded[self.sweep, variant] = self.read(settings)
+        scenario = _loaded[self.sweep, variant]
+        try:
+            result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
+            services = _services(scenario, self.service, result.history.services.by_name)
+            readings = [_reading(name, how, result, services) for name, how in self.measures.items()]
+        except SwarmsimError as error:
+            raise SwarmsimError(f"{error}\nagain: {_again(scenario, settings)(seed)}") from None
+        values, open_ended = [one.value for one in readings], [one.open_ended for one in readings]
+        return Run(variant, seed, result.state, has_recovered(result.history, services), values, open_ended)
+
+
+def _reading(name: str, how: MeasureOf, result: Result, services: Sequence[str]) -> Reading:
+    if isinstance(how, str):
+        return METRICS[how].read(result.history, services)
+    try:
+        value: object = how(result)
+    except Exception as error:
+        raise SwarmsimError(f"the measure `{name}` raised {type(error).__name__}: {error}") from None
+    if not isinstance(value, SupportsFloat) or isnan(value):
+        raise SwarmsimError(f"the measure `{name}` returned {value!r}; return a number, or math.inf for never")
+    return Reading(float(value), value == inf)
+
+
+__all__ = ["MAX_RUNS", "MAX_VARIANTS", "Plan", "run_grid"]

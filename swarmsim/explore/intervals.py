@@ -1,0 +1,72 @@
+"""Estimates with 95% confidence intervals that assume nothing about the distribution (docs/sweeps.md#statistics).
+
+Recovery times have steps and long tails, and a run that never recovers counts as infinite. Order statistics handle all
+of that, and they need no random resampling.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+from itertools import accumulate
+from math import ceil, exp, inf, lgamma, log, sqrt
+from typing import NamedTuple
+
+TAIL, Z = 0.025, 1.959964
+
+
+class Estimate(NamedTuple):
+    """`low` or `high` is None where there are too few runs to bound the value."""
+
+    value: float
+    low: float | None
+    high: float | None
+
+    @property
+    def excludes_zero(self) -> bool:
+        return (self.low is not None and self.low > 0) or (self.high is not None and self.high < 0)
+
+
+def quantile_of(values: Iterable[float], p: float) -> Estimate:
+    """The nearest-rank quantile; the median of an even number of finite values is the mean of the middle two."""
+    ordered = sorted(values)
+    n = len(ordered)
+    value = ordered[ceil(round(p * n, 9)) - 1]
+    if p == 0.5 and n % 2 == 0 and value > -inf:
+        value = (value + ordered[n // 2]) / 2
+    low, high = _ranks(n, p)
+    return Estimate(value, ordered[low] if low >= 0 else None, ordered[high] if high < n else None)
+
+
+@lru_cache(maxsize=8)
+def _ranks(n: int, p: float) -> tuple[int, int]:
+    """The number of values below the true quantile is binomial. These positions cut off at most `TAIL` on each side."""
+    ways = (lgamma(n + 1) - lgamma(k + 1) - lgamma(n - k + 1) for k in range(n + 1))
+    at_most = list(accumulate(exp(way + k * log(p) + (n - k) * log(1 - p)) for k, way in enumerate(ways)))
+    return bisect_right(at_most, TAIL) - 1, bisect_left(at_most, 1 - TAIL)
+
+
+def differences(values: Sequence[float], base: Sequence[float]) -> list[float]:
+    """Seed by seed. Two runs that both never recover do not differ."""
+    return [0.0 if value == other else value - other for value, other in zip(values, base, strict=True)]
+
+
+def rate_of(flags: Sequence[float]) -> Estimate:
+    """The fraction of ones, with Wilson's interval."""
+    n = len(flags)
+    rate = sum(flags) / n
+    middle, half = rate + Z**2 / (2 * n), Z * sqrt(rate * (1 - rate) / n + Z**2 / (4 * n**2))
+    return Estimate(rate, max(0.0, (middle - half) / (1 + Z**2 / n)), min(1.0, (middle + half) / (1 + Z**2 / n)))
+
+
+def rate_difference(flags: Sequence[float], base: Sequence[float]) -> Estimate:
+    """Of paired flags, with the interval of Bonett and Price (2012)."""
+    changes = differences(flags, base)
+    n = len(changes)
+    gained, lost = ((changes.count(sign) + 1) / (n + 2) for sign in (1, -1))
+    half = Z * sqrt((gained + lost - (gained - lost) ** 2) / (n + 2))
+    return Estimate(sum(changes) / n, max(-1.0, gained - lost - half), min(1.0, gained - lost + half))
+
+
+__all__ = ["Estimate", "differences", "quantile_of", "rate_difference", "rate_of"]
