@@ -69,7 +69,7 @@ class Cluster:
         gossip: bool = True,
         **settings: Any,
     ) -> None:
-        if isinstance(managers, Scenario | os.PathLike) or (isinstance(managers, str) and not managers.isdigit()):
+        if _looks_like_a_scenario(managers):
             raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
         self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
         words = _scenario_words({"managers": managers, "workers": workers, **settings}, seed)
@@ -79,8 +79,10 @@ class Cluster:
             start = Scenario(cluster=cluster, **words)
         else:
             start = scenario if isinstance(scenario, Scenario) else load(scenario)
-            start = start.but(**words) if words else start
-        self.simulation = Simulation(start, gossip=gossip, overrides=self._overrides)
+            if words.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
+                question, start = start.question, start.but(**words)
+                start.question = question
+        self.simulation = Simulation(start, seed, gossip=gossip, overrides=self._overrides)
 
     def __getattr__(self, name: str) -> Any:
         if name in VERBS:
@@ -374,6 +376,10 @@ class Cluster:
             raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
         comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
         replace_file(file, [as_file(moved(scenario.words, scenario.file, file, same_digest=True), comments)])
+
+
+def _looks_like_a_scenario(value: object) -> bool:
+    return isinstance(value, Scenario | os.PathLike) or (isinstance(value, str) and not value.isdigit())
 
 
 def _is_internal(key: str, value: Any) -> bool:

@@ -169,7 +169,7 @@ class Simulation:
         """Let time pass until a SimPy event has happened, such as `Fate.ended` or a process."""
         step = self.env.step
         with self._stepping():
-            while event.callbacks is not None and not self.stopped:
+            while not (event.processed or self.stopped):
                 step()
 
     @contextmanager

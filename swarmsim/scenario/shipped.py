@@ -1,4 +1,4 @@
-"""The scenarios, notebooks and pages that come with the program: `swarmsim run worker-crash`, `swarmsim docs scenarios`.
+"""The scenarios, notebooks and pages that come with swarmsim: `swarmsim run worker-crash`, `swarmsim docs scenarios`.
 
 In a clone they stand beside the program, else they are installed with it (pyproject.toml, force-include).
 """
