@@ -9,6 +9,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -64,6 +65,20 @@ class StackOptions:
     ] = ()
     prune: Annotated[
         bool, typer.Option("--prune", help="On redeploy, remove services that are no longer in the file.")
+    ] = False
+    with_stack: Annotated[
+        tuple[str, ...],
+        typer.Option(metavar="[NAME=]FILE", help="Deploy another stack on the same cluster, such as proxy.yml."),
+    ] = ()
+    depends_on_as_needs: Annotated[
+        bool, typer.Option("--depends-on-as-needs", help="Let a service exit while one that it depends on is down.")
+    ] = False
+    private_image: Annotated[
+        tuple[str, ...],
+        typer.Option(metavar="PREFIX", help="Images that need credentials, such as registry.example.com."),
+    ] = ()
+    with_registry_auth: Annotated[
+        bool, typer.Option("--with-registry-auth", help="Send registry credentials to the nodes when deploying.")
     ] = False
     set: Annotated[
         tuple[str, ...],
@@ -123,8 +138,22 @@ class StackOptions:
             over=self.over,
             stack=self.stack,
             settings=self.settings(),
+            private_images=self.private_image,
+            with_registry_auth=self.with_registry_auth,
             timeline=[*timeline, *self._deploys(file)],
+            **({"stacks": [self._other_stack(text, file) for text in self.with_stack]} if self.with_stack else {}),
+            **({"depends_on": "needs"} if self.depends_on_as_needs else {}),
         )
+
+    def _other_stack(self, text: str, first: str) -> dict[str, Any]:
+        """`proxy.yml` or `edge=proxy.yml`, as an item of `stacks:`."""
+        from ..scenario.loader import beside
+
+        name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
+        if not file or (equals and not name):
+            raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; write for instance edge=proxy.yml")
+        flags = {"name": name, "stand_in": self.stand_in, "with_registry_auth": self.with_registry_auth}
+        return {"file": beside(file, first), **{key: value for key, value in flags.items() if value}}
 
     def _cluster(self) -> Mapping[str, Any] | None:
         from ..scenario.real_nodes import read_nodes
@@ -177,9 +206,9 @@ class StackOptions:
             file, at, moment = text.rpartition("@")
             if not file or not at or not moment.strip():
                 raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; write for instance shop.v2.yml@30s")
-            prune = {"prune": True} if self.prune else {}
+            flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(self, flag)}
             files = [beside(one, first) for one in (file, *self.over)]
-            found.append({"at": moment.strip(), "name": f"deploy-{n}", "deploy": files, **prune})
+            found.append({"at": moment.strip(), "name": f"deploy-{n}", "deploy": files, **flags})
         return found
 
     # -- as options --
@@ -229,7 +258,7 @@ def _value(key: str, text: str) -> Any:
         close = did_you_mean(key, NodeWords.model_fields)
         instead = f"did you mean `{close}`?" if close else f"a node has {listed(known)}"
         raise SwarmsimError(f"--node: unknown property `{key}`; {instead}")
-    if key in ("generic_resources", "plugins"):
+    if key in ("generic_resources", "plugins", "images"):
         return [part.strip() for part in text.split(",")]
     if key == "cpus":
         try:

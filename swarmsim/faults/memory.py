@@ -19,6 +19,7 @@ class MemoryShortage(Fault):
     """A process outside the swarm takes the memory of nodes, and the kernel kills the containers that do not fit."""
 
     verb: ClassVar[str] = "memory"
+    independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"memory": "nodes"}
     generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
 

@@ -14,6 +14,7 @@ class Oom(Fault):
     """The containers of tasks leak memory until the kernel kills them."""
 
     verb: ClassVar[str] = "oom"
+    independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"oom": "tasks"}
     generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
 

@@ -17,6 +17,7 @@ class Unhealthy(Fault):
     """The containers of tasks hang: they fail their requests and their health probes."""
 
     verb: ClassVar[str] = "unhealthy"
+    independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
     stops: ClassVar[bool] = True
     generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario

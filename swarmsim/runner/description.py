@@ -71,7 +71,10 @@ def describe(scenario: Scenario) -> ClusterDescription:
         ways=scenario.ways,
         only=words.only or "",
         images=words.images,
-        digests=words.digests or bool(words.images) or any(one.verb in USE_DIGESTS for one in scenario.timeline),
+        private_images=words.private_images,
+        digests=words.digests
+        or bool(words.images or words.private_images)
+        or any(one.verb in USE_DIGESTS for one in scenario.timeline),
         bare=not words.swarm.ready,
     )
 
@@ -87,6 +90,7 @@ def _host(h: HostWords) -> HostSpec:
         platform=h.platform,
         generic=h.generic_resources,
         engine_labels=h.engine_labels,
+        images=h.images,
         plugins=tuple(plugin for plugin in h.plugins if plugin[0] != CSI),
         csi=tuple(NodeCsiInfo(name, topology=dict(h.labels) or None) for kind, name in h.plugins if kind == CSI),
     )

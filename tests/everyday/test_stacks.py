@@ -8,7 +8,10 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim import cli
 from swarmsim.errors import ScenarioError
+from swarmsim.report.why import full_name
+from swarmsim.scenario.writer import moved
 from swarmsim.trace.events import StepSent
 
 from .world import SHIPPED, serving
@@ -50,6 +53,18 @@ def test_steps_find_the_stack_that_they_are_about() -> None:
     assert [c.spec.spec.container.image for c in result.cluster.containers()] == ["traefik:v3.1"]
 
 
+def test_a_saved_scenario_still_finds_its_stacks() -> None:
+    words = moved({"stacks": ["proxy.yml", {"file": ["blog.yml"]}]}, "a/from.yaml", "b/to.yaml")
+
+    assert words["stacks"] == ["../a/proxy.yml", {"file": ["../a/blog.yml"]}]
+
+
+def test_why_takes_the_short_name_of_a_service_in_another_stack() -> None:
+    history = swarmsim.run(scenario(stack=BLOG, stacks=[PROXY])).history
+
+    assert full_name(history, "blog", "traefik.1") == "proxy_traefik.1"
+
+
 def test_a_service_can_need_one_of_another_stack() -> None:
     def with_need(name: str) -> swarmsim.Scenario:
         services = {"web": {"x-sim": {"needs": {name: "fail"}}}}
@@ -58,6 +73,35 @@ def test_a_service_can_need_one_of_another_stack() -> None:
     assert serving(swarmsim.run(with_need("proxy_traefik")), "blog_web", 11) == 0
     with pytest.raises(ScenarioError, match="did you mean `proxy_traefik`"):
         with_need("traefik")
+
+
+def test_run_takes_another_stack_and_a_client_behind_its_proxy(capsys: pytest.CaptureFixture[str]) -> None:
+    options = ["--with-stack", f"edge={PROXY}", "--request", "traefik:web@10/s", "--failure", "update", "--out", ""]
+
+    assert cli.main(["run", BLOG, *options]) == 0
+    printed = capsys.readouterr().out
+    assert "edge_traefik bypasses the virtual IP" in printed
+    assert "--with-stack edge=" in printed.partition("again:")[2]
+
+
+@pytest.mark.parametrize(
+    ("options", "code"),
+    [
+        ([], 0),
+        (["--depends-on-as-needs"], 1),
+        (["--private-image", "registry.example.com"], 1),
+        (["--private-image", "registry.example.com", "--with-registry-auth"], 0),
+        (["--private-image", "registry.example.com", "--node", "m1:images=registry.example.com/app:1"], 0),
+    ],
+)
+def test_stack_options_for_dependencies_and_credentials(options: list[str], code: int, tmp_path: Path) -> None:
+    file = tmp_path / "stack.yml"
+    file.write_text(
+        "services:\n  db: {image: db, x-sim: {listen: 20s}}\n"
+        "  app: {image: 'registry.example.com/app:1', depends_on: [db], restart: 'on-failure:1'}\n"
+    )
+
+    assert cli.main(["run", str(file), "--managers", "1", "--workers", "0", "--out", "", *options]) == code
 
 
 @pytest.mark.parametrize(
