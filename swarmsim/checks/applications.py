@@ -14,6 +14,7 @@ from ..trace.events import (
     ContainerRecovered,
     ContainerStarted,
     OutOfMemory,
+    PullDenied,
     RestartRefused,
     RestartScheduled,
     ServiceChanged,
@@ -74,9 +75,10 @@ class Applications:
     def __init__(self) -> None:
         self._failing = FailingContainers()
         self._bound = Bound()
-        self._troubles: dict[str, Recorded] = {}  # by task: what it was last failing for, or its death by the kernel
+        self._troubles: dict[str, Recorded] = {}  # by task: the event that says what went wrong
         self._given_up: dict[str, Recorded] = {}  # by the name of a slot
         self._replacing: dict[str, Recorded] = {}  # by a new task that has not started: its predecessor's trouble
+        self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
         self._troubled = False
         self._steady: set[str] = set()  # services that were created to keep running
         self._releases: dict[str, Release] = {}
@@ -84,6 +86,7 @@ class Applications:
         self.handlers: Handlers = {
             ContainerFailing: self._trouble,
             OutOfMemory: self._trouble,
+            PullDenied: self._pull_denied,
             ContainerRecovered: self._recovered,
             RestartRefused: self._refused,
             RestartScheduled: self._replaced,
@@ -108,6 +111,10 @@ class Applications:
         self._troubled = True
         self._troubles[recorded.event.task] = recorded
 
+    def _pull_denied(self, recorded: Recorded) -> None:
+        self._troubled = True
+        self._denied[recorded.event.node, recorded.event.image] = recorded
+
     def _recovered(self, recorded: Recorded) -> None:
         self._troubles.pop(recorded.event.task, None)
 
@@ -116,8 +123,9 @@ class Applications:
             self._given_up[recorded.event.name] = recorded
 
     def _replaced(self, recorded: Recorded) -> None:
-        if recorded.event.task in self._troubles:
-            self._replacing[recorded.event.replacement] = self._troubles[recorded.event.task]
+        trouble = self._troubles.get(recorded.event.task)
+        if trouble is not None and type(trouble.event) is not PullDenied:  # convergence reports rejected tasks
+            self._replacing[recorded.event.replacement] = trouble
 
     def _service(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
@@ -137,6 +145,8 @@ class Applications:
         e: TaskChanged = recorded.event
         if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
             self._replacing.pop(e.task, None)
+        if e.now is TaskState.REJECTED and (e.node, e.image) in self._denied:
+            self._troubles[e.task] = self._denied[e.node, e.image]
         if e.action == "CREATE":
             self._given_up.pop(e.name, None)
             if e.service in self._releases:
@@ -190,11 +200,13 @@ class Applications:
         template = "{name} {why}, and is not started again: {reason}"
         about = {"name": e.name, "why": _what_happened(trouble), "reason": e.reason}
         return violation(
-            "not-restarted", template, service=trouble.service, at=recorded.at, cause=recorded.seq, **about
+            "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **about
         )
 
 
-def _what_happened(trouble: ContainerFailing | OutOfMemory) -> str:
+def _what_happened(trouble: ContainerFailing | OutOfMemory | PullDenied) -> str:
+    if isinstance(trouble, PullDenied):
+        return f"could not pull its image ({trouble.why})"
     if isinstance(trouble, OutOfMemory):
         return "ran out of memory"
     return f"failed while {trouble.needs} was not serving" if trouble.needs else "hung"

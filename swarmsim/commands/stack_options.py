@@ -152,6 +152,8 @@ class StackOptions:
         name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
         if not file or (equals and not name):
             raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; write for instance edge=proxy.yml")
+        if not Path(file).exists():
+            raise SwarmsimError(f"--with-stack: {file}: no such file")
         flags = {"name": name, "stand_in": self.stand_in, "with_registry_auth": self.with_registry_auth}
         return {"file": beside(file, first), **{key: value for key, value in flags.items() if value}}
 

@@ -25,6 +25,7 @@ class TaskLists:
         self.traffic = traffic
         self.leader = leader
         self.refresh = event.refresh
+        self.since = next(recorded.at for recorded in trace.of(ProxyListsTasks) if recorded.event == event)
         self._changes: list[tuple[Micros, str, bool]] = []  # a task enters or leaves the managers' answer
         listed: set[str] = set()
         for recorded in trace.of(TaskChanged):
@@ -35,11 +36,15 @@ class TaskLists:
                 self._changes.append((recorded.at, e.task, runs))
 
     def table(self, task: str) -> list[TableStep]:
-        """How the list of the proxy's container changed. Only the first refresh after a change can differ."""
+        """How the list of the proxy's container changed. Only the first refresh after a change can differ.
+
+        The list is taken to be current when the client starts, so that the first deployment loses no requests.
+        """
         container = self.traffic.containers[task]
         moments = {container.started, *self.leader.times, *self.traffic.link_changes(), *(c[0] for c in self._changes)}
         rounds = {max(-(-(at - container.started) // self.refresh), 0) for at in moments}
-        refreshes = [container.started + n * self.refresh for n in sorted(rounds)]
+        periodic = (container.started + n * self.refresh for n in rounds)
+        refreshes = sorted({max(self.since, container.started), *periodic})
         answered = [at for at in refreshes if at < container.ended and self._is_answered(container.node, at)]
         done = [bisect_right(self._changes, at, key=lambda change: change[0]) for at in answered]
         return [

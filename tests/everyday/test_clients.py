@@ -51,6 +51,10 @@ def test_the_virtual_ip_or_a_short_period_loses_nothing(proxy: dict[str, Any], l
     assert lost(behind(proxy, labels, UPDATE).history.clients[0]) == 0
 
 
+def test_the_list_is_current_when_the_client_starts() -> None:
+    assert lost(behind({"x-sim": {"proxy_refresh": "1m"}}, []).history.clients[0]) == 0
+
+
 def test_any_proxy_can_keep_a_list() -> None:
     assert lost(behind({"image": "caddy:2", "x-sim": {"proxy_refresh": "1m"}}, [], UPDATE).history.clients[0]) > 300
 
