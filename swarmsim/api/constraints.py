@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
 from typing import NamedTuple
 
+from .ids import docker_id
 from .objects import Node
 from .states import NodeRole
 
@@ -133,6 +134,8 @@ def _meaning(c: Constraint) -> Callable[[Subject], bool]:
     key = c.key.lower()
     if key == "node.ip":
         return _ip_meaning(c)
+    if key == "node.id":
+        return lambda s: c.matches(s.id, docker_id(s.id))
     if key in _PROPERTIES:
         read = _PROPERTIES[key]
         return lambda s: c.matches(read(s))

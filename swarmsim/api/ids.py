@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterable
+from functools import lru_cache
 from operator import attrgetter
 from random import Random
 from typing import TypeVar
@@ -14,7 +16,16 @@ _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
 
 def new_id(rng: Random) -> str:
     """A fresh object id; 128 bits of the stream, as in the original."""
-    n = rng.getrandbits(128)
+    return _base36(rng.getrandbits(128))
+
+
+@lru_cache(maxsize=16384)
+def docker_id(node_id: str) -> str:
+    """The ID under which the Engine API shows a node. Inside the simulation, a node's ID is a readable name."""
+    return _base36(int.from_bytes(hashlib.sha256(node_id.encode()).digest()[:16], "big"))
+
+
+def _base36(n: int) -> str:
     out = []
     for _ in range(25):
         n, digit = divmod(n, 36)

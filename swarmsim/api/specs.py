@@ -2,7 +2,8 @@
 
 All are immutable and compare by value: "is this task dirty?" is a deep comparison of two task specs.
 Durations are whole microseconds, CPUs are nano-CPUs, memory is bytes. None means "not given", which in
-SwarmKit is often not the same as the default.
+SwarmKit is often not the same as the default. `unsimulated` holds the parts of an Engine API request that have no
+field here (see `docker_json.unsimulated`).
 """
 
 from __future__ import annotations
@@ -346,6 +347,7 @@ class TaskSpec:
     networks: tuple[NetworkAttachmentConfig, ...] = ()
     force_update: int = 0
     runtime: NetworkAttachmentSpec | GenericRuntimeSpec | None = None
+    unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -381,6 +383,7 @@ class ServiceSpec:
     update: UpdateConfig | None = None
     rollback: UpdateConfig | None = None
     endpoint: EndpointSpec | None = None
+    unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -389,6 +392,7 @@ class NodeSpec:
     desired_role: NodeRole = NodeRole.WORKER
     membership: Membership = Membership.ACCEPTED
     availability: Availability = Availability.ACTIVE
+    unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -410,6 +414,7 @@ class NetworkSpec:
     ipam: tuple[IpamConfig, ...] = ()
     enable_ipv6: bool = False
     ipam_driver: str = ""  # "": the default one, as `default`
+    unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -478,6 +483,7 @@ class VolumeSpec:
     accessibility: TopologyRequirement | None = None
     capacity_range: CapacityRange | None = None
     availability: Availability = Availability.ACTIVE
+    unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -553,3 +559,4 @@ class ClusterSpec:
     autolock: bool = False
     log_driver: Driver | None = None  # of tasks that name none (api/types.proto `TaskDefaults`)
     raft: RaftSpec = RaftSpec()
+    unsimulated: str = field(default="", repr=False)

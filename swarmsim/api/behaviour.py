@@ -1,0 +1,166 @@
+"""`x-sim`: how the simulated containers of a service behave (docs/scenarios.md#services-and-stacks).
+
+Docker ignores the key, as it ignores every `x-…`, so a stack file that carries it still deploys. Values are those of
+the scenario language (`api.values`), not Docker's: TIMES with their units, to the microsecond.
+
+The Engine API has no `x-sim` field, so the same settings can be given as labels, or for all services of an image.
+"""
+
+from __future__ import annotations
+
+import difflib
+from collections.abc import Callable, Mapping
+from fnmatch import fnmatchcase
+from typing import Any
+
+from ..errors import said
+from .values import Micros, parse_duration, parse_size, parse_times
+
+KeyPath = tuple[Any, ...]
+
+#: Told of what is wrong: the path of the key, and the words.
+Tell = Callable[[KeyPath, str], None]
+
+#: How long a job runs if nothing says so.
+JOB_RUN: Micros = 10_000_000
+
+_MAX_EXIT = 255
+_MAX_LABEL = 4096
+
+
+def settings(words: Any, path: KeyPath, tell: Tell) -> dict[str, Any]:
+    """The settings that `words` give, for `ContainerBehaviour`; what is wrong is told and left out."""
+    if words is None:
+        return {}
+    if not isinstance(words, Mapping):
+        tell(path, f"`x-sim` must be a mapping, not {said(words)}; write x-sim: {{start: 200ms}}")
+        return {}
+    found: dict[str, Any] = {}
+    for key, value in words.items():
+        reader = _READERS.get(key) if isinstance(key, str) else None
+        if reader is None:
+            tell((*path, key), _unknown(key))
+            continue
+        try:
+            found[key] = reader(value)
+        except ValueError as error:
+            tell((*path, key), f"`x-sim`: `{key}`: {error}")
+    return found
+
+
+def of_labels(labels: Mapping[str, str]) -> dict[str, Any]:
+    """The settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`."""
+    found: dict[str, Any] = {}
+    for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
+        value, key = _label_value(label, labels[label]), label.partition(".")[2]
+        found |= settings({key: value} if key else value, (), _refuse)
+    return found
+
+
+def of_image(image: str, images: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+    """The settings of every pattern in `images` that matches, with or without the tag. Raises `ValueError`."""
+    tagged = image.partition("@")[0]
+    folder, slash, last = tagged.rpartition("/")
+    names = (image, tagged, folder + slash + last.partition(":")[0])
+    found: dict[str, Any] = {}
+    for pattern, words in images.items():
+        if any(fnmatchcase(name, pattern) for name in names):
+            found |= settings(words, (), _refuse)
+    return found
+
+
+def _label_value(label: str, text: str) -> Any:
+    from ruamel.yaml import YAML
+
+    if len(text) > _MAX_LABEL:
+        raise ValueError(f"the label `{label}` is longer than {_MAX_LABEL} characters")
+    try:
+        return YAML(typ="safe", pure=True).load(text)
+    except Exception:  # the parser also raises built-in errors, for example for an impossible date
+        raise ValueError(f"the label `{label}` is not valid YAML: {said(text)}") from None
+
+
+def _refuse(path: KeyPath, text: str) -> None:
+    raise ValueError(text)
+
+
+def _exit(value: Any) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= _MAX_EXIT:
+        raise ValueError(f"{said(value)} is no exit code; write a whole number from 0 to {_MAX_EXIT}")
+    return value
+
+
+def _on_stop(value: Any) -> str:
+    if value not in ("shutdown", "complete"):
+        raise ValueError(f"{said(value)} is not possible; write shutdown or complete")
+    return str(value)
+
+
+def _fail(value: Any) -> str:
+    if value not in ("pull", "start", "none"):
+        raise ValueError(f"{said(value)} is not possible; write pull, start or none")
+    return str(value)
+
+
+def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
+    """`{w1: /srv/data, w2: [/a, ./b]}`: paths as the stack file has them."""
+    if not isinstance(value, Mapping):
+        raise ValueError(f"{said(value)} is not possible; write paths by node: {{w1: /srv/data}}")
+    return tuple((str(node), _paths(paths)) for node, paths in value.items())
+
+
+def _paths(value: Any) -> tuple[str, ...]:
+    paths = value if isinstance(value, list | tuple) else [value]
+    for path in paths:
+        if not isinstance(path, str) or not path:
+            raise ValueError(f"{said(path)} is no path; write one such as /srv/data")
+    return tuple(paths)
+
+
+def _needs(value: Any) -> tuple[tuple[str, str], ...]:
+    """`db`, `[db, cache]` or `{db: exit, cache: fail}`: each service with the reaction to its absence."""
+    names = value if isinstance(value, list | tuple | Mapping) else [value]
+    for name in names:
+        if not isinstance(name, str) or not name:
+            raise ValueError(f"{said(name)} is not a service; write needs: [db], or needs: {{db: exit, cache: fail}}")
+    found = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
+    for name, reaction in found.items():
+        if reaction not in ("exit", "unhealthy", "fail"):
+            raise ValueError(f"{said(reaction)} is not possible for {name}; write exit, unhealthy or fail")
+    return tuple(found.items())
+
+
+def _refresh(value: Any) -> int:
+    period = 0 if value == "none" else parse_duration(value)
+    if not period and value != "none":
+        raise ValueError(f"{said(value)} is not possible; write a period such as 15s, or none for the virtual IP")
+    return period
+
+
+_READERS: dict[Any, Callable[[Any], Any]] = {
+    "pull": parse_times,
+    "start": parse_times,
+    "stop": parse_times,
+    "health": parse_times,
+    "listen": parse_times,
+    "run": parse_times,
+    "exit": _exit,
+    "on_stop": _on_stop,
+    "stop_exit": _exit,
+    "fail": _fail,
+    "paths": _paths_by_node,
+    "missing": _paths_by_node,
+    "shared": _paths,
+    "needs": _needs,
+    "needs_timeout": parse_times,
+    "memory": parse_size,
+    "proxy_refresh": _refresh,
+}
+
+
+def _unknown(key: Any) -> str:
+    close = difflib.get_close_matches(str(key), list(_READERS), n=1)
+    instead = f"did you mean `{close[0]}`?" if close else f"its keys are {', '.join(_READERS)}"
+    if isinstance(key, str) and key.split(":")[0] in _READERS and ":" in key:
+        instead = "a space is missing after the colon"
+    return f"unknown key `{key}` in `x-sim`; {instead}"

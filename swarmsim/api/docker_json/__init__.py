@@ -1,0 +1,80 @@
+"""The mapping between the JSON of the Docker Engine API and our specs and objects, for `serve` and `import`.
+
+`X_spec_from_json` reads a request body as the engine does, with its defaults, and raises `InvalidJson` with its
+messages. `X_spec_to_json` and `X_to_json` write what the engine answers. Every spec that was read can be written back
+completely. The functions are pure; the caller supplies the `Clock` for timestamps and the `Directory` for IDs.
+
+    shapes.py       JSON as Go reads and writes it      unsimulated.py  fields that our specs do not have
+    formats.py      times, IDs, keys, certificates      directory.py    names and IDs in references
+    swarm.py, nodes.py, services.py, templates.py, containers.py, tasks.py, networks.py, files.py, volumes.py
+
+Departures: certificates are placeholders, so a signing key is never checked against its certificate. A Raft or
+dispatcher setting that an update leaves out reads back as its default, where the engine reports zero.
+"""
+
+from ..ids import docker_id
+from .directory import Directory
+from .files import (
+    config_spec_from_json,
+    config_spec_to_json,
+    config_to_json,
+    secret_spec_from_json,
+    secret_spec_to_json,
+    secret_to_json,
+)
+from .formats import Clock, container_id, format_time, hex_id, unlock_key_from_json, unlock_key_to_json
+from .networks import network_spec_from_json, network_spec_to_json, network_to_json
+from .nodes import ManagerStatus, node_spec_from_json, node_spec_to_json, node_to_json
+from .services import service_spec_from_json, service_spec_to_json, service_to_json
+from .shapes import InvalidJson, parse_body
+from .swarm import (
+    InitRequest,
+    JoinRequest,
+    init_request_from_json,
+    join_request_from_json,
+    swarm_spec_from_json,
+    swarm_spec_to_json,
+    swarm_to_json,
+)
+from .tasks import task_to_json
+from .volumes import volume_spec_from_json, volume_spec_to_json, volume_to_json
+
+__all__ = [
+    "Clock",
+    "Directory",
+    "InitRequest",
+    "InvalidJson",
+    "JoinRequest",
+    "ManagerStatus",
+    "config_spec_from_json",
+    "config_spec_to_json",
+    "config_to_json",
+    "container_id",
+    "docker_id",
+    "format_time",
+    "hex_id",
+    "init_request_from_json",
+    "join_request_from_json",
+    "network_spec_from_json",
+    "network_spec_to_json",
+    "network_to_json",
+    "node_spec_from_json",
+    "node_spec_to_json",
+    "node_to_json",
+    "parse_body",
+    "secret_spec_from_json",
+    "secret_spec_to_json",
+    "secret_to_json",
+    "service_spec_from_json",
+    "service_spec_to_json",
+    "service_to_json",
+    "swarm_spec_from_json",
+    "swarm_spec_to_json",
+    "swarm_to_json",
+    "task_to_json",
+    "unlock_key_from_json",
+    "unlock_key_to_json",
+    "volume_spec_from_json",
+    "volume_spec_to_json",
+    "volume_to_json",
+]

@@ -1,0 +1,230 @@
+"""Container specs (moby daemon/cluster/convert/container.go).
+
+What `container_to_json` writes for a spec of the Compose reader is what `docker stack deploy` leaves in a real swarm.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from ..specs import ContainerSpec, Driver, FileReference, HealthConfig, Mount
+from .formats import given, micros, nanos
+from .shapes import STRINGS, UINT32, Always, InvalidJson, Json, Pointer
+
+DRIVER = {"Name": str, "Options": STRINGS}
+_FILE = {"Name": Always(str), "UID": Always(str), "GID": Always(str), "Mode": Always(UINT32)}
+_MOUNT = {
+    "Type": Always(str, "bind"),
+    "Source": str,
+    "Target": str,
+    "ReadOnly": bool,
+    "Consistency": str,
+    "BindOptions": {
+        "Propagation": str,
+        **dict.fromkeys(("NonRecursive", "CreateMountpoint", "ReadOnlyNonRecursive", "ReadOnlyForceRecursive"), bool),
+    },
+    "VolumeOptions": {"NoCopy": bool, "Labels": STRINGS, "Subpath": str, "DriverConfig": DRIVER},
+    "ImageOptions": {"Subpath": str},
+    "TmpfsOptions": {"SizeBytes": int, "Mode": UINT32, "Options": [[str]]},
+}
+CONTAINER = {
+    "Image": str,
+    "Labels": STRINGS,
+    "Command": [str],
+    "Args": [str],
+    "Hostname": str,
+    "Env": [str],
+    "Dir": str,
+    "User": str,
+    "Groups": [str],
+    "Privileges": {
+        "CredentialSpec": dict.fromkeys(("Config", "File", "Registry"), Always(str)),
+        "SELinuxContext": {"Disable": Always(bool), **dict.fromkeys(("User", "Role", "Type", "Level"), Always(str))},
+        "Seccomp": {"Mode": str, "Profile": str},
+        "AppArmor": {"Mode": str},
+        "NoNewPrivileges": Always(bool),
+    },
+    "Init": Pointer(bool),
+    "StopSignal": str,
+    "TTY": bool,
+    "OpenStdin": bool,
+    "ReadOnly": bool,
+    "Mounts": [_MOUNT],
+    "StopGracePeriod": Pointer(int),
+    "Healthcheck": {
+        "Test": [str],
+        **dict.fromkeys(("Interval", "Timeout", "StartPeriod", "StartInterval", "Retries"), int),
+    },
+    "Hosts": [str],
+    "DNSConfig": {"Nameservers": [str], "Search": [str], "Options": [str]},
+    "Secrets": [{"File": _FILE, "SecretID": str, "SecretName": Always(str)}],
+    "Configs": [{"File": _FILE, "Runtime": {}, "ConfigID": str, "ConfigName": Always(str)}],
+    "Isolation": Always(str, "default"),
+    "Sysctls": STRINGS,
+    "CapabilityAdd": [str],
+    "CapabilityDrop": [str],
+    "Ulimits": [{"Name": Always(str), "Hard": Always(int), "Soft": Always(int)}],
+    "OomScoreAdj": int,
+}
+
+#: Keys of `ContainerSpec.options` whose values are those of one JSON field.
+_OPTIONS = {
+    "tty": "TTY",
+    "stdin_open": "OpenStdin",
+    "read_only": "ReadOnly",
+    "oom_score_adj": "OomScoreAdj",
+    "extra_hosts": "Hosts",
+    "sysctls": "Sysctls",
+    "cap_add": "CapabilityAdd",
+    "cap_drop": "CapabilityDrop",
+}
+_MOUNT_TYPES = ("bind", "volume", "tmpfs", "npipe", "cluster", "image")
+_PROPAGATIONS = ("", "private", "rprivate", "shared", "rshared", "slave", "rslave")
+_HEALTH_TIMES = ("Interval", "Timeout", "StartPeriod", "StartInterval")
+
+
+def driver_from_json(data: Json | None) -> Driver | None:
+    return None if data is None else Driver(data.get("Name", ""), data.get("Options", {}))
+
+
+def driver_to_json(driver: Driver | None) -> Json | None:
+    return None if driver is None else given(Name=driver.name, Options=dict(driver.options))
+
+
+def container_from_json(data: Json) -> ContainerSpec:
+    """`data` has been read with the shape `CONTAINER`."""
+    health = data.get("Healthcheck")
+    return ContainerSpec(
+        data.get("Image", ""),
+        tuple(data.get("Command", ())),
+        tuple(data.get("Args", ())),
+        data.get("Hostname", ""),
+        tuple(data.get("Env", ())),
+        data.get("Dir", ""),
+        data.get("User", ""),
+        data.get("Labels", {}),
+        tuple(map(_mount_from_json, data.get("Mounts", ()))),
+        _references_from_json(data, "Secret"),
+        _references_from_json(data, "Config"),
+        None if health is None else _health_from_json(health),
+        micros(data.get("StopGracePeriod")),
+        data.get("StopSignal", ""),
+        data.get("Init"),
+        "" if data["Isolation"] == "default" else data["Isolation"],
+        _options_from_json(data),
+    )
+
+
+def container_to_json(spec: ContainerSpec) -> Json:
+    """Still to be read with the shape `CONTAINER`, which removes the empty fields."""
+    options, health = spec.options, spec.healthcheck
+    credentials = options.get("credential_spec", {})
+    runtime = [{"Runtime": {}, "ConfigName": credentials["config"]}] if "config" in credentials else []
+    return {
+        **{field: options.get(key) for key, field in _OPTIONS.items()},
+        "Image": spec.image,
+        "Labels": spec.labels,
+        "Command": spec.command,
+        "Args": spec.args,
+        "Hostname": spec.hostname,
+        "Env": spec.env,
+        "Dir": spec.dir,
+        "User": spec.user,
+        "Privileges": {"CredentialSpec": credentials or None},
+        "Init": spec.init,
+        "StopSignal": spec.stop_signal,
+        "Mounts": [_mount_to_json(mount) for mount in spec.mounts],
+        "StopGracePeriod": nanos(spec.stop_grace_period),
+        "Healthcheck": None if health is None else _health_to_json(health),
+        "DNSConfig": given(Nameservers=options.get("dns"), Search=options.get("dns_search")) or None,
+        "Secrets": [_reference_to_json(one, "Secret") for one in spec.secrets],
+        "Configs": [_reference_to_json(one, "Config") for one in spec.configs] + runtime,
+        "Isolation": spec.isolation,
+        "Ulimits": [{"Name": name, **limits} for name, limits in options.get("ulimits", {}).items()],
+    }
+
+
+def _options_from_json(data: Json) -> Json:
+    found = {key: data.get(field) for key, field in _OPTIONS.items()}
+    dns = data.get("DNSConfig", {})
+    found |= {"dns": dns.get("Nameservers"), "dns_search": dns.get("Search")}
+    found["ulimits"] = {one["Name"]: {"soft": one["Soft"], "hard": one["Hard"]} for one in data.get("Ulimits", ())}
+    credentials = data.get("Privileges", {}).get("CredentialSpec", {})
+    found["credential_spec"] = {key.lower(): text for key, text in credentials.items() if text}
+    return {key: tuple(value) if isinstance(value, list) else value for key, value in sorted(found.items()) if value}
+
+
+def _health_from_json(data: Json) -> HealthConfig:
+    interval, timeout, period, start_interval = (micros(data.get(key)) for key in _HEALTH_TIMES)
+    return HealthConfig(tuple(data.get("Test", ())), interval, timeout, period, start_interval, data.get("Retries", 0))
+
+
+def _health_to_json(health: HealthConfig) -> Json:
+    times = map(nanos, (health.interval, health.timeout, health.start_period, health.start_interval))
+    return {"Test": health.test, **dict(zip(_HEALTH_TIMES, times, strict=True)), "Retries": health.retries}
+
+
+def _mount_from_json(data: Json) -> Mount:
+    if data["Type"].lower() not in _MOUNT_TYPES:
+        raise InvalidJson(f"invalid MountType: {json.dumps(data['Type'])}")
+    volume, propagation = data.get("VolumeOptions", {}), data.get("BindOptions", {}).get("Propagation", "")
+    if propagation.lower() not in _PROPAGATIONS:
+        raise InvalidJson(f"invalid MountPropagation: {json.dumps(propagation)}")
+    driver = volume.get("DriverConfig", {})
+    options = given(
+        driver_opts=driver.get("Options"),
+        labels=volume.get("Labels"),
+        nocopy=volume.get("NoCopy"),
+        propagation=propagation,
+        size=data.get("TmpfsOptions", {}).get("SizeBytes"),
+        subpath=volume.get("Subpath"),
+    )
+    return Mount(
+        data["Type"].lower(),
+        data.get("Target", ""),
+        data.get("Source", ""),
+        data.get("ReadOnly", False),
+        data.get("Consistency", ""),
+        driver.get("Name", ""),
+        options,
+    )
+
+
+def _mount_to_json(mount: Mount) -> Json:
+    options: Any = mount.options
+    volume = given(
+        NoCopy=options.get("nocopy"),
+        Labels=options.get("labels"),
+        Subpath=options.get("subpath"),
+        DriverConfig=given(Name=mount.volume_driver, Options=options.get("driver_opts")),
+    )
+    return {
+        "Type": mount.type,
+        "Source": mount.source,
+        "Target": mount.target,
+        "ReadOnly": mount.read_only,
+        "Consistency": mount.consistency,
+        "BindOptions": given(Propagation=options.get("propagation")) or None,
+        "VolumeOptions": volume if volume or (mount.type == "volume" and mount.source) else None,
+        "TmpfsOptions": given(SizeBytes=options.get("size")) or None,
+    }
+
+
+def _references_from_json(data: Json, kind: str) -> tuple[FileReference, ...]:
+    """A config for the runtime (a credential spec) is not a file, so it is left out."""
+    found = []
+    for one in data.get(f"{kind}s", ()):
+        if kind == "Config" and ("File" in one) == ("Runtime" in one):
+            both = "cannot specify both File and Runtime" if "File" in one else "either File or Runtime should be set"
+            raise InvalidJson(f"invalid Config: {both}")
+        if "Runtime" not in one:
+            file = one.get("File") or {"Name": "", "UID": "", "GID": "", "Mode": 0}
+            name, id = one[f"{kind}Name"], one.get(f"{kind}ID", "")
+            found.append(FileReference(name, file["Name"], file["UID"], file["GID"], file["Mode"], id))
+    return tuple(found)
+
+
+def _reference_to_json(one: FileReference, kind: str) -> Json:
+    file = {"Name": one.target, "UID": one.uid, "GID": one.gid, "Mode": one.mode}
+    return {"File": file, f"{kind}ID": one.id, f"{kind}Name": one.name}

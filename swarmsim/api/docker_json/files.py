@@ -1,0 +1,44 @@
+"""Secrets and configs (moby daemon/cluster/convert/secret.go and config.go)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..objects import Config, Secret
+from ..specs import ConfigSpec, SecretSpec
+from .containers import DRIVER, driver_from_json, driver_to_json
+from .formats import Clock, from_base64, given, meta, to_base64
+from .shapes import STRINGS, Always, Json, read
+
+_CONFIG_SPEC = {"Name": Always(str), "Labels": Always(STRINGS), "Data": Always(str), "Templating": DRIVER}
+_SECRET_SPEC = {**_CONFIG_SPEC, "Driver": DRIVER}
+
+
+def secret_spec_from_json(data: Any) -> SecretSpec:
+    data = read(data, _SECRET_SPEC, "SecretSpec")
+    driver, templating = (driver_from_json(data.get(key)) for key in ("Driver", "Templating"))
+    return SecretSpec(data["Name"], data["Labels"], from_base64(data["Data"]), driver, templating)
+
+
+def secret_spec_to_json(spec: SecretSpec) -> Json:
+    """Never includes the data."""
+    drivers = given(Driver=driver_to_json(spec.driver), Templating=driver_to_json(spec.templating))
+    return {"Name": spec.name, "Labels": dict(spec.labels), **drivers}
+
+
+def secret_to_json(secret: Secret, clock: Clock) -> Json:
+    return {**meta(secret, clock), "Spec": secret_spec_to_json(secret.spec)}
+
+
+def config_spec_from_json(data: Any) -> ConfigSpec:
+    data = read(data, _CONFIG_SPEC, "ConfigSpec")
+    return ConfigSpec(data["Name"], data["Labels"], from_base64(data["Data"]), driver_from_json(data.get("Templating")))
+
+
+def config_spec_to_json(spec: ConfigSpec) -> Json:
+    rest = given(Data=to_base64(spec.data), Templating=driver_to_json(spec.templating))
+    return {"Name": spec.name, "Labels": dict(spec.labels), **rest}
+
+
+def config_to_json(config: Config, clock: Clock) -> Json:
+    return {**meta(config, clock), "Spec": config_spec_to_json(config.spec)}

@@ -1,0 +1,131 @@
+"""Networks (moby daemon/cluster/convert/network.go)."""
+
+from __future__ import annotations
+
+import ipaddress
+from dataclasses import replace
+from typing import Any
+
+from ..objects import Network, Subnet
+from ..specs import IpamConfig, NetworkSpec
+from .formats import Clock, format_time, given, meta
+from .shapes import STRINGS, Always, InvalidJson, Json, Pointer, read
+from .unsimulated import difference, restored
+
+#: The option in which the allocator reports the VXLAN IDs of a network.
+VXLAN_IDS = "com.docker.network.driver.overlay.vxlanid_list"
+
+NETWORK_SPEC = {
+    "Name": Always(str),
+    "Driver": Always(str),
+    "EnableIPv4": Pointer(bool),
+    "EnableIPv6": Always(bool),
+    "IPAM": Always(
+        {
+            "Driver": Always(str, "default"),
+            "Options": STRINGS,
+            "Config": [{"Subnet": str, "IPRange": str, "Gateway": str, "AuxiliaryAddresses": STRINGS}],
+        }
+    ),
+    "Internal": Always(bool),
+    "Attachable": Always(bool),
+    "Ingress": Always(bool),
+    "ConfigFrom": Always({"Network": Always(str)}),
+    "ConfigOnly": Always(bool),
+    "Options": Always(STRINGS),
+    "Labels": Always(STRINGS),
+}
+
+
+def network_spec_from_json(data: Any) -> NetworkSpec:
+    """The spec in a create request. An empty driver stays empty: the default depends on the scope."""
+    data = read(data, NETWORK_SPEC, "CreateRequest")
+    if data.get("EnableIPv4"):
+        del data["EnableIPv4"]  # the default
+    ipam = data["IPAM"]
+    pools = [
+        IpamConfig(*(one.get(key, "") for key in ("Subnet", "IPRange", "Gateway"))) for one in ipam.get("Config", ())
+    ]
+    for pool in pools:
+        _check_subnet(pool.subnet)
+    spec = NetworkSpec(
+        data["Name"],
+        data["Labels"],
+        data["Driver"],
+        data["Options"],
+        data["Internal"],
+        data["Attachable"],
+        data["Ingress"],
+        tuple(pools),
+        data["EnableIPv6"],
+        "" if ipam["Driver"] == "default" else ipam["Driver"],
+    )
+    return replace(spec, unsimulated=difference(network_spec_to_json(spec), data))
+
+
+def _check_subnet(subnet: str) -> None:
+    try:
+        ipaddress.ip_interface(subnet if "/" in subnet else "")
+    except ValueError:
+        raise InvalidJson(f"invalid network config:\ninvalid subnet {subnet}: invalid CIDR block notation") from None
+
+
+def network_spec_to_json(spec: NetworkSpec) -> Json:
+    pools = [{"Subnet": pool.subnet, "IPRange": pool.range, "Gateway": pool.gateway} for pool in spec.ipam]
+    data = {
+        "Name": spec.name,
+        "Driver": spec.driver,
+        "EnableIPv6": spec.enable_ipv6,
+        "IPAM": {"Driver": spec.ipam_driver, "Config": pools},
+        "Internal": spec.internal,
+        "Attachable": spec.attachable,
+        "Ingress": spec.ingress,
+        "Options": spec.driver_opts,
+        "Labels": spec.labels,
+    }
+    return restored(read(data, NETWORK_SPEC), spec.unsimulated)
+
+
+def network_to_json(network: Network, clock: Clock) -> Json:
+    spec = network_spec_to_json(network.spec)
+    subnets = [Subnet(network.subnet, network.gateway, network.vni), *network.more_subnets] if network.subnet else []
+    pools = spec["IPAM"].get("Config", [])
+    for index, one in enumerate(subnets):
+        asked = pools[index] if index < len(pools) else {}
+        pools[index : index + 1] = [{**asked, **given(Subnet=one.subnet, Gateway=one.gateway)}]
+    ids = ",".join(str(one.vni) for one in subnets if one.vni)
+    return {
+        "Name": network.name,
+        "Id": network.id,
+        "Created": format_time(clock(network.created_at)),
+        "Scope": "swarm",
+        "EnableIPv4": True,
+        **spec,
+        "Driver": spec["Driver"] or "overlay",
+        "IPAM": {"Options": None, **spec["IPAM"], "Config": pools or None},
+        "Containers": None,
+        "Options": {**({VXLAN_IDS: ids} if ids else {}), **spec["Options"]} or None,
+        "Labels": spec["Labels"] or None,
+    }
+
+
+def attached_network_to_json(network: Network, clock: Clock) -> Json:
+    """The other form of a network, which appears in the attachments of a task."""
+    data, spec = network_to_json(network, clock), network.spec
+    pools = [
+        given(Subnet=one.get("Subnet"), Range=one.get("IPRange"), Gateway=one.get("Gateway"))
+        for one in data["IPAM"]["Config"] or ()
+    ]
+    return {
+        **meta(network, clock),
+        "Spec": {
+            "Name": spec.name,
+            "Labels": dict(spec.labels),
+            "DriverConfiguration": given(Name=spec.driver, Options=dict(spec.driver_opts)),
+            **given(IPv6Enabled=spec.enable_ipv6, Internal=spec.internal),
+            **given(Attachable=spec.attachable, Ingress=spec.ingress),
+            "Scope": "swarm",
+        },
+        "DriverState": given(Name=data["Driver"], Options=data["Options"]),
+        "IPAMOptions": given(Driver={"Name": data["IPAM"]["Driver"]}, Configs=pools),
+    }

@@ -1,0 +1,80 @@
+"""Nodes (moby daemon/cluster/convert/node.go)."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from ..ids import docker_id
+from ..objects import Node, NodeDescription
+from ..specs import NodeSpec
+from ..states import Availability, NodeRole
+from .formats import Clock, given, member, meta, tls_info, word
+from .shapes import STRINGS, Always, Json, read
+from .templates import resources_to_json
+from .unsimulated import difference, restored
+
+_NODE_SPEC = {"Name": str, "Labels": Always(STRINGS), "Role": Always(str), "Availability": Always(str)}
+
+
+class ManagerStatus(NamedTuple):
+    """A node's place in the Raft group. `addr` includes the port."""
+
+    leader: bool
+    reachable: bool
+    addr: str
+
+
+def node_spec_from_json(data: Any) -> NodeSpec:
+    data = read(data, _NODE_SPEC, "NodeSpec")
+    return NodeSpec(
+        data["Labels"],
+        member(NodeRole, data["Role"], "invalid Role: {quoted}"),
+        availability=member(Availability, data["Availability"], "invalid Availability: {quoted}"),
+        unsimulated=difference({}, given(Name=data.get("Name"))),
+    )
+
+
+def node_spec_to_json(spec: NodeSpec) -> Json:
+    data = {"Labels": dict(spec.labels), "Role": word(spec.desired_role), "Availability": word(spec.availability)}
+    return restored(data, spec.unsimulated)
+
+
+def node_to_json(node: Node, clock: Clock, manager: ManagerStatus | None = None, node_id: str | None = None) -> Json:
+    """`node_id` replaces the ID that `docker_id` makes of the node's own."""
+    data = {
+        **meta(node, clock),
+        "ID": node_id or docker_id(node.id),
+        "Spec": node_spec_to_json(node.spec),
+        "Description": _description_to_json(node.description),
+        "Status": given(State=word(node.status.state), Message=node.status.message, Addr=node.status.addr),
+    }
+    if manager is not None:
+        reachability = "reachable" if manager.reachable else "unreachable"
+        data["ManagerStatus"] = given(Leader=manager.leader, Reachability=reachability, Addr=manager.addr)
+    return data
+
+
+def _description_to_json(about: NodeDescription | None) -> Json:
+    if about is None:
+        return {"Platform": {}, "Resources": {}, "Engine": {}, "TLSInfo": {}}
+    drivers = [
+        given(
+            PluginName=one.plugin,
+            NodeID=one.node_id,
+            MaxVolumesPerNode=one.max_volumes,
+            AccessibleTopology=one.topology and {"Segments": dict(one.topology)},
+        )
+        for one in about.csi
+    ]
+    return {
+        "Hostname": about.hostname,
+        "Platform": given(Architecture=about.platform.architecture, OS=about.platform.os),
+        "Resources": resources_to_json(about.resources),
+        "Engine": given(
+            EngineVersion=about.engine_version,
+            Labels=dict(about.engine_labels),
+            Plugins=[{"Type": kind, "Name": name} for kind, name in about.plugins],
+        ),
+        "TLSInfo": tls_info(about.tls_issuer),
+        **given(CSIInfo=drivers),
+    }

@@ -1,0 +1,296 @@
+"""Services and their specs (moby daemon/cluster/convert/service.go)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import fields, replace
+from typing import Any
+
+from .. import behaviour
+from ..messages import ServiceStatus
+from ..objects import Endpoint, Service, UpdateStatus
+from ..specs import (
+    DEFAULT_BEHAVIOUR,
+    DEFAULT_MONITOR,
+    DEFAULT_RESTART_DELAY,
+    EndpointSpec,
+    FailureAction,
+    Global,
+    GlobalJob,
+    PortConfig,
+    PublishMode,
+    Replicated,
+    ReplicatedJob,
+    ResolutionMode,
+    ServiceMode,
+    ServiceSpec,
+    TaskSpec,
+    UpdateConfig,
+    UpdateOrder,
+)
+from .directory import Directory
+from .formats import Clock, format_time, given, member, meta, micros, nanos, word
+from .shapes import STRINGS, UINT, UINT32, Always, InvalidJson, Json, Pointer, read
+from .templates import TEMPLATE, template_from_json, template_to_json
+from .unsimulated import difference, restored
+
+#: `x-sim` settings by image.
+Images = Mapping[str, Mapping[str, Any]]
+
+_UPDATE = {
+    "Parallelism": Always(UINT),
+    "Delay": int,
+    "FailureAction": Always(str, "pause"),
+    "Monitor": int,
+    "MaxFailureRatio": Always(float),
+    "Order": Always(str, "stop-first"),
+}
+PORT = {
+    "Name": str,
+    "Protocol": Always(str, "tcp"),
+    "TargetPort": UINT32,
+    "PublishedPort": UINT32,
+    "PublishMode": Always(str, "ingress"),
+}
+SERVICE_SPEC = {
+    "Name": str,
+    "Labels": Always(STRINGS),
+    "TaskTemplate": Always(TEMPLATE),
+    "Mode": Always(
+        {
+            "Replicated": {"Replicas": Pointer(UINT)},
+            "Global": {},
+            "ReplicatedJob": {"MaxConcurrent": Pointer(UINT), "TotalCompletions": Pointer(UINT)},
+            "GlobalJob": {},
+        }
+    ),
+    "UpdateConfig": _UPDATE,
+    "RollbackConfig": _UPDATE,
+    "EndpointSpec": {"Mode": Always(str, "vip"), "Ports": [PORT]},
+}
+_DEFAULT_GRACE_PERIOD = 10_000_000
+
+
+def service_spec_from_json(
+    data: Any, directory: Directory | None = None, current: ServiceSpec | None = None, images: Images | None = None
+) -> ServiceSpec:
+    """The spec in a create or update request. The name may be empty; the manager validates the rest.
+
+    `current` is the spec that an update replaces. Its registry credentials and container behaviour carry over.
+    Without a `directory`, references to networks, secrets and configs are not checked.
+    """
+    data = read(data, SERVICE_SPEC, "ServiceSpec")
+    template = data.pop("TaskTemplate")
+    task = template_from_json(directory.with_names(template) if directory else template)
+    endpoint = data.get("EndpointSpec")
+    spec = ServiceSpec(
+        data.get("Name", ""),
+        _keep_unchanged(task, current.task) if current else task,
+        _mode_from_json(data["Mode"]),
+        data["Labels"],
+        _update_from_json(data.get("UpdateConfig")),
+        _update_from_json(data.get("RollbackConfig")),
+        None if endpoint is None else _endpoint_from_json(endpoint),
+    )
+    # Only the update settings can hold more than the spec does: fractions of a microsecond.
+    exact = {key: data[key] for key in ("UpdateConfig", "RollbackConfig") if key in data}
+    spec = replace(spec, unsimulated=difference(_updates_to_json(spec), exact))
+    return _with_behaviour(spec, current, images or {})
+
+
+def service_spec_to_json(spec: ServiceSpec, directory: Directory | None = None, insert_defaults: bool = False) -> Json:
+    """Without a `directory`, networks, secrets and configs appear by name only."""
+    template = template_to_json(spec.task)
+    data = {
+        **given(Name=spec.name),
+        "Labels": dict(sorted(spec.labels.items())),
+        "TaskTemplate": directory.with_ids(template) if directory else template,
+        "Mode": _mode_to_json(spec.mode),
+        **_updates_to_json(spec),
+        **given(EndpointSpec=spec.endpoint and _endpoint_to_json(spec.endpoint)),
+    }
+    data = restored(data, spec.unsimulated)
+    if insert_defaults:
+        _insert_defaults(data)
+    return data
+
+
+def service_to_json(
+    service: Service,
+    clock: Clock,
+    directory: Directory,
+    insert_defaults: bool = False,
+    status: ServiceStatus | None = None,
+) -> Json:
+    data = {**meta(service, clock), "Spec": service_spec_to_json(service.spec, directory, insert_defaults)}
+    if service.previous_spec is not None:
+        data["PreviousSpec"] = service_spec_to_json(service.previous_spec, directory)
+    data["Endpoint"] = {"Spec": {}} if service.endpoint is None else _allocated_to_json(service.endpoint, service.spec)
+    if service.update_status is not None:
+        data["UpdateStatus"] = _update_status_to_json(service.update_status, clock)
+    if status is not None:
+        counts = {"RunningTasks": status.running, "DesiredTasks": status.desired, "CompletedTasks": status.completed}
+        data["ServiceStatus"] = counts
+    if service.job_iteration is not None:
+        last = format_time(clock(service.job_last_execution))
+        data["JobStatus"] = {"JobIteration": given(Index=service.job_iteration), "LastExecution": last}
+    return data
+
+
+def _keep_unchanged(task: TaskSpec, current: TaskSpec) -> TaskSpec:
+    """Keeps the parts of the current spec that the request only sends back.
+
+    A scenario can hold a value that reads back as an equivalent but unequal one, such as `isolation: default`. A client
+    that only scales the service must not make its tasks outdated because of that.
+    """
+    if task == current:
+        return task
+    try:
+        echoed = template_from_json(template_to_json(current))
+    except InvalidJson:
+        return task
+    same = [field.name for field in fields(task) if getattr(task, field.name) == getattr(echoed, field.name)]
+    return replace(task, **{name: getattr(current, name) for name in same})
+
+
+def _with_behaviour(spec: ServiceSpec, current: ServiceSpec | None, images: Images) -> ServiceSpec:
+    """Settings that came from the old image and labels are replaced by those of the new ones; the others stay."""
+    base, credentials = DEFAULT_BEHAVIOUR, None
+    try:
+        if current is not None:
+            base, credentials = current.task.container.behaviour, current.task.container.credentials
+            base = replace(base, **{key: getattr(DEFAULT_BEHAVIOUR, key) for key in _settings(current, images)})
+        made = replace(base, **_settings(spec, images))
+    except ValueError as error:
+        raise InvalidJson(str(error)) from None
+    if made.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
+        made = replace(made, run=(behaviour.JOB_RUN, behaviour.JOB_RUN))
+    container = replace(spec.task.container, behaviour=made, credentials=credentials)
+    return replace(spec, task=replace(spec.task, container=container))
+
+
+def _settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:
+    container = spec.task.container
+    return behaviour.of_image(container.image, images) | behaviour.of_labels({**spec.labels, **container.labels})
+
+
+def _insert_defaults(data: Json) -> None:
+    """SwarmKit api/defaults `InterpolateService`."""
+    template = data["TaskTemplate"]
+    if "ContainerSpec" in template:
+        template["ContainerSpec"].setdefault("StopGracePeriod", nanos(_DEFAULT_GRACE_PERIOD))
+        template["ContainerSpec"].setdefault("DNSConfig", {})
+    template.setdefault("Resources", {})
+    template.setdefault("Placement", {})
+    restart = template.setdefault("RestartPolicy", {"Condition": "any", "MaxAttempts": 0})
+    restart.setdefault("Delay", nanos(DEFAULT_RESTART_DELAY))
+    for key in ("UpdateConfig", "RollbackConfig"):
+        data.setdefault(key, _update_to_json(UpdateConfig())).setdefault("Monitor", nanos(DEFAULT_MONITOR))
+
+
+def _mode_from_json(data: Json) -> ServiceMode:
+    if len(data) > 1:
+        raise InvalidJson("must specify only one service mode")
+    if "Global" in data:
+        return Global()
+    if "GlobalJob" in data:
+        return GlobalJob()
+    if "ReplicatedJob" in data:
+        concurrent = _signed(data["ReplicatedJob"].get("MaxConcurrent", 1))
+        return ReplicatedJob(concurrent, _signed(data["ReplicatedJob"].get("TotalCompletions", concurrent)))
+    return Replicated(_signed(data.get("Replicated", {}).get("Replicas", 1)))
+
+
+def _signed(count: int) -> int:
+    """The manager casts counts to int64, and refuses those that turn negative."""
+    return count - 2**64 if count >= 2**63 else count
+
+
+def _mode_to_json(mode: ServiceMode) -> Json:
+    if isinstance(mode, Replicated):
+        return {"Replicated": {"Replicas": mode.replicas}}
+    if isinstance(mode, ReplicatedJob):
+        return {"ReplicatedJob": {"MaxConcurrent": mode.max_concurrent, "TotalCompletions": mode.total_completions}}
+    return {type(mode).__name__: {}}
+
+
+def _update_from_json(data: Json | None) -> UpdateConfig | None:
+    if data is None:
+        return None
+    return UpdateConfig(
+        data["Parallelism"],
+        micros(data.get("Delay", 0)),
+        member(FailureAction, data["FailureAction"], "unrecognized update failure action {}"),
+        micros(data.get("Monitor")),
+        float(data["MaxFailureRatio"]),
+        member(UpdateOrder, data["Order"], "unrecognized update order {}"),
+    )
+
+
+def _updates_to_json(spec: ServiceSpec) -> Json:
+    return given(
+        UpdateConfig=spec.update and _update_to_json(spec.update),
+        RollbackConfig=spec.rollback and _update_to_json(spec.rollback),
+    )
+
+
+def _update_to_json(config: UpdateConfig) -> Json:
+    ratio = config.max_failure_ratio
+    return {
+        "Parallelism": config.parallelism,
+        **given(Delay=nanos(config.delay)),
+        "FailureAction": word(config.failure_action),
+        **given(Monitor=nanos(config.monitor)),
+        "MaxFailureRatio": int(ratio) if ratio == int(ratio) else ratio,
+        "Order": word(config.order),
+    }
+
+
+def _update_status_to_json(status: UpdateStatus, clock: Clock) -> Json:
+    return given(
+        State=status.state and status.state.name.lower(),
+        StartedAt=format_time(clock(status.started_at)),
+        CompletedAt=status.completed_at is not None and format_time(clock(status.completed_at)),
+        Message=status.message,
+    )
+
+
+def _endpoint_from_json(data: Json) -> EndpointSpec:
+    mode = member(ResolutionMode, data["Mode"], "invalid resolution mode: {quoted}")
+    return EndpointSpec(mode, tuple(map(port_from_json, data.get("Ports", ()))))
+
+
+def _endpoint_to_json(spec: EndpointSpec) -> Json:
+    return given(Mode=word(spec.mode), Ports=[port_to_json(port) for port in spec.ports])
+
+
+def port_from_json(data: Json) -> PortConfig:
+    """The engine takes an unknown protocol for tcp, and an unknown mode for ingress."""
+    protocol = data["Protocol"].lower()
+    return PortConfig(
+        data.get("Name", ""),
+        protocol if protocol in ("udp", "sctp") else "tcp",
+        data.get("TargetPort", 0),
+        data.get("PublishedPort", 0),
+        PublishMode.HOST if data["PublishMode"].lower() == "host" else PublishMode.INGRESS,
+    )
+
+
+def port_to_json(port: PortConfig) -> Json:
+    return given(
+        Name=port.name,
+        Protocol=port.protocol,
+        TargetPort=port.target_port,
+        PublishedPort=port.published_port,
+        PublishMode=word(port.publish_mode),
+    )
+
+
+def _allocated_to_json(endpoint: Endpoint, spec: ServiceSpec) -> Json:
+    return {
+        "Spec": {} if spec.endpoint is None else _endpoint_to_json(endpoint.spec),
+        **given(
+            Ports=[port_to_json(port) for port in endpoint.ports],
+            VirtualIPs=[given(NetworkID=network, Addr=address) for network, address in endpoint.virtual_ips],
+        ),
+    }

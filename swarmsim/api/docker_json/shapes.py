@@ -1,0 +1,203 @@
+"""Reads JSON as Go's `encoding/json` reads it into a struct, and returns it as Go would write that struct again.
+
+A shape is one of:
+
+- `str`, `bool`, `float`, `int` (64 bits), `UINT` or `UINT32`;
+- a set of the allowed strings;
+- `[shape]` for a list, `Map(shape)` for a map, and a dict of fields for a struct.
+
+Field names match in any case, null means absent, and unknown fields are ignored. In the result, fields with an empty
+value are left out (Go's `omitempty`), but a struct that was sent stays. `Pointer`, `Always` and `Required` change that.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from ...errors import EngineError
+
+Json = dict[str, Any]
+KeyPath = tuple[Any, ...]
+
+
+class Whole(NamedTuple):
+    """One of Go's integer types."""
+
+    name: str
+    low: int
+    high: int
+
+
+class Map(NamedTuple):
+    values: Any
+
+
+class Pointer(NamedTuple):
+    """A field that stays if it was sent, even with an empty value."""
+
+    shape: Any
+
+
+class Always(NamedTuple):
+    """A field that is always written; if it is absent or empty, it gets `default` or the shape's empty value."""
+
+    shape: Any
+    default: Any = None
+
+
+class Required(NamedTuple):
+    """A field whose absence is an error."""
+
+    shape: Any
+
+
+INT = Whole("int64", -(2**63), 2**63 - 1)
+UINT = Whole("uint64", 0, 2**64 - 1)
+UINT32 = Whole("uint32", 0, 2**32 - 1)
+STRINGS = Map(str)
+
+
+class Mismatch(NamedTuple):
+    """A value that does not have its shape. `value` is None if a required field is missing."""
+
+    path: KeyPath
+    value: Any
+    shape: Any
+
+
+class InvalidJson(EngineError):
+    """The engine refuses a request body with status 400."""
+
+    def __init__(self, text: str) -> None:
+        super().__init__(text, "InvalidArgument")
+
+
+def parse_body(raw: bytes) -> Any:
+    """The JSON value of a request body; an empty body is an empty object."""
+    text = raw.decode("utf-8", "replace").strip(" \t\r\n")
+    if not text:
+        return {}
+    try:
+        value, end = json.JSONDecoder(parse_constant=_no_constant).raw_decode(text)
+    except json.JSONDecodeError as error:
+        if error.pos >= len(text) or error.msg.startswith("Unterminated"):
+            raise InvalidJson("invalid JSON: unexpected EOF") from None
+        raise InvalidJson(f"invalid JSON: invalid character {text[error.pos]!r} at offset {error.pos}") from None
+    except RecursionError:
+        raise InvalidJson("invalid JSON: exceeded max depth") from None
+    except ValueError as error:
+        raise InvalidJson(f"invalid JSON: {str(error).partition(':')[0]}") from None
+    if end < len(text):
+        raise InvalidJson("unexpected content after JSON")
+    return value
+
+
+def _no_constant(name: str) -> None:
+    raise ValueError(f"{name} is not a number")
+
+
+def read(value: Any, shape: Any, name: str = "") -> Any:
+    """The value in its canonical form. Raises `InvalidJson`, which calls the outermost struct `name`."""
+    found, wrong = read_all(value, shape)
+    if not wrong:
+        return found
+    path, bad, expected = wrong[0]
+    where = ".".join([name, *(key[:60] for key in path if isinstance(key, str))])
+    if bad is None or isinstance(expected, set):
+        raise InvalidJson(f"invalid JSON: {where} is {'missing' if bad is None else 'not valid'}")
+    kind = "struct field" if path else "value"
+    raise InvalidJson(
+        f"invalid JSON: json: cannot unmarshal {_kind(bad)} into Go {kind} {where} of type {_go(expected)}"
+    )
+
+
+def read_all(value: Any, shape: Any) -> tuple[Any, list[Mismatch]]:
+    """The value in its canonical form, and every place where it does not have the shape."""
+    wrong: list[Mismatch] = []
+    return _read(value, shape, (), wrong), wrong
+
+
+def _read(value: Any, shape: Any, path: KeyPath, wrong: list[Mismatch]) -> Any:
+    shape = INT if shape is int else shape
+    if value is None:
+        value = _empty(shape)
+    if shape is str:
+        if isinstance(value, str):
+            # Go replaces unpaired surrogates, which cannot be written as UTF-8.
+            return value if value.isascii() else value.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
+    elif isinstance(shape, dict):
+        if isinstance(value, Mapping):
+            return _struct(value, shape, path, wrong)
+    elif isinstance(shape, list):
+        if isinstance(value, list | tuple):
+            return [_read(item, shape[0], (*path, index), wrong) for index, item in enumerate(value)]
+    elif isinstance(shape, Map):
+        if isinstance(value, Mapping):
+            return {
+                _read(str(key), str, path, wrong): _read(value[key], shape.values, (*path, key), wrong)
+                for key in sorted(value, key=str)
+            }
+    elif _is_scalar(value, shape):
+        return value
+    wrong.append(Mismatch(path, value, shape))
+    return _empty(shape)
+
+
+def _is_scalar(value: Any, shape: Any) -> bool:
+    if isinstance(shape, Whole):
+        return type(value) is int and shape.low <= value <= shape.high
+    if isinstance(shape, set):
+        return isinstance(value, str) and value in shape
+    if shape is float:
+        return type(value) in (int, float) and abs(value) < 1e38 and not math.isnan(value)
+    return shape is object or type(value) is shape
+
+
+def _struct(value: Mapping[Any, Any], shape: Json, path: KeyPath, wrong: list[Mismatch]) -> Json:
+    keys = {str(key).lower(): key for key, item in value.items() if item is not None}
+    found: Json = {}
+    for name, field in shape.items():
+        key = keys.get(name.lower())
+        inner = field.shape if isinstance(field, Pointer | Always | Required) else field
+        if isinstance(field, Always):
+            found[name] = _read(None if key is None else value[key], inner, (*path, key or name), wrong)
+            if not found[name] and field.default is not None:
+                found[name] = field.default
+        elif key is not None:
+            item = _read(value[key], inner, (*path, key), wrong)
+            if item or inner is not field or isinstance(inner, dict):
+                found[name] = item
+        elif isinstance(field, Required):
+            wrong.append(Mismatch((*path, name), None, inner))
+    return found
+
+
+def _empty(shape: Any) -> Any:
+    if isinstance(shape, dict | Map):
+        return {}
+    if isinstance(shape, list):
+        return []
+    if isinstance(shape, set) or shape is object:
+        return ""
+    return 0 if isinstance(shape, Whole) else shape()
+
+
+def _kind(value: Any) -> str:
+    if isinstance(value, bool):
+        return "bool"
+    if isinstance(value, int | float):
+        return f"number {value}" if abs(value) < 1e30 else "number"
+    return "string" if isinstance(value, str) else "object" if isinstance(value, Mapping) else "array"
+
+
+def _go(shape: Any) -> str:
+    if isinstance(shape, Whole):
+        return shape.name
+    if isinstance(shape, Map):
+        return f"map[string]{_go(shape.values)}"
+    if isinstance(shape, list):
+        return f"[]{_go(shape[0])}"
+    return "struct" if isinstance(shape, dict) else {str: "string", float: "float32"}.get(shape, shape.__name__)

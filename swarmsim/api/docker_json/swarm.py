@@ -1,0 +1,247 @@
+"""The swarm object, its spec, and the requests to start and join a swarm (moby daemon/cluster/swarm.go)."""
+
+from __future__ import annotations
+
+import ipaddress
+import json
+import re
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from ...errors import EngineError
+from ..objects import Cluster
+from ..specs import ClusterSpec, ExternalCa, RootCertificate
+from ..states import Availability
+from .formats import Clock, certificate, certificate_names, given, member, meta, micros, nanos, tls_info
+from .shapes import STRINGS, UINT, UINT32, Always, InvalidJson, Json, Pointer, read
+from .unsimulated import difference, restored
+
+_SWARM_SPEC = {
+    "Name": Always(str, "default"),
+    "Labels": Always(STRINGS),
+    "Orchestration": Always({"TaskHistoryRetentionLimit": Pointer(int)}),
+    "Raft": Always(
+        {
+            "SnapshotInterval": UINT,
+            "KeepOldSnapshots": Pointer(UINT),
+            "LogEntriesForSlowFollowers": UINT,
+            "ElectionTick": UINT32,
+            "HeartbeatTick": UINT32,
+        }
+    ),
+    "Dispatcher": Always({"HeartbeatPeriod": int}),
+    "CAConfig": Always(
+        {
+            "NodeCertExpiry": int,
+            "ExternalCAs": [{"Protocol": Always(str), "URL": Always(str), "Options": STRINGS, "CACert": Always(str)}],
+            "SigningCACert": str,
+            "SigningCAKey": str,
+            "ForceRotate": UINT,
+        }
+    ),
+    "EncryptionConfig": Always({"AutoLockManagers": Always(bool)}),
+}
+_ADDRESSES = dict.fromkeys(("ListenAddr", "AdvertiseAddr", "DataPathAddr", "Availability"), Always(str))
+_INIT = {
+    **_ADDRESSES,
+    "DataPathPort": UINT32,
+    "ForceNewCluster": Always(bool),
+    "Spec": Always(_SWARM_SPEC),
+    "AutoLockManagers": Always(bool),
+    "DefaultAddrPool": [str],
+    "SubnetSize": UINT32,
+}
+_JOIN = {**_ADDRESSES, "RemoteAddrs": [str], "JoinToken": Always(str)}
+#: JSON fields of `Raft`, and the fields of `ClusterSpec` that hold them.
+_RAFT = {
+    "SnapshotInterval": "snapshot_interval",
+    "KeepOldSnapshots": "keep_old_snapshots",
+    "LogEntriesForSlowFollowers": "log_entries_for_slow_followers",
+    "ElectionTick": "election_tick",
+    "HeartbeatTick": "heartbeat_tick",
+}
+_DATA_PATH_PORT = 4789
+_DEFAULTS = ClusterSpec()
+_INTERFACE = re.compile(r"lo|(eth|en[ops]|docker|wlan)\d\w*")
+
+
+class InitRequest(NamedTuple):
+    spec: ClusterSpec
+    listen_addr: str
+    advertise_addr: str
+    force_new_cluster: bool
+    availability: Availability
+
+
+class JoinRequest(NamedTuple):
+    remote_addrs: tuple[str, ...]
+    token: str
+    listen_addr: str
+    advertise_addr: str
+    availability: Availability
+
+
+def swarm_spec_from_json(data: Any, current: ClusterSpec) -> ClusterSpec:
+    """The spec after an update. It replaces all settings, except those that only `docker swarm init` can set."""
+    base = replace(
+        _DEFAULTS,
+        task_history_limit=0,
+        default_addr_pool=current.default_addr_pool,
+        subnet_size=current.subnet_size,
+        log_driver=current.log_driver,
+        raft=current.raft,
+    )
+    return _merged(read(data, _SWARM_SPEC, "Spec"), base, _settings(current)["DataPathPort"])
+
+
+def swarm_spec_to_json(spec: ClusterSpec) -> Json:
+    """Never includes the signing certificate or its key."""
+    data: Json = _settings(spec)["Spec"]
+    return data
+
+
+def swarm_to_json(cluster: Cluster, clock: Clock, tokens: bool = True) -> Json:
+    data = {
+        **meta(cluster, clock),
+        **_settings(cluster.spec),
+        "TLSInfo": tls_info(cluster.root.ca_cert.name),
+        "RootRotationInProgress": cluster.root.rotation is not None,
+        "DefaultAddrPool": list(cluster.spec.default_addr_pool),
+        "SubnetSize": cluster.spec.subnet_size,
+    }
+    if tokens:
+        data["JoinTokens"] = {"Worker": cluster.join_token_worker, "Manager": cluster.join_token_manager}
+    return data
+
+
+def init_request_from_json(data: Any, base: ClusterSpec = _DEFAULTS) -> InitRequest:
+    """Settings that are absent or zero keep the value that they have in `base`."""
+    data = read(data, _INIT, "InitRequest")
+    _check_addresses(data)
+    port, size = data.get("DataPathPort", _DATA_PATH_PORT), data.get("SubnetSize", base.subnet_size)
+    pools = tuple(data.get("DefaultAddrPool", base.default_addr_pool))
+    if not 1024 <= port <= 49151:
+        raise EngineError(f"Datapath port number is not in valid range (1024-49151) : {port}", "Unknown")
+    _check_pools(pools, size)
+    data["Spec"]["EncryptionConfig"]["AutoLockManagers"] |= data["AutoLockManagers"]
+    spec = _merged(data["Spec"], replace(base, default_addr_pool=pools, subnet_size=size), port)
+    return InitRequest(spec, data["ListenAddr"], data["AdvertiseAddr"], data["ForceNewCluster"], _availability(data))
+
+
+def join_request_from_json(data: Any) -> JoinRequest:
+    data = read(data, _JOIN, "JoinRequest")
+    _check_addresses(data)
+    remotes = tuple(data.get("RemoteAddrs", ()))
+    if not remotes:
+        raise InvalidJson("at least 1 RemoteAddr is required to join")
+    if not all(remotes):
+        raise InvalidJson('invalid remoteAddr "": invalid empty address')
+    return JoinRequest(remotes, data["JoinToken"], data["ListenAddr"], data["AdvertiseAddr"], _availability(data))
+
+
+def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
+    """moby `MergeSwarmSpecToGRPC`."""
+    if data["Name"] != "default":
+        raise InvalidJson('swarm spec must be named "default"')
+    ca = data["CAConfig"]
+    root = _root(ca.get("SigningCACert", ""))
+    spec = replace(
+        base,
+        **{field: data["Raft"][key] for key, field in _RAFT.items() if key in data["Raft"]},
+        task_history_limit=data["Orchestration"].get("TaskHistoryRetentionLimit", base.task_history_limit),
+        heartbeat_period=micros(data["Dispatcher"].get("HeartbeatPeriod")) or base.heartbeat_period,
+        node_cert_expiry=micros(ca.get("NodeCertExpiry")) or base.node_cert_expiry,
+        external_cas=tuple(map(_external_ca, ca.get("ExternalCAs", ()))),
+        signing_ca_cert=root,
+        # Keys are not simulated, so any key is taken to belong to the certificate that comes with it.
+        signing_ca_key=(root.key if root else "key") if "SigningCAKey" in ca else "",
+        force_rotate=ca.get("ForceRotate", 0),
+        autolock=data["EncryptionConfig"]["AutoLockManagers"],
+        unsimulated="",
+    )
+    if spec.election_tick <= spec.heartbeat_tick:
+        raise InvalidJson("election tick must be greater than heartbeat tick")
+    written = _settings(spec)
+    kept = {
+        "Labels": data["Labels"],
+        "CAConfig": {**written["Spec"]["CAConfig"], **given(ExternalCAs=ca.get("ExternalCAs"))},
+    }
+    stored = {"Spec": {**written["Spec"], **kept}, "DataPathPort": data_path_port}
+    return replace(spec, unsimulated=difference(written, stored))
+
+
+def _settings(spec: ClusterSpec) -> Json:
+    """The fields of the swarm object to which `ClusterSpec.unsimulated` applies."""
+    external = [
+        {
+            "Protocol": one.protocol,
+            "URL": one.url,
+            "CACert": certificate(one.certificate.name) if one.certificate else "",
+        }
+        for one in spec.external_cas
+    ]
+    data = {
+        "Name": spec.name,
+        "Labels": {},
+        "Orchestration": {"TaskHistoryRetentionLimit": spec.task_history_limit},
+        "Raft": {key: getattr(spec, field) for key, field in _RAFT.items()},
+        "Dispatcher": given(HeartbeatPeriod=nanos(spec.heartbeat_period)),
+        "CAConfig": given(
+            NodeCertExpiry=nanos(spec.node_cert_expiry), ExternalCAs=external, ForceRotate=spec.force_rotate
+        ),
+        "TaskDefaults": {},
+        "EncryptionConfig": {"AutoLockManagers": spec.autolock},
+    }
+    return restored({"Spec": data, "DataPathPort": _DATA_PATH_PORT}, spec.unsimulated)
+
+
+def _root(text: str) -> RootCertificate | None:
+    if not text:
+        return None
+    names = certificate_names(text)
+    if not names:
+        raise InvalidJson("invalid certificate: no PEM block found")
+    return RootCertificate(names[0], names[0].replace("root", "key", 1), count=len(names))
+
+
+def _external_ca(data: Json) -> ExternalCa:
+    if data["Protocol"].lower() != "cfssl":
+        raise InvalidJson(f"invalid protocol: {json.dumps(data['Protocol'])}")
+    return ExternalCa(data["URL"], _root(data["CACert"]))
+
+
+def _availability(data: Json) -> Availability:
+    return member(Availability, data["Availability"] or "active", "invalid Availability: {quoted}")
+
+
+def _check_addresses(data: Json) -> None:
+    if not data["ListenAddr"]:
+        raise InvalidJson('invalid ListenAddr "": invalid empty address')
+    if not _is_address(data["ListenAddr"], allow_zero=True):
+        raise InvalidJson("listen address must be an IP address or network interface (with optional port number)")
+    if data["AdvertiseAddr"] and not _is_address(data["AdvertiseAddr"], allow_zero=False):
+        text = "advertise address must be a non-zero IP address or network interface (with optional port number)"
+        raise InvalidJson(text)
+
+
+def _is_address(text: str, allow_zero: bool) -> bool:
+    """Is it an IP address or the usual name of an interface, with or without a port?"""
+    for host in (text, re.sub(r":\d{1,5}$", "", text)):
+        try:
+            return allow_zero | (not ipaddress.ip_address(host.strip("[]") or "0.0.0.0").is_unspecified)
+        except ValueError:
+            if _INTERFACE.fullmatch(host):
+                return True
+    return False
+
+
+def _check_pools(pools: tuple[str, ...], size: int) -> None:
+    if size > 29:
+        raise InvalidJson(f"subnet size is out of range: {size}")
+    for pool in pools:
+        try:
+            length = ipaddress.ip_network(pool if "/" in pool else "", strict=False).prefixlen
+        except ValueError:
+            raise InvalidJson(f"invalid base pool {pool}: invalid CIDR address: {pool}") from None
+        if size < length:
+            raise InvalidJson(f'invalid CIDR: "{pool}". Subnet size is too small for pool: {size}')

@@ -1,0 +1,59 @@
+"""Tasks (moby daemon/cluster/convert/task.go)."""
+
+from __future__ import annotations
+
+from ..ids import docker_id
+from ..objects import Task
+from ..specs import PublishMode
+from ..states import TaskState
+from .directory import Directory
+from .formats import Clock, container_id, format_time, given, meta, word
+from .networks import attached_network_to_json
+from .services import port_to_json
+from .shapes import Json
+from .templates import generic_to_json, template_to_json
+
+
+def task_to_json(task: Task, clock: Clock, directory: Directory, node_id: str | None = None) -> Json:
+    """`node_id` replaces the ID that `docker_id` makes of the task's node."""
+    spec = directory.with_ids(template_to_json(task.spec))
+    if spec["Runtime"] == "container":
+        del spec["Runtime"]
+    attachments = [
+        {
+            "Network": attached_network_to_json(directory.networks[one.network_id], clock),
+            **given(Addresses=list(one.addresses)),
+        }
+        for one in task.networks
+        if one.network_id in directory.networks
+    ]
+    data = {
+        **meta(task, clock),
+        "Labels": {},
+        "Spec": spec,
+        **given(
+            ServiceID=task.service_id, Slot=task.slot, NodeID=task.node_id and (node_id or docker_id(task.node_id))
+        ),
+        "Status": _status_to_json(task, clock),
+        "DesiredState": word(task.desired_state),
+        **given(NetworksAttachments=attachments, GenericResources=generic_to_json(task.assigned_generic)),
+        "Volumes": [{"ID": one.id, "Source": one.source, "Target": one.target} for one in task.volumes] or None,
+    }
+    if task.job_iteration is not None:
+        data["JobIteration"] = given(Index=task.job_iteration)
+    return data
+
+
+def _status_to_json(task: Task, clock: Clock) -> Json:
+    status = task.status
+    data = given(
+        Timestamp=format_time(clock(status.timestamp)), State=word(status.state), Message=status.message, Err=status.err
+    )
+    running = status.state is TaskState.RUNNING
+    if TaskState.READY <= status.state <= TaskState.RUNNING or status.exit_code is not None:
+        id = container_id(task.id)
+        pid = 1000 + int(id[:4], 16) if running else 0
+        data["ContainerStatus"] = {"ContainerID": id, "PID": pid, "ExitCode": status.exit_code or 0}
+    ports = task.endpoint.ports if running and task.endpoint is not None else ()
+    data["PortStatus"] = given(Ports=[port_to_json(port) for port in ports if port.publish_mode is PublishMode.HOST])
+    return data
