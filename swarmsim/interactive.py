@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Any
 
 from .api.specs import ClusterSpec, Platform
 from .api.values import Micros, parse_duration
+from .cluster import HostSpec
 from .errors import SwarmsimError, relative, said
 from .faults.base import HostFault
 from .faults.crash import Crash
@@ -34,6 +35,7 @@ from .runner.run import Result, Scenario, load
 from .scenario.selectors import flat, nodes
 from .scenario.words import VERBS, did_you_mean, listed
 from .scenario.writer import as_file, moved
+from .sim.links import Normal
 
 if TYPE_CHECKING:
     from .raft.raft import RawNode
@@ -45,8 +47,6 @@ Steps = Generator[Any, Any, Any]
 
 #: Settings that are keys at the top of a scenario. The others are keys of its `cluster:`.
 _TOP = ("without", "components", "checks", "env")
-#: Fields of `ClusterDescription` that are accepted as settings, too, although a scenario file has no such keys.
-_INTERNAL = ("latency", "loss", "fsync", "newcomer", "ways")
 
 
 class Cluster:
@@ -77,11 +77,15 @@ class Cluster:
             defaults = {"managers": 3, "workers": 0 if settings.get("only") else 3}
             cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **words.pop("cluster", {})}
             start = Scenario(cluster=cluster, **words)
+        elif not _looks_like_a_scenario(scenario):
+            raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {said(scenario)}")
         else:
             start = scenario if isinstance(scenario, Scenario) else load(scenario)
             if words.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
                 question, start = start.question, start.but(**words)
                 start.question = question
+        if start.by_invariants:  # they judge a second run of the exported scenario
+            self._check_exportable()
         self.simulation = Simulation(start, seed, gossip=gossip, overrides=self._overrides)
 
     def __getattr__(self, name: str) -> Any:
@@ -194,7 +198,7 @@ class Cluster:
         service = {"x-sim" if key == "x_sim" else key: value for key, value in compose.items()}
         if image is not None:
             service = {"image": image, **service}
-        if replicas is not None:
+        if replicas is not None and isinstance(service.get("deploy", {}), Mapping):
             service["deploy"] = {**service.get("deploy", {}), "replicas": replicas}
         return self.do("create", name, service=service or None, via=via, **settings)
 
@@ -271,6 +275,15 @@ class Cluster:
             raise SwarmsimError(f"{said(manager)} is not a manager; the managers are {listed(cluster.managers)}")
         return cluster.store(manager)
 
+    def token_for(self, role: str) -> str:
+        """The current join token for `worker` or `manager`."""
+        cluster = self.simulation.cluster
+        if role not in ("worker", "manager"):
+            raise SwarmsimError(f"{said(role)} is not a valid role; write worker or manager")
+        if cluster.chronicle.swarm is None:
+            raise SwarmsimError("there is no swarm yet, and so no join token")
+        return cluster.token_for(role)
+
     def term(self, manager: str | None = None) -> int:
         """The Raft term of a manager; by default, the highest term of all that are up."""
         if manager is not None:
@@ -327,7 +340,7 @@ class Cluster:
         """
         result = self.result()
         history = result.history
-        name = full_name(history, result.scenario.stack.name, task)
+        name = full_name(history, result.scenario.stack.name, str(task))
         if name != "leader" and name not in history.nodes.by_name and name not in history.services.by_name:
             if any(name == one.last.name or one.last.task.startswith(name) for one in history.tasks.by_id.values()):
                 return why(result.trace, name)
@@ -362,12 +375,15 @@ class Cluster:
 
     def export(self) -> Scenario:
         """All that was done so far as a scenario. A run of it has the digest of `result()`."""
+        self._check_exportable()
+        return self.simulation.export()
+
+    def _check_exportable(self) -> None:
         if self._overrides:
             raise SwarmsimError(
                 f"a scenario cannot express how {listed([f'`{key}`' for key in self._overrides])} was given; "
                 'use the keys of `cluster:`, such as network={"latency": "1ms"}'
             )
-        return self.simulation.export()
 
     def save(self, path: str | os.PathLike[str], overwrite: bool = False) -> None:
         """Write `export()` as a scenario file for `swarmsim run`."""
@@ -375,24 +391,31 @@ class Cluster:
         if os.path.lexists(file) and not overwrite:
             raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
         comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
+        Path(file).parent.mkdir(parents=True, exist_ok=True)
         replace_file(file, [as_file(moved(scenario.words, scenario.file, file, same_digest=True), comments)])
 
 
 def _looks_like_a_scenario(value: object) -> bool:
-    return isinstance(value, Scenario | os.PathLike) or (isinstance(value, str) and not value.isdigit())
+    return isinstance(value, Scenario | os.PathLike | str)
 
 
 def _is_internal(key: str, value: Any) -> bool:
-    """Is the setting given as the simulator's own objects, and not as a scenario would write it?"""
-    if key == "images" and isinstance(value, Mapping):
-        return any(one is None or (isinstance(one, tuple) and isinstance(one[0], Platform)) for one in value.values())
-    if key == "latency" and isinstance(value, str | Mapping | list):
-        raise SwarmsimError(f'latency is a setting of the network; write network={{"latency": {value!r}}}')
-    if key == "loss" and not isinstance(value, int | float):
-        raise SwarmsimError(f'loss is a setting of the network; write network={{"loss": {value!r}}}')
-    if key == "fsync" and not isinstance(value, tuple):
-        raise SwarmsimError(f'fsync is a setting of Raft; write raft={{"fsync": {value!r}}}')
-    return key in _INTERNAL or (key == "swarm" and isinstance(value, ClusterSpec))
+    """Is the setting given as the simulator's own objects? Then it is a field of `ClusterDescription`."""
+    match key, value:
+        case ("latency" | "fsync", (int(), int())) | ("latency", Normal()) | ("loss", int() | float()):
+            return True
+        case ("swarm", ClusterSpec()) | ("newcomer", HostSpec()) | ("ways", tuple()):
+            return True
+        case ("latency" | "loss" | "fsync", _):
+            owner = "raft" if key == "fsync" else "network"
+            raise SwarmsimError(f'`{key}` is a setting of `{owner}`; write {owner}={{"{key}": {value!r}}}')
+        case ("images", Mapping()):
+            return any(one is None or _are_platforms(one) for one in value.values())
+    return False
+
+
+def _are_platforms(value: object) -> bool:
+    return isinstance(value, tuple) and all(isinstance(one, Platform) for one in value)
 
 
 def _scenario_words(settings: dict[str, Any], seed: int | None) -> dict[str, Any]:

@@ -175,6 +175,11 @@ def test_a_cluster_takes_the_settings_of_a_scenario() -> None:
         ({"network": {"latency": 5}}, "has no unit"),
         ({"netwrok": "wan"}, "did you mean `network`"),
         ({"latency": "5ms"}, "write network="),
+        ({"latency": 5}, "write network="),
+        ({"fsync": "1ms"}, "write raft="),
+        ({"ways": 3}, "unknown key `ways`"),
+        ({"scenario": 3}, "must be a Scenario"),
+        ({"loss": 0.1, "checks": "invariants"}, "cannot express"),
         ({"without": ["nothing"]}, "no rule"),
         ({"seed": "x"}, "seed"),
         ({"managers": "worker-crash"}, "write scenario="),
@@ -212,7 +217,7 @@ def test_a_raft_only_cluster_shows_roles_terms_logs_and_causes() -> None:
         raft.node_ls()
 
 
-@pytest.mark.parametrize("method", ["running", "containers", "service_ps", "why", "term", "log", "store"])
+@pytest.mark.parametrize("method", ["running", "containers", "service_ps", "why", "term", "log", "store", "token_for"])
 def test_a_query_for_an_unknown_name_is_an_error(swarm: swarmsim.Cluster, method: str) -> None:
     with pytest.raises(SwarmsimError, match="`wbe`"):
         getattr(swarm, method)("wbe")
@@ -224,7 +229,7 @@ def test_a_cluster_started_from_a_stack_is_saved_as_a_file_that_repeats_it(tmp_p
     swarm.create("cache2", image="redis:7")
     swarm.crash("one of workers")
     swarm.run_for("30s")
-    file = tmp_path / "saved.yaml"
+    file = tmp_path / "new folder" / "saved.yaml"
 
     swarm.save(file)
 

@@ -48,6 +48,12 @@ ACTIONS = st.one_of(
     *(entry(verb, NODES, LASTS) for verb in ("crash", "partition", "freeze", "stop_engine")),
     entry("crash", NODES, LASTS, how="process"),
     entry("loss", NODES, LASTS, share="30%"),
+    entry("disk", NODES, LASTS, **{"is": "stalled"}),
+    entry("registry", NODES, LASTS, **{"is": "unreachable"}),
+    entry("clock", NODES, LASTS, ahead="1h"),
+    entry("memory", NODES, LASTS),
+    entry("unhealthy", SERVICES, LASTS),
+    entry("request", SERVICES, rate="5/s"),
     entry("slow", NODES, LASTS, by="1ms..5ms"),
     *(entry(verb, NODES) for verb in ("drain", "activate", "promote", "demote", "leave", "propose", "campaign")),
     entry("label", NODES, add={"zone": "a"}),
@@ -113,7 +119,7 @@ def check_export(start: dict[str, Any], seed: int, steps: list[tuple[str, Any]])
     assert said(again) == said(live)
 
 
-RUNS = (st.sampled_from([SWARM, WITH_TIMELINE, RAFT]), st.integers(1, 99), st.lists(STEPS, min_size=4, max_size=16))
+RUNS = (st.sampled_from([SWARM, WITH_TIMELINE, RAFT]), st.integers(1, 99), st.lists(STEPS, min_size=8, max_size=16))
 SEEDED = {"derandomize": True, "deadline": None, "database": None, "suppress_health_check": list(HealthCheck)}
 
 
@@ -124,7 +130,7 @@ def test_random_actions_exported_and_run_again_give_the_same_digest(start: Any, 
 
 
 @pytest.mark.slow
-@settings(max_examples=200, **SEEDED)
+@settings(max_examples=150, **SEEDED)
 @given(*RUNS)
 def test_many_more_random_actions_do_so_too(start: Any, seed: int, steps: Any) -> None:
     check_export(start, seed, steps)
