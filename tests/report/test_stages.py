@@ -27,6 +27,12 @@ def run(name: str) -> Result:
     return swarmsim.run(SCENARIOS / f"{name}.yaml", seed=1)
 
 
+def run_raft(timeline: list[dict[str, str]]) -> Result:
+    """Without the lease, followers answer a candidate although they hear their leader."""
+    cluster = {"managers": 3, "only": "raft"}
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, without=["lease"], timeline=timeline, duration="3s"))
+
+
 @pytest.fixture(scope="module")
 def crash() -> Result:
     return run("worker-crash")
@@ -166,7 +172,7 @@ def test_a_campaign_that_a_slow_disk_delays_is_not_a_timeout() -> None:
         {"at": "1s", "campaign": "m2"},
         {"at": "1100ms", "campaign": "m3"},
     ]
-    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "only": "raft"}, timeline=timeline, duration="3s"))
+    result = run_raft(timeline)
 
     assert [r.at > 1_100_000 for r in result.trace.of(ev.BecameCandidate)] == [False, True]
     assert not result.history.election_timeouts
@@ -174,7 +180,7 @@ def test_a_campaign_that_a_slow_disk_delays_is_not_a_timeout() -> None:
 
 def test_why_explains_the_role_of_a_server_in_a_raft_only_cluster() -> None:
     timeline = [{"at": "1s", "campaign": "m2"}]
-    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "only": "raft"}, timeline=timeline, duration="2s"))
+    result = run_raft(timeline)
 
     first, *_, root = causes(result.history, result.verdicts, "m3")
 
