@@ -35,6 +35,9 @@ from swarmsim.components import Placement
 class First(Placement):
     def choose(self, task, nodes):
         return nodes[0]
+
+def number(result):
+    return result.seed
 """
 
 
@@ -56,6 +59,8 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
         "explore - --seeds 1..2",
         "test shop.yml --seeds 1..2 --twice --with-component first:First",
         "survive - --failure gone:w1 --seeds 1",
+        "sweep shop.yml --seeds 1..2 --set components=none,first:First --measure first:number --log log --csv runs.csv",
+        "diff shop.yml --set cluster.workers=3,3 --seed 1 --seed 1",
         "run shop.yml --html shop.html --trace shop.jsonl",
     ],
 )

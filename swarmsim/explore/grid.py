@@ -8,6 +8,7 @@ A variant is loaded exactly as `swarmsim run --set` loads it, so every value can
 
 from __future__ import annotations
 
+import gc
 import os
 import re
 import shlex
@@ -232,6 +233,7 @@ class _Work:
 
     def __call__(self, job: _Job) -> Run:
         variant, seed, settings = job
+        gc.collect(0)  # the previous run; otherwise dozens of them pile up before the collector looks
         if (self.sweep, variant) not in _loaded:
             _loaded.clear()
             _loaded[self.sweep, variant] = self.read(settings)

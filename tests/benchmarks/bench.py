@@ -20,7 +20,7 @@ import simpy
 
 sys.path.insert(0, str(Path(__file__).parents[2]))  # so that it runs as a script
 
-from tests.benchmarks import cluster_bench, large_bench, raft_bench, scheduler_bench, small_bench
+from tests.benchmarks import cluster_bench, large_bench, raft_bench, scheduler_bench, small_bench, sweep_bench
 
 PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
 BEGIN, END = "<!-- begin: make bench -->\n", "<!-- end: make bench -->\n"
@@ -32,6 +32,7 @@ SECTIONS: dict[str, Callable[[int], list[str]]] = {
     "Raft": raft_bench.rows,
     "The scheduler": scheduler_bench.passes,
     "Small swarms": small_bench.rows,
+    "Sweeps": sweep_bench.rows,
 }
 
 

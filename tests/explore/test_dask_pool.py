@@ -19,6 +19,7 @@ import pytest
 from distributed import Client, LocalCluster
 
 from swarmsim import cli
+from swarmsim.components.named import forget
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.processes import on_dask, pool_of, processors
 from swarmsim.explore.search import search
@@ -248,3 +249,15 @@ def test_a_worker_that_lacks_a_module_is_named(
 
     error = capsys.readouterr().err
     assert re.search(r"the worker tcp://127\.0\.0\.1:\d+ on \S+ cannot load .*there is no module `elsewhere`", error)
+
+
+def test_a_sweep_gives_the_same_on_a_cluster_with_the_current_measure(folder: Path, address: str) -> None:
+    asked = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "--figure", ""]
+    asked += ["--measure", "starts,own_measure:value", "--csv"]
+    for value in ("1", "result.seed"):
+        (folder / "own_measure.py").write_text(f"def value(result): return {value}")
+        forget()
+        assert cli.main([*asked, "cluster.csv", "--dask", address]) == 0
+
+    assert cli.main([*asked, "here.csv", "--jobs", "1"]) == 0
+    assert (folder / "cluster.csv").read_text() == (folder / "here.csv").read_text()

@@ -1,0 +1,32 @@
+"""What a sweep costs beside `test`, and with ten times the runs: whole commands, with their worker process."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from statistics import median
+
+from tests.benchmarks.measuring import table
+
+COMMANDS = (("test", 300), ("sweep", 300), ("sweep", 30))
+
+
+def cost(command: str, runs: int) -> tuple[float, float]:
+    """Seconds of processor time, and the peak MiB of the largest process."""
+    options = ["--seeds", f"1..{runs}", "--jobs", "1", *(["--figure", ""] if command == "sweep" else [])]
+    # A small parent in between, because a child's peak counts what its parent had when it forked.
+    measured = "import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)"
+    measured += "; used = resource.getrusage(resource.RUSAGE_CHILDREN); print(used[0] + used[1], used.ru_maxrss)"
+    line = [sys.executable, "-c", measured, sys.executable, "-m", "swarmsim", command, "worker-crash", *options]
+    seconds, peak = map(float, subprocess.run(line, check=True, capture_output=True).stdout.split())
+    return seconds, peak / (2**20 if sys.platform == "darwin" else 2**10)
+
+
+def rows(repeats: int) -> list[str]:
+    rounds = [[cost(*one) for one in COMMANDS] for _ in range(min(repeats, 3))]
+    cells = []
+    for n, (command, runs) in enumerate(COMMANDS):
+        seconds, peak = (median(costs[n][part] for costs in rounds) for part in (0, 1))
+        ratio = f"{median(costs[n][0] / costs[0][0] for costs in rounds):.2f}" if runs == COMMANDS[0][1] else ""
+        cells.append([f"`{command}` of worker-crash, {runs} seeds", f"{seconds:.1f}", ratio, f"{peak:.0f}"])
+    return table(["command", "seconds here", "times", "peak MiB"], cells)
