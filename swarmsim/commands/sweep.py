@@ -91,7 +91,7 @@ def sweep(
         picture = io.BytesIO()
         grid.plot().savefig(picture, format=kind)
         write(figure, [picture.getvalue()])
-    for line in _report(grid):
+    for line in _report(grid, plan.has_clients):
         say(line)
     reused = saved.reused if saved is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
@@ -149,7 +149,7 @@ def _json(grid: Grid) -> Iterator[str]:
 # ---- the tables ------------------------------------------------------------------------------------------
 
 
-def _report(grid: Grid) -> Iterator[str]:
+def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
     from ..explore.grid_results import title
 
     zero = [measure for measure in grid.measures if grid.is_zero(measure)]
@@ -177,6 +177,9 @@ def _report(grid: Grid) -> Iterator[str]:
             [_shown(one.rate, scale=100), str(one.not_recovered), _shown(one.difference, "+", 100)] for one in rates
         ]
         yield from _table(grid, "pass rate (%)", head, cells, [one.again for one in rates])
+    if "lost" in zero and not has_clients:
+        zero.remove("lost")
+        yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
     if zero:
         yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."

@@ -28,7 +28,7 @@ from ..errors import ScenarioError, SwarmsimError
 from ..history.metrics import METRICS, Reading, has_recovered
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario, is_stack, load, load_stack_file
-from ..scenario.settings import Setting
+from ..scenario.settings import Setting, naming, with_settings
 from ..scenario.shipped import found
 from ..scenario.words import did_you_mean, listed
 from ..scenario.writer import as_flow
@@ -62,7 +62,10 @@ def run_grid(
     `measures`: names of built-in measures, or functions of a `Result`; default: all built-in ones. With `jobs=1`
     everything runs in this process, so a measure may be a lambda.
     """
-    read = scenario.with_settings if isinstance(scenario, Scenario) else partial(_load, found(os.fspath(scenario)))
+    if isinstance(scenario, Scenario):
+        read = partial(_of_words, scenario.words, scenario.file)
+    else:
+        read = partial(_load, os.fspath(scenario))
     texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
     given = [Axis(path, [_text(path, value) for value in values]) for path, values in texts.items()]
     plan = Plan(read, given, list(dict.fromkeys(seeds)), measures, service)
@@ -77,18 +80,24 @@ def _text(path: str, value: Any) -> str:
     return value if is_plain and Setting(path, value).value in (value, [value], None) else as_flow(value)
 
 
-def _load(file: str, settings: Sequence[Setting]) -> Scenario:
+def _of_words(words: Mapping[str, Any], file: str, settings: Sequence[Setting]) -> Scenario:
+    with naming(settings):
+        return Scenario.of_words(with_settings(words, settings), file)
+
+
+def _load(name: str, settings: Sequence[Setting]) -> Scenario:
+    file = found(name)
     scenario = load_stack_file(file, settings=settings) if is_stack(file) else load(file, settings=settings)
-    scenario.options = " ".join(map(str, settings))
+    scenario.called, scenario.options = name, " ".join(map(str, settings))
     return scenario
 
 
 def _again(scenario: Scenario, settings: Sequence[Setting]) -> Callable[[int], str]:
     """The command that repeats the run of a seed; for a `Scenario` that was given as an object, the call."""
-    if settings and not scenario.options:
+    if not scenario.called:
         values = {one.path: [one.value] for one in settings}
         return lambda seed: f"run_grid(scenario, {values}, [{seed}])"
-    words = ["swarmsim run", shlex.quote(scenario.called or scenario.file), scenario.options]
+    words = ["swarmsim run", shlex.quote(scenario.called), scenario.options]
     return lambda seed: " ".join([*filter(None, words), f"--seed {seed}"])
 
 
@@ -107,9 +116,11 @@ class Plan:
         self.read = read
         _check(read, axes, seeds)
         self.variants = []
+        self.has_clients = False
         for settings in product(*(axis.settings() for axis in axes)):
             scenario = _checked(read, settings)
             _services(scenario, service, ())
+            self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
             self.variants.append(Variant(settings, _again(scenario, settings)))
         self.name = scenario.name
         self._loads = [partial(read, variant.settings) for variant in self.variants]

@@ -116,12 +116,20 @@ def test_python_gets_a_dataframe_and_can_limit_the_measures_to_one_service() -> 
     axes = {"without": [None, "restart-delay"], "timeline.crash.for": ["40s"]}
 
     frame = run_grid(
-        swarmsim.load("crash.yaml"), axes, [1], measures=["down", "degraded"], service="web", jobs=1
+        swarmsim.load("crash.yaml"), axes, [1], measures=["down", "degraded"], service="web", jobs=2
     ).to_dataframe()
 
     assert list(frame["timeline.crash.for"]) == ["40s", "40s"]
     assert list(frame["down"]) == [0, 0]
     assert frame["degraded"][0] - frame["degraded"][1] == pytest.approx(5, abs=0.5)
+
+
+def test_no_loss_is_not_claimed_where_no_request_was_sent(capsys: pytest.CaptureFixture[str]) -> None:
+    main("sweep crash.yaml --figure '' --seeds 1 --set timeline.request=null")
+
+    out = capsys.readouterr().out
+    assert "No requests were sent" in out
+    assert "requests lost" not in out
 
 
 def test_a_partitioned_node_is_a_false_down_and_a_crashed_one_is_not() -> None:
