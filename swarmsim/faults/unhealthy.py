@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from ..sim.program import UNHEALTHY, Program
 from .base import Aim, Fault, Hit, Times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
+    from ..sim.program import Program
 
 
 class Unhealthy(Fault):
@@ -33,7 +33,7 @@ class Unhealthy(Fault):
     def begin(self, cluster: Cluster, hit: Hit) -> list[Program]:
         programs = [cluster.engines[node].program(task) for node, task, _ in hit.tasks]
         for program in programs:
-            program.fail(_key(hit), "", UNHEALTHY, hit.started)
+            program.hang(_key(hit), hit.started)
         return programs
 
     def undo(self, cluster: Cluster, hit: Hit, done: list[Program], cause: int) -> None:

@@ -58,6 +58,9 @@ class Program:
         if reaction != FAIL:
             self._schedule_probe()
 
+    def hang(self, key: str, cause: int) -> None:
+        self.fail(key, "", UNHEALTHY, cause)
+
     def recover(self, key: str, needs: str, cause: int) -> None:
         """A problem is over. A container that has been declared unhealthy is stopped all the same."""
         c = self.container
