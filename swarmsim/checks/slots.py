@@ -81,8 +81,8 @@ class Watched:
     def is_exempt(self) -> bool:
         """Do its containers exit by themselves? Then *convergence* does not require that all of them run at once.
 
-        If they are restarted whenever they exit, a slot that was interrupted must still run again.
+        A slot that has lost its container in another way must still run again, if its restart policy says so.
         """
         if self.event is None or not self.event.ends_alone or self.event.mode.endswith("job"):
             return False
-        return self.event.condition != "any" or not any(slot.state == WRONG for slot in self.interrupted)
+        return not any(slot.state == WRONG for slot in self.interrupted)

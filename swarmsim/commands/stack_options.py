@@ -126,8 +126,9 @@ class StackOptions:
     def load(self, file: str, timeline: list[dict[str, Any]]) -> Scenario:
         """The stack file, on the cluster that was described or that suits it."""
         from ..scenario.loader import load_stack_file
+        from ..scenario.real_nodes import down_warnings
 
-        return load_stack_file(
+        scenario = load_stack_file(
             file,
             _count_or_names("managers", self.managers),
             _count_or_names("workers", self.workers),
@@ -144,6 +145,9 @@ class StackOptions:
             **({"stacks": [self._other_stack(text, file) for text in self.with_stack]} if self.with_stack else {}),
             **({"depends_on": "needs"} if self.depends_on_as_needs else {}),
         )
+        if self.nodes is not None:
+            scenario.warnings[:0] = down_warnings(self.nodes)
+        return scenario
 
     def _other_stack(self, text: str, first: str) -> dict[str, Any]:
         """`proxy.yml` or `edge=proxy.yml`, as an item of `stacks:`."""

@@ -12,6 +12,7 @@ from typing import Any
 
 from ..api.values import parse_duration, parse_size, parse_times
 from ..errors import said
+from .findings import Category, Cause
 from .source import KeyPath
 
 #: Told of what is wrong: the path of the key, and the words.
@@ -93,6 +94,18 @@ def _refresh(value: Any) -> int:
     return period
 
 
+def _accept(value: Any) -> tuple[str, ...]:
+    """Findings of `survive` that the service can live with: categories or causes."""
+    names = value if isinstance(value, list | tuple) else [value]
+    known = [*map(str, Category), *map(str, Cause)]
+    for name in names:
+        if name not in known:
+            close = difflib.get_close_matches(str(name), known, n=1)
+            instead = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
+            raise ValueError(f"{said(name)} is not a category or cause of findings; {instead}")
+    return tuple(names)
+
+
 _READERS: dict[Any, Callable[[Any], Any]] = {
     "pull": parse_times,
     "start": parse_times,
@@ -107,6 +120,7 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "paths": _paths_by_node,
     "missing": _paths_by_node,
     "shared": _paths,
+    "accept": _accept,
     "needs": _needs,
     "needs_timeout": parse_times,
     "memory": parse_size,

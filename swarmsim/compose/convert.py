@@ -266,7 +266,8 @@ class _Service:
     def behaviour(self) -> ContainerBehaviour:
         """A stack file that was not written for a simulation does not say that a job ends, but it does."""
         assumed = {"run": parse_times(JOB_RUN)} if self.runs_for_ever and self.all.naming.stack else {}
-        return ContainerBehaviour(**{**assumed, **(self.words.get("x-sim") or {}), "needs": self.needs()})
+        given = {key: value for key, value in (self.words.get("x-sim") or {}).items() if key != "accept"}
+        return ContainerBehaviour(**{**assumed, **given, "needs": self.needs()})
 
     def needs(self) -> tuple[tuple[str, str], ...]:
         """By full names. A name that is not in this file is taken to be the full name of another stack's service."""

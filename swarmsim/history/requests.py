@@ -18,7 +18,7 @@ from ..trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from ..trace.recorder import Trace
 from .proxy import TaskLists
 from .step_function import StepFunction
-from .traffic import REFUSED, SERVED, TIMED_OUT, Fate, TableStep, Traffic
+from .traffic import CUT, REFUSED, SERVED, TIMED_OUT, Fate, TableStep, Traffic
 
 #: Lost requests that are no further apart are told together.
 APART: Micros = 1_000_000
@@ -53,6 +53,8 @@ class Client:
         self.proxy: ProxyListsTasks | None = None  # if it keeps its own list of tasks
         self.idle_limit: Micros = 0  # if it reuses connections that the load balancer forgets
         self.lost_when_idle = 0
+        self.misdirected = 0  # lost because the client, outside of the swarm, sent them to a node that had failed
+        self.killed = 0  # cut because the container was killed at the end of its stop grace period
         self._lost: list[Span] = []
         self._overheard: dict[int, Overheard] = {}
 
@@ -138,7 +140,11 @@ def _count(client: Client, traffic: Traffic, lists: TaskLists | None) -> None:
                 client.lost_when_idle += count
                 client.add(TIMED_OUT, count, span)
             else:
+                served = client.counts[SERVED]
                 _share(client, traffic, node, table, count, span)
+                asked_and_answered = (span.since, span.since + client.event.takes)
+                if count and not client.event.source and any(traffic.has_failed(node, at) for at in asked_and_answered):
+                    client.misdirected += count - (client.counts[SERVED] - served)
 
 
 def _may_idle(client: Client) -> bool:
@@ -166,7 +172,10 @@ def _share(client: Client, traffic: Traffic, node: str, table: Table, count: int
     if not picked:
         client.add(REFUSED, count, span)
     for task, share in picked:
-        client.add(traffic.fate(node, task, span.since, client.event), share, span)
+        fate = traffic.fate(node, task, span.since, client.event)
+        client.add(fate, share, span)
+        if fate is CUT and traffic.containers[task].killed:
+            client.killed += share
         for tap in traffic.taps(node, task, span.since, client.event):
             client.hear(tap.seq, node, traffic.containers[task].node, share, span)
 

@@ -29,6 +29,7 @@ from ..trace.events import (
 from ..trace.recorder import Recorded, Trace
 
 NEVER: Micros = 1 << 62
+SIGKILLED = 137
 #: What data between containers of two nodes goes to, by whether their network is encrypted.
 CARRIERS = {False: "4789", True: "esp"}
 
@@ -55,6 +56,7 @@ class Container:
     listens: Micros
     ended: Micros = NEVER
     failing: list[Micros] = field(default_factory=list)  # when it began to fail, when it recovered, and so on
+    killed: bool = False  # it was told to stop, and killed at the end of its grace period
 
 
 @dataclass
@@ -102,6 +104,7 @@ class Traffic:
         self._networks: dict[str, dict[str, None]] = {}  # service -> those on which its tasks take traffic
         self._tables: dict[str, list[Recorded]] = {}  # node -> what changed its load balancer
         self._off: dict[str, list[Closed]] = {}  # hosts without power
+        self._stopped: dict[str, list[Closed]] = {}  # hosts whose engine was shut down
         self._cuts: dict[str, list[Closed]] = {}  # links, by entry
         self._taps: dict[str, list[Tapped]] = {}  # by entry
         self._boots: dict[str, Micros] = {}
@@ -154,7 +157,9 @@ class Traffic:
             times.append(recorded.at)
 
     def _exited(self, recorded: Recorded) -> None:
-        self.containers[recorded.event.task].ended = recorded.at
+        e: ContainerExited = recorded.event
+        container = self.containers[e.task]
+        container.ended, container.killed = recorded.at, e.why == "stopped" and e.code == SIGKILLED
 
     def _crashed(self, recorded: Recorded) -> None:
         """What an engine that was killed has told the kernel stays in force until the next one starts."""
@@ -162,11 +167,12 @@ class Traffic:
         if e.how == "power":
             self._off.setdefault(e.node, []).append(Closed(recorded.at))
         elif e.how == "stopped":
+            self._stopped.setdefault(e.node, []).append(Closed(recorded.at))
             self._cleared(recorded)
 
     def _host_started(self, recorded: Recorded) -> None:
         self._cleared(recorded)
-        for closed in self._off.get(recorded.event.node, ())[-1:]:
+        for closed in (*self._off.get(recorded.event.node, ())[-1:], *self._stopped.get(recorded.event.node, ())[-1:]):
             closed.until = min(closed.until, recorded.at)
 
     def _fault(self, recorded: Recorded) -> None:
@@ -219,6 +225,16 @@ class Traffic:
     # -- how a request fares --
     def is_off(self, node: str, at: Micros) -> bool:
         return any(closed.since <= at < closed.until for closed in self._off.get(node, ()))
+
+    def has_failed(self, node: str, at: Micros) -> bool:
+        """Is the node off, shut down or partitioned by itself, so that a load balancer in front would skip it?"""
+        alone = (one for found in self._cuts.values() for one in found if not one.port and one.nodes == {node})
+        periods = (
+            *self._off.get(node, ()),
+            *self._stopped.get(node, ()),
+            *(one for one in alone if len(one.peers) > 1),
+        )
+        return any(closed.since <= at < closed.until for closed in periods)
 
     def fate(self, node: str, task: str, sent: Micros, client: ClientStarted) -> Fate:
         """Of a request that the node passed on to that task: what comes first, the answer or something else."""

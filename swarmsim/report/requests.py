@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+from ..api.values import format_duration
 from ..checks.verdict import seconds
 from ..history import History
 from ..history.requests import Client, Span
@@ -26,7 +29,20 @@ def requests(history: History) -> list[Line]:
             out.append(f"{text}   {lost}".rstrip())
         else:
             out += [text, *wrap(lost, WIDTH, "    ", "    ")]
-    return [Line(text) for text in out]
+    notes = (note for client in history.clients for note in _reasons(client, history))
+    return [Line(text) for text in [*out, *(line for note in notes for line in wrap(note, WIDTH, then="    "))]]
+
+
+def _reasons(client: Client, history: History) -> Iterator[str]:
+    """Why requests were lost, where the table does not show it."""
+    name = client.event.service
+    spec = history.services.by_name[name].event if name in history.services.by_name else None
+    if client.killed and spec is not None:
+        grace = f"stop_grace_period ({format_duration(spec.stop_grace)})"
+        yield f"{count_of(client.killed, 'request')} to {name} cut: its containers were killed when {grace} was over"
+    if client.misdirected:
+        lost = f"{client.misdirected} of the lost requests to {name}"
+        yield f"{lost} went to a failed node, which a load balancer in front of the swarm would avoid"
 
 
 def table(history: History) -> list[list[str]]:

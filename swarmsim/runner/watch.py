@@ -17,6 +17,7 @@ from ..checks import FailingContainers
 from ..sim.clock import trigger
 from ..trace.events import NodeChanged, ServiceChanged, SteadyReached
 from ..trace.recorder import Recorded
+from .awaited import Awaited
 from .timeline import LATE, Timeline
 
 if TYPE_CHECKING:
@@ -51,6 +52,8 @@ class Watch:
         self._updating: dict[str, None] = {}
         self._failing = FailingContainers()
         self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.heeds}
+        self._awaited = Awaited(cluster, bound)
+        self._heeds |= {*self._awaited.handlers}
         self._asked = False
         self._changed = simpy.Event(self.env)
 
@@ -101,6 +104,9 @@ class Watch:
 
     def _feed(self, recorded: Recorded) -> None:
         handler = self.bound.handlers.get(type(recorded.event))
+        if handler is not None:
+            handler(recorded)
+        handler = self._awaited.handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
         self.convergence.feed(recorded)
@@ -161,9 +167,15 @@ class Watch:
         if self._under_way() or (self.converged_since is not None and not self._waiting()):
             return None
         over = self.bound.last + self.bound.total + 1
+        if self._awaited.listening > self.bound.last and self._restarts_for_a_need():
+            over = max(over, self._awaited.listening + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= over:
             over = self.timeline.triggers.since + self.bound.total + 1  # it began to wait when the bound was over
         return over if self._waiting() else max(over, self._decided())
+
+    def _restarts_for_a_need(self) -> bool:
+        """May a service be restarting because one that it needs did not listen yet?"""
+        return any(spec.task.container.behaviour.needs for spec in self.scenario.services.values())
 
     def _give_up(self) -> bool:
         """Tell entries whose anchor is `steady` that it will not come; False where none waits."""
@@ -185,8 +197,8 @@ class Watch:
         return self.timeline.open.waiting > 0
 
     def _decided(self) -> Micros:
-        """The time at which the last expectation is decided, as far as anchors have come."""
-        latest = 0
+        """The time at which the last expectation is decided, as far as anchors have come, and nothing is awaited."""
+        latest = self._awaited.until
         for expectation in self.scenario.expect:
             start = self.timeline.when(expectation.after) if expectation.after else None
             if start is not None and expectation.within is not None:

@@ -296,7 +296,7 @@ def load_stack_file(
     own = with_other_stacks(own, words, path, env, Problems(path, lambda at: 0)) or own
     assumed: tuple[str, ...] = ()
     if cluster is not None:
-        words["cluster"] = {**cluster, "nodes": {**cluster.get("nodes", {}), **(nodes or {})}}
+        words["cluster"] = {**cluster, "nodes": _merged(cluster.get("nodes", {}), nodes or {})}
     else:
         later = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
         paths = [[str(Path(path).parent / one) for one in files] for files in later]

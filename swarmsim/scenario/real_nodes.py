@@ -3,7 +3,7 @@
     docker node inspect $(docker node ls -q) > nodes.json
 
 Of an entry that Docker lists as down only the name counts where another node has it, too: a host that left and joined
-again stands in the list twice.
+again stands in the list twice. Any other node that is down gets no tasks: a worker is drained, a manager is left out.
 """
 
 from __future__ import annotations
@@ -41,11 +41,38 @@ def read_nodes(file: str) -> dict[str, Any]:
     return words
 
 
+def down_warnings(file: str) -> list[str]:
+    """What is assumed about the nodes that the file lists as down."""
+    nodes = inspected_nodes(read_text(file), file) or []
+    down = _still_down(nodes)
+    managers = [_name(node) for node in down if _is_manager(node)]
+    workers = [_name(node) for node in down if not _is_manager(node)]
+    found = [f"listed as down, and simulated as drained: {', '.join(workers)}"] * bool(workers)
+    if managers:
+        members = sum(_is_manager(node) for node in nodes if not _is_down(node)) + len(managers)
+        text = f"managers listed as down are left out: {', '.join(managers)}"
+        found.append(f"{text}; the real swarm needs {members // 2 + 1} of its {members} managers until you remove them")
+    return found
+
+
+def _is_down(node: Mapping[str, Any]) -> bool:
+    return bool((node.get("Status") or {}).get("State") == "down")
+
+
+def _is_manager(node: Mapping[str, Any]) -> bool:
+    return bool(node["Spec"].get("Role") == "manager")
+
+
+def _still_down(nodes: Sequence[Any]) -> list[Any]:
+    """Without the old entries of hosts that have joined again."""
+    names = {_name(node) for node in nodes if not _is_down(node)}
+    return [node for node in nodes if _is_down(node) and _name(node) not in names]
+
+
 def _of_inspect(nodes: Sequence[Any]) -> dict[str, Any]:
     """Each node under its hostname."""
-    up = [node for node in nodes if (node.get("Status") or {}).get("State") != "down"]
-    names = {_name(node) for node in up}
-    kept = [node for node in nodes if node in up or _name(node) not in names]
+    workers_down = [node for node in _still_down(nodes) if not _is_manager(node)]
+    kept = [node for node in nodes if not _is_down(node) or node in workers_down]
     leads = sorted(kept, key=lambda node: not (node.get("ManagerStatus") or {}).get("Leader"))  # the first leads at 0s
     return {
         "managers": [_name(node) for node in leads if node["Spec"].get("Role") == "manager"],
@@ -62,7 +89,7 @@ def _words(node: Mapping[str, Any]) -> dict[str, Any]:
     about, spec = node["Description"], node["Spec"]
     words: dict[str, Any] = {
         "labels": dict(spec.get("Labels") or {}),
-        "availability": str(spec.get("Availability") or "active"),
+        "availability": "drain" if _is_down(node) else str(spec.get("Availability") or "active"),
     }
     platform, resources, engine = (about.get(key) or {} for key in ("Platform", "Resources", "Engine"))
     if platform.get("OS") and platform.get("Architecture"):
@@ -83,4 +110,4 @@ def _words(node: Mapping[str, Any]) -> dict[str, Any]:
     return words
 
 
-__all__ = ["read_nodes"]
+__all__ = ["down_warnings", "read_nodes"]

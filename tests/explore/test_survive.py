@@ -134,9 +134,9 @@ def test_each_row_says_what_was_hit_and_the_worst_how_to_see_it(file: str, capsy
 
     out = capsys.readouterr().out
     assert code == 1
-    assert re.search(r"^gone:w1 +w1 gone for good +never +never +db 0 of 1$", out, re.MULTILINE)
-    assert re.search(r"FAIL: of 2 failures, after 1 a service never comes back · 4 runs in .* exit 1$", out.strip())
-    again = re.search(r"the worst; see it happen: swarmsim (run .*)", out)
+    assert re.search(r"^gone:w1 +w1 .* never +never\n    db: down forever", out, re.MULTILINE)
+    assert re.search(r"FAIL: 1 outage, 0 data, 0 quorum, 0 release \(1 failing\) · .* exit 1$", out.strip())
+    again = re.search(r"see the worst run: swarmsim (run .*)", out)
     assert again is not None
     assert cli.main([*shlex.split(again[1]), "--out", "", "--quiet"]) == 1
     assert "shop_db.1: its" in capsys.readouterr().out
@@ -151,7 +151,7 @@ def test_the_threshold_decides_the_exit_code(
     within: str, code: int, file: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert cli.main(["survive", file, "--failure", "off:w1", "--seeds", "1", "--within", within]) == code
-    assert within in capsys.readouterr().out.splitlines()[-1]
+    assert capsys.readouterr().out.splitlines()[-1].startswith("FAIL" if code else "PASS")
 
 
 def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
@@ -162,7 +162,7 @@ def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
     out = capsys.readouterr().out
     assert code == 1
     assert "the stack does not come up by itself" in out
-    assert "db: 0 of 1: 1 PENDING: no suitable node" in out
+    assert "why: 1 PENDING: no suitable node" in out
 
 
 @pytest.mark.parametrize(
@@ -170,6 +170,8 @@ def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
     [
         (["--within", "30"], "--within: `30` has no unit; write 30s"),
         (["--seeds", "5..1"], "--seeds: `5..1` is backwards"),
+        (["--fail-on", "data,outages"], "--fail-on: `outages` is not a category; choose from outage, data"),
+        (["--fix", "shop.yml"], "shop.yml: already exists and is not overwritten"),
         (["--failure", "flood"], "there is no failure `flood` of this stack"),
     ],
 )
@@ -195,7 +197,8 @@ def test_each_row_says_which_data_stays_behind_and_how_many_requests_are_lost(
     text = capsys.readouterr().out
     assert row["left_behind"] == [f"shop_db.1 on {moved.removeprefix('gone:')} (volume shop_data)"]
     assert f"    data left behind: {row['left_behind'][0]}\n" in text
-    assert f"    requests lost: {row['requests']['lost']} of {row['requests']['sent']}\n" in text
+    requests = row["requests"]
+    assert f"    requests lost: {requests['lost']} of {requests['sent'] - requests['to_failed_nodes']};" in text
     assert row["requests"]["lost"] > max(other["requests"]["lost"] for other in rows.values() if other is not row)
 
 
@@ -246,7 +249,7 @@ def test_a_stack_that_cannot_be_deployed_survives_nothing(
     assert "the stack cannot be deployed, so no failure was tried: failed to create network meet_meet.me" in text
 
 
-def test_a_service_that_runs_twice_a_day_is_told_by_its_delay_or_owes_nothing(tmp_path: Path) -> None:
+def test_a_service_that_runs_twice_a_day_is_late_or_resting_and_not_lost(tmp_path: Path) -> None:
     """Swarm has no timetable; people give a long restart delay instead. Only `x-sim` says that a container ends."""
     renew = "services: {renew: {image: 'a:1', deploy: {restart_policy: {delay: 12h}}%s}}"
     path = tmp_path / "shop.yml"
@@ -255,7 +258,7 @@ def test_a_service_that_runs_twice_a_day_is_told_by_its_delay_or_owes_nothing(tm
     scenario = load_stack_file(str(path))
     trial = Trial("", 1, "PASS")
     judge(trial, run_patiently(scenario.then([{"at": "20s", "kill": "renew.1"}]), 1), None)
-    assert (trial.state, trial.why) == ("FAIL", "it starts again after its restart delay of 12h")
+    assert (trial.state, trial.back, round((trial.short or 0) / 3600)) == ("PASS", True, 12)
 
     path.write_text(renew % ", x-sim: {run: 20s}")
     assert tried(load_stack_file(str(path)), "off:m1").state == "PASS"

@@ -20,8 +20,8 @@ from ...machine import Address, Handler, Machine, Outbox
 from ...store import MemoryStore, Transaction
 from ...store.actions import REMOVE, Change
 from ...store.transaction import NotExistError
-from ...trace.events import TaskNotAllocated
-from .explanation import explain
+from ...trace.events import NodeNotAllocated, TaskNotAllocated
+from .explanation import explain, explain_full
 from .network import NetworkAllocator
 from .ports import (
     AllocationError,
@@ -56,6 +56,7 @@ class Allocator(Machine):
         self.unallocated_services: dict[str, int] = {}
         self.unallocated_tasks: dict[str, int] = {}
         self.reasons: dict[str, str] = {}  # id of what is unallocated -> why, in the original's words
+        self._lacking: set[tuple[str, str]] = set()  # (node, network) of missing addresses that have been reported
         self._explained: dict[str, str] = {}  # id of a waiting task -> the reason that was told last
         self._pending_tasks: dict[str, int] = {}
         self._on_node: dict[str, tuple[str, tuple[str, ...]]] = {}  # living task -> (node, its networks)
@@ -269,6 +270,8 @@ class Allocator(Machine):
         found = []
         for id in node_ids:
             attachments = self._take_up_node(id, cause)
+            if id in self.reasons:
+                self._explain_node(id, cause, out)
             if attachments is not None:
                 found.append((id, attachments))
         if not found:
@@ -277,6 +280,18 @@ class Allocator(Machine):
         for (id, _), error in zip(found, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.release(("node", id))
+
+    def _explain_node(self, node_id: str, cause: int, out: Outbox) -> None:
+        """Report each network on which the node lacks an address, once."""
+        node: Node | None = self.store.nodes.get(node_id)
+        held = self.networks.held(("node", node_id))
+        for network in self._node_wants(node_id) if node is not None else ():
+            said = "" if network in held else explain_full(network, self.networks)
+            if node is not None and said and (node_id, network) not in self._lacking:
+                self._lacking.add((node_id, network))
+                out.cause = cause
+                text = f"{said}, so none is left for the node's load balancer; give the network a larger subnet"
+                out.emit(NodeNotAllocated(node.hostname, network, f"{text}, such as a /22 or a /16"))
 
     def _take_up_node(self, node_id: str, cause: int) -> tuple[NetworkAttachment, ...] | None:
         """One address on ingress and on each network of a living task of the node, for its load balancer.

@@ -1,0 +1,54 @@
+"""The causes that a finding of `survive` can have. Their keys appear in reports and in `x-sim: {accept: ...}`."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+
+class Category(StrEnum):
+    OUTAGE = "outage"
+    DATA = "data"
+    QUORUM = "quorum"
+    RELEASE = "release"
+
+
+class Cause(StrEnum):
+    """The value is the key; `category` and `summary` come with it."""
+
+    category: Category
+    summary: str
+
+    def __new__(cls, key: str, category: Category = Category.OUTAGE, summary: str = "") -> Cause:
+        cause = str.__new__(cls, key)
+        cause._value_, cause.category, cause.summary = key, category, summary
+        return cause
+
+    NO_ADDRESS = "no-address", Category.OUTAGE, "the network runs out of addresses"
+    START_PERIOD = "start-period", Category.OUTAGE, "killed as unhealthy while still starting"
+    NO_START = "no-start", Category.OUTAGE, "does not start"
+    NO_RECOVERY = "no-recovery", Category.OUTAGE, "does not recover"
+    NO_MANAGER = "no-manager", Category.OUTAGE, "no manager can replace lost tasks"
+    PINNED = "pinned", Category.OUTAGE, "pinned to the node with its data"
+    ONE_NODE = "one-node", Category.OUTAGE, "the constraints allow only one node"
+    NO_ROOM = "no-room", Category.OUTAGE, "the remaining nodes have no room"
+    RESTART_POLICY = "restart-policy", Category.OUTAGE, "the restart policy gives up"
+    RESTART_DELAY = "restart-delay", Category.OUTAGE, "long restart delay"
+    CRASH_LOOP = "crash-loop", Category.OUTAGE, "the containers keep crashing"
+    DEPENDENCY = "dependency", Category.OUTAGE, "down with a service that it needs"
+    ONE_REPLICA = "one-replica", Category.OUTAGE, "only one replica"
+    ONE_WRITER = "one-writer", Category.OUTAGE, "only one replica can have the data"
+    NOT_SPREAD = "not-spread", Category.OUTAGE, "all replicas can fail together"
+    STOP_FIRST = "stop-first", Category.OUTAGE, "updates stop the old task first"
+    SLOW_RECOVERY = "slow-recovery", Category.OUTAGE, "degraded for longer than --within"
+    KILLED = "killed", Category.OUTAGE, "killed before it has shut down"
+    NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check"
+    EMPTY_VOLUME = "empty-volume", Category.DATA, "empty volume after a move"
+    TWO_WRITERS = "two-writers", Category.DATA, "two writers on one volume"
+    STALE_WRITER = "stale-writer", Category.DATA, "a replaced container still writes"
+    QUORUM_LOST = "quorum-lost", Category.QUORUM, "losing one manager loses the quorum"
+    QUORUM_IN_ZONE = "quorum-in-zone", Category.QUORUM, "losing one zone loses the quorum"
+    NO_ROLLBACK = "no-rollback", Category.RELEASE, "no rollback"
+    SHORT_MONITOR = "short-monitor", Category.RELEASE, "no rollback after monitor ends"
+    UPDATE_STUCK = "update-stuck", Category.RELEASE, "an update never finishes"
+    ROLLBACK_FAILS = "rollback-fails", Category.RELEASE, "the rollback does not restore the service"
+    SLOW_ROLLBACK = "slow-rollback", Category.RELEASE, "outage before the rollback"

@@ -1,0 +1,67 @@
+"""What the files of a stack say and where, for tools that point at a line or write an override for `-c`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from . import schema
+from .loader import Stack
+from .source import KeyPath
+
+
+class Location(NamedTuple):
+    file: str
+    line: int
+    name: str  # the file without its folder, unless another file of the stack has the same name
+
+    def __str__(self) -> str:
+        return f"{self.name}:{self.line}" if self.line else self.name
+
+
+def locate(stack: Stack, path: KeyPath) -> Location:
+    """The line of a key in the last file that sets it; if none does, the line of the closest key above it."""
+    sources = stack._loaded.sources
+    exact = [source for source in sources if source.depth(path) == len(path)]
+    source = exact[-1] if exact else max(sources, key=lambda source: source.depth(path))
+    depth = source.depth(path)
+    line = source.line(path[:depth]) if depth else 0
+    # A key that comes from a YAML anchor has the anchor's line, which is where it has to be changed.
+    name = Path(source.file).name
+    is_unique = all(other.file == source.file or Path(other.file).name != name for other in sources)
+    return Location(source.file, line, name if is_unique else source.file)
+
+
+def version(stack: Stack) -> str | None:
+    """The `version` that another file needs to be merged with the stack's files; None if it must have none."""
+    found: str | None = stack._loaded.sources[0].data.get("version")
+    return found
+
+
+def required_version(stack: Stack, data: Mapping[str, Any]) -> str:
+    """The lowest file version that allows these keys, if that of the stack is too old for them; otherwise ""."""
+    own = stack._loaded.sources[0].minor or 0
+    for minor in range(own, schema.NEWEST + 1):
+        problems: list[str] = []
+        schema.check(data, minor, lambda path, text, problems=problems: problems.append(text))  # type: ignore[misc]
+        if not problems:
+            return "" if minor == own else f"3.{minor}"
+    raise AssertionError(f"no file version allows {data}")
+
+
+def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | None:
+    """The name under `networks:` and the keys as written, variables included; None if the stack does not create it."""
+    declared = stack._loaded.config.networks
+    for key in [*declared, "default"]:
+        body = declared.get(key, {})
+        if not body.get("external") and (body.get("name") or stack._naming.scope(key)) == full_name:
+            written = [(source.data.get("networks") or {}) for source in stack._loaded.sources]
+            return key, next((dict(one[key] or {}) for one in reversed(written) if key in one), {})
+    return None
+
+
+def accepted(stack: Stack, service: str) -> tuple[str, ...]:
+    """The findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
+    body = stack._loaded.config.services.get(stack.short(service), {})
+    return tuple((body.get("x-sim") or {}).get("accept", ()))

@@ -1,0 +1,248 @@
+"""Tests the fixes: applies them together, runs the failures again, and tries the next fix where a finding remains.
+
+A fix that gives its service a finding which it does not name as a trade-off is withdrawn. Normally only the kind of
+each finding's worst failure is run again, with the first seed; `thorough` ends with all failures and all seeds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import NamedTuple
+
+from ...compose import origin
+from ...compose.findings import Category, Cause
+from ...scenario.loader import Scenario
+from ..failures import Failure, Placement, failures, kind_of
+from .experiment import Experiment
+from .findings import Hit, Key, Survey, Surveyor
+from .fixes import Fix, proposals
+from .impact import Impact
+from .override import as_text
+
+#: How often further fixes are tried on some kinds of failure, and on all failures.
+ROUNDS, THOROUGH_ROUNDS = 4, 2
+
+#: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
+LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
+
+#: What a problem has become when it is gone, unless the downtime of the service says it.
+_GONE = {
+    Cause.EMPTY_VOLUME: "it keeps its data",
+    Cause.TWO_WRITERS: "it has one writer",
+    Cause.STALE_WRITER: "it has one writer",
+    Cause.QUORUM_LOST: "the quorum holds",
+    Cause.QUORUM_IN_ZONE: "the quorum holds",
+    Cause.KILLED: "it shuts down in time",
+}
+
+
+class Remedy(NamedTuple):
+    """Fixes for one service's share in a finding, and their measured effect. `after` is "" for advice."""
+
+    fixes: tuple[Fix, ...]
+    before: str
+    after: str = ""
+    removes: bool = False
+    compares: bool = False  # `before` and `after` are both downtimes
+
+    @property
+    def is_written(self) -> bool:
+        return self.fixes[0].is_written
+
+
+@dataclass
+class Repair:
+    """`written` are the fixes of the override; `after` is the stack with them, under all failures if `thorough`."""
+
+    remedies: dict[Key, list[Remedy]] = field(default_factory=dict)
+    written: list[Fix] = field(default_factory=list)
+    after: Survey | None = None
+    unexpected: list[Hit] = field(default_factory=list)  # findings of `after` that are new and no trade-off
+    runs: int = 0
+
+
+def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
+    """The node labels that the fixes need, each on one node."""
+    nodes = {fix.label[1]: fix.label[0] for fix in fixes if fix.label is not None}
+    return tuple(f"{node}:{label}=true" for label, node in nodes.items())
+
+
+def repair(before: Survey, surveyor: Surveyor, load: LoadFixed, thorough: bool) -> Repair:
+    with TemporaryDirectory(prefix="swarmsim-") as folder:
+        return _Search(before, surveyor, load, str(Path(folder) / "override.yml")).run(thorough)
+
+
+class _Search:
+    def __init__(self, before: Survey, surveyor: Surveyor, load: LoadFixed, path: str) -> None:
+        self.before = before
+        self.surveyor = surveyor
+        self.load = load
+        self.path = path
+        self.known = dict(before.hits)  # the findings that no fix has caused
+        self.unfixed = before  # the survey in which they were found
+        self.latest = before  # for each kind of failure, its last runs
+        self.applied: list[Fix] = []
+        self.tried: set[tuple[str, str]] = set()
+        self.runs = 0
+
+    def run(self, thorough: bool) -> Repair:
+        self._improve(ROUNDS, everything=False)
+        if thorough and self.before.ready_after is None and self.latest.ready_after is not None:
+            self.latest = self.unfixed = self._survey(None)
+            self.known |= self.latest.hits
+            self._improve(ROUNDS, everything=False)
+        if thorough and self.applied:
+            self.latest = self._survey(None)
+            self._improve(THOROUGH_ROUNDS, everything=True)
+        remedies = {key: self._written(hit) for key, hit in self.before.hits.items()}
+        self._add_manual(remedies)
+        after = self.latest if thorough else None
+        return Repair(remedies, self.applied, after, self._unexpected() if thorough else [], self.runs)
+
+    # -- the fixes of the override --
+    def _improve(self, rounds: int, everything: bool) -> None:
+        kinds: set[str] = set()
+        for remaining in range(rounds, -1, -1):
+            harmful = self._harmful()
+            if harmful:
+                self.applied = [fix for fix in self.applied if fix not in harmful]
+            else:
+                kinds = self._apply_next() if remaining else set()
+                if not kinds:
+                    return
+            survey = self._survey(None if everything else kinds)
+            if not everything and self.latest is not self.unfixed:
+                kept = [row for row in self.latest.rows if kind_of(row.failure.name).word not in kinds]
+                survey = replace(survey, rows=kept + survey.rows)
+            self.latest = survey
+
+    def _apply_next(self) -> set[str]:
+        """Apply the next fix for each finding that remains. Returns the kinds of failure that test them."""
+        kinds, new = set(), set()
+        for hit in (hit for key, hit in self.latest.hits.items() if key in self.known or key in self._trade_offs):
+            for fix in proposals(hit.problem, self.before.scenario, self.latest.scenario):
+                if not fix.is_written:
+                    break
+                identity = (fix.service, fix.change)
+                if identity not in self.tried:
+                    self.applied.append(fix)
+                    new.add(identity)
+                    self.tried.add(identity)
+                if identity in new:
+                    kinds.add(hit.kind)
+                    break
+        return kinds
+
+    @property
+    def _trade_offs(self) -> set[Key]:
+        return {(cause, fix.service) for fix in self.applied for cause in fix.introduces}
+
+    def _unexpected(self) -> list[Hit]:
+        expected = {*self.known, *self._trade_offs}
+        new = [hit for key, hit in self.latest.hits.items() if key not in expected]
+        if not self.surveyor.policy.all_kinds_decide:
+            return new
+        named = {"", *(row.failure.name for row in self.unfixed.rows)}
+        return [hit for hit in new if not named.isdisjoint(hit.failures)]
+
+    def _harmful(self) -> list[Fix]:
+        """For each unexpected finding the service's last fix; if it has none, the fixes that take more resources."""
+        found: list[Fix] = []
+        for hit in self._unexpected() if self.unfixed.ready_after is not None else ():
+            own = [fix for fix in self.applied if fix.service == hit.problem.service]
+            greedy = [fix for fix in self.applied if _adds_containers(fix)]
+            if hit.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
+                found += [fix for fix in greedy if fix in own] or greedy or own[-1:]
+            else:
+                found += own[-1:]
+        return found
+
+    def _survey(self, kinds: Collection[str] | None, experiment: Experiment | None = None) -> Survey:
+        """The stack with the applied fixes, under the failures of these kinds; None: all."""
+
+        def choose(scenario: Scenario, placement: Placement) -> list[Failure]:
+            chosen = self.surveyor.choose(scenario, placement)
+            if kinds is None:
+                return chosen
+            # Even if the user has named a node, a fix may have moved the service to another.
+            chosen += [one for one in failures(scenario, placement) if one not in chosen]
+            return [one for one in chosen if kind_of(one.name).word in kinds]
+
+        settings = (setting for fix in self.applied for setting in fix.settings)
+        Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
+        load = partial(_load, self.load, self.path, labels_of(self.applied), experiment)
+        seeds = self.surveyor.seeds if kinds is None else self.surveyor.seeds[:1]
+        survey = replace(self.surveyor, choose=choose, seeds=seeds).survey(load, lambda failure, seed: "")
+        self.runs += len(survey.trials)
+        return survey
+
+    def _written(self, hit: Hit) -> list[Remedy]:
+        """The fixes for this finding, and for those that they introduced in turn."""
+        cause, service = hit.key
+        own = [fix for fix in self.applied if fix.service == service]
+        proposed = {fix.change for fix in proposals(hit.problem, self.before.scenario, self.before.scenario)}
+        direct = [fix for fix in own if fix.cause is cause] or [fix for fix in own if fix.change in proposed]
+        introduced = {one for fix in direct for one in fix.introduces if (one, service) not in self.known}
+        fixes = direct + [fix for fix in own if fix.cause in introduced and fix not in direct]
+        final = {fix.settings[0][0]: fix for fix in fixes}  # `replicas: 3` replaces `replicas: 2`
+        return [_measured(tuple(final.values()), hit, self.latest)] if fixes else []
+
+    # -- the fixes that are left to the user --
+    def _add_manual(self, remedies: dict[Key, list[Remedy]]) -> None:
+        manual: dict[Key, Fix] = {}
+        for key, hit in self.before.hits.items():
+            removed = any(remedy.removes for remedy in remedies[key])
+            rest = self._successor(hit) if removed else hit
+            found = proposals(rest.problem, self.before.scenario, self.latest.scenario) if rest is not None else ()
+            fix = next((fix for fix in found if not fix.is_written), None)
+            if fix is not None and (fix.experiment is not None or not removed):
+                manual[key] = fix
+        experiments = {key: fix.experiment for key, fix in manual.items() if fix.experiment is not None}
+        kinds = {self.before.hits[key].kind for key in experiments}
+        survey = self._survey(kinds, Experiment.of_all(experiments.values())) if experiments else self.latest
+        for key, fix in manual.items():
+            hit = self.before.hits[key]
+            remedies[key].append(
+                _measured((fix,), hit, survey) if key in experiments else Remedy((fix,), hit.problem.effect)
+            )
+
+    def _successor(self, hit: Hit) -> Hit | None:
+        """The finding that a fix has uncovered, if it keeps the same service down in the same kind of failure."""
+        for (cause, service), other in self.latest.hits.items():
+            same = service == hit.problem.service and cause.category is hit.problem.cause.category is Category.OUTAGE
+            if (
+                same
+                and (cause, service) not in self.known
+                and hit.kind in (kind_of(one).word for one in other.failures)
+            ):
+                return other
+        return None
+
+
+def _adds_containers(fix: Fix) -> bool:
+    return any(path[-1] == "replicas" or value == "start-first" for path, value in fix.settings)
+
+
+def _measured(fixes: tuple[Fix, ...], hit: Hit, survey: Survey) -> Remedy:
+    """What has become of a problem in a survey that ran the kind of its worst failure again."""
+    before, (cause, service) = hit.problem.effect, hit.key
+    if hit.key in survey.hits:
+        return Remedy(fixes, before, survey.hits[hit.key].problem.effect, False, cause not in _GONE)
+    if survey.ready_after is None:
+        return Remedy(fixes, before, "the stack does not come up")
+    if not hit.trial.failure:
+        return Remedy(fixes, before, "it starts", True)
+    rows = [row for row in survey.rows if kind_of(row.failure.name).word == hit.kind]
+    if not rows or not all(trial.is_judged for row in rows for trial in row.trials):
+        return Remedy(fixes, before)
+    worst = max((row.worst_for(service)[0] for row in rows), key=lambda impact: impact.rank, default=Impact())
+    return Remedy(fixes, before, _GONE.get(cause, str(worst)), True, cause not in _GONE and bool(hit.problem.weight))
+
+
+def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: Experiment | None) -> Scenario:
+    scenario = load(path, labels)
+    return scenario if experiment is None else experiment.apply(scenario)

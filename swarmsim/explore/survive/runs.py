@@ -1,0 +1,123 @@
+"""Runs and judges the trials, in parallel. Each worker process reads the stack once."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+
+from ...api.values import Micros
+from ...bugs import bug_said
+from ...errors import SwarmsimError
+from ...history.traffic import SERVED
+from ...report.summary import left_behind
+from ...runner.run import Result, run
+from ...scenario.loader import Scenario
+from ..failures import Failure, kind_of
+from ..in_order import DIED, InOrder
+from .diagnose import diagnose
+from .impact import Impact, impacts
+from .patience import Patience
+from .trial import Policy, Row, Trial
+
+_loaded: list[Scenario] = []
+
+
+def run_patiently(scenario: Scenario, seed: int) -> Result:
+    """Run until the outcome is certain. Gossip is simulated only if something depends on it."""
+    return run(scenario, seed, until=Patience(scenario).is_over, gossip=False)
+
+
+def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
+    """Fill in what the run did to each service, the problems that follow from it, and whether the trial fails."""
+    policy = within if isinstance(within, Policy) else Policy(within)
+    history, short = result.history, result.scenario.stack.short
+    trial.digest = result.digest
+    trial.left = left_behind(history)
+    trial.sent = sum(client.sent for client in history.clients)
+    trial.misdirected = sum(client.misdirected for client in history.clients)
+    trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
+    trial.impacts = impacts(history)
+    trial.services = {short(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
+    trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
+    _note_worst(trial, short, policy.within)
+    decides = kind_of(trial.failure).decides
+    trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
+    missed = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
+    if trial.failing:
+        trial.state = "FAIL"
+        said = (f"{short(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing)
+        trial.lines = list(dict.fromkeys(said))
+    elif missed:
+        trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", missed
+
+
+def _note_worst(trial: Trial, short: Callable[[str], str], within: Micros | None) -> None:
+    def rank(impact: Impact) -> tuple[bool, bool, bool, Micros]:
+        too_long = within is not None and impact.longest > within
+        return not impact.recovered or impact.crashing, too_long, impact.lowest == 0, impact.longest
+
+    hit = {name: impact for name, impact in trial.impacts.items() if impact.longest}
+    if hit:
+        name, worst = max(hit.items(), key=lambda item: rank(item[1]))
+        trial.service, trial.short, trial.lowest, trial.wanted = (
+            short(name),
+            worst.longest / 1e6,
+            worst.lowest,
+            worst.wanted,
+        )
+        trial.back = not rank(worst)[0]
+        trial.why = worst.why or ("its containers crash again and again" if worst.crashing else "")
+    stuck = (f"the update of {name} {impact.stuck}" for name, impact in trial.impacts.items() if impact.stuck)
+    trial.stuck = next(stuck, "")
+
+
+def try_one(failure: Failure, seed: int, within: Policy | Micros | None) -> Trial:
+    """In a worker process. Never raises: a bug of ours is an outcome, too."""
+    started = time.perf_counter()
+    scenario = _loaded[0]
+    trial = Trial(scenario.file, seed, "PASS", failure=failure.name)
+    try:
+        judge(trial, run_patiently(scenario.then(failure.entries), seed), within)
+    except SwarmsimError as error:
+        trial.state, trial.lines = "ERROR", str(error).splitlines()
+    except Exception as error:
+        trial.state, trial.lines = "BUG", [f"a bug in swarmsim: {bug_said(error)}"]
+    trial.seconds = time.perf_counter() - started
+    return trial
+
+
+def try_all(
+    load: Callable[[], Scenario],
+    failures: Sequence[Failure],
+    seeds: Sequence[int],
+    command: Callable[[str, int], str],
+    within: Policy | Micros | None,
+    progress: Callable[[int, int], None],
+    jobs: int | None = None,
+) -> Iterator[Row]:
+    """A row for each failure, in order. `command` gives the one that repeats a failure under a seed."""
+    runs = [(failure, seed) for failure in failures for seed in seeds]
+    rows = [Row(failure) for failure in failures]
+    prepare = partial(_prepare, load)
+    tried = InOrder(partial(_tried, within), runs, partial(_died, load), jobs, prepare=prepare, loads=[load])
+    for done, trial in enumerate(tried, 1):
+        row = rows[(done - 1) // len(seeds)]
+        trial.command = command(trial.failure, trial.seed)
+        row.trials.append(trial)
+        progress(done, len(runs))
+        if len(row.trials) == len(seeds):
+            yield row
+
+
+def _prepare(load: Callable[[], Scenario]) -> None:
+    _loaded[:] = [load()]
+
+
+def _tried(within: Policy | Micros | None, one: tuple[Failure, int]) -> Trial:
+    return try_one(*one, within)
+
+
+def _died(load: Callable[[], Scenario], one: tuple[Failure, int]) -> Trial:
+    failure, seed = one
+    return Trial(load().file, seed, "BUG", [f"a bug in swarmsim: {DIED}"], failure=failure.name)

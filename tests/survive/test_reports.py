@@ -1,0 +1,121 @@
+"""The summary agrees with `run`, fits on a screen, and keeps the user's text as text."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import tempfile
+from contextlib import chdir
+from functools import partial
+from pathlib import Path
+from typing import Any
+from urllib.parse import unquote
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from swarmsim.commands.run_options import RunOptions
+from swarmsim.commands.stack_options import StackOptions
+from swarmsim.explore.failures import Group, failures
+from swarmsim.explore.survive.findings import Survey, Surveyor
+from swarmsim.explore.survive.report import Report
+from swarmsim.explore.survive.trial import Policy
+from swarmsim.report.summary import services
+from swarmsim.runner.run import run as run_scenario
+from tests.survive.conftest import Survive, on, write_stack
+
+ROOT = Path(__file__).parents[2]
+SERVICES = st.fixed_dictionaries(
+    {
+        "deploy": st.fixed_dictionaries(
+            {"replicas": st.integers(1, 3)},
+            optional={
+                "update_config": st.fixed_dictionaries(
+                    {},
+                    optional={"order": st.just("start-first"), "failure_action": st.just("rollback")},
+                ),
+                "placement": st.sampled_from(
+                    [{"constraints": [f"node.{one}"]} for one in ("role == worker", "hostname == w1")]
+                ),
+            },
+        )
+    },
+    optional={
+        "healthcheck": st.just({"test": "check", "interval": "5s", "start_period": "30s"}),
+        "x-sim": st.sampled_from([{"listen": "12s"}, {"stop": "15s"}, {"run": "1h"}]),
+        "volumes": st.just(["store:/data"]),
+    },
+)
+
+
+def surveyed(stack: dict[str, Any], seed: int) -> Survey:
+    load = StackOptions().load
+    scenario = load(write_stack(stack), [])
+    return Surveyor([seed], Policy(), failures, jobs=1).survey(
+        partial(load, scenario.file, []), lambda *_: "", scenario
+    )
+
+
+@pytest.mark.slow
+@settings(derandomize=True, max_examples=6, deadline=None)
+@given(SERVICES, SERVICES, st.integers(1, 99))
+def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
+    with tempfile.TemporaryDirectory() as folder, chdir(folder):
+        report = Report(surveyed({"a": a, "b": b}, seed), [seed])
+        cells = [(name, *worst) for name in report.services for group in Group if (worst := report.worst(name, group))]
+
+        assert cells
+        for name, impact, trial in cells:
+            result = run_scenario(RunOptions(failure=trial.failure).load("site.yml", StackOptions()), seed)
+            rows = [line.text for line in services(result.history)]
+            row = next((re.split(" {2,}", text) for text in rows if text.startswith(f"{name}  ")), ["-"] * 6)
+            state, _, figure = str(impact).partition(" ")
+            if figure == "forever":
+                assert (row[5], result.history.downtime[name].ends_down) == ("never", state == "down")
+            elif state in ("down", "degraded"):
+                assert row[3 if state == "down" else 4] == figure
+            elif state == "unaffected":
+                assert row[3:5] == ["-", "-"]
+
+
+@pytest.mark.slow
+@settings(derandomize=True, max_examples=8, deadline=None)
+@given(SERVICES, SERVICES, st.booleans())
+def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:
+    with tempfile.TemporaryDirectory() as folder, chdir(folder):
+        alone = surveyed({"own": own}, 1)
+        beside = surveyed({"other": other, "own": own} if first else {"own": own, "other": other}, 1)
+
+    assert set(alone.hits) <= set(beside.hits)
+
+
+@pytest.mark.slow
+def test_the_report_of_ten_services_fits_in_forty_lines(survive: Survive) -> None:
+    found = survive(Path(__file__).with_name("ten.yml"))
+
+    assert len(found.lines) <= 40
+    assert sum(line.startswith(("FAIL ", "warn ")) for line in found.lines) == len(found.data["findings"]) >= 10
+
+
+@pytest.mark.slow
+def test_the_well_built_stack_has_no_findings(survive: Survive) -> None:
+    found = survive(ROOT / "scenarios/well-built.yml", "--seeds 1..3 --fail-on all")
+
+    assert (found.code, found.data["findings"]) == (0, [])
+
+
+def test_the_matrix_leads_to_the_worst_run_and_text_stays_text(survive: Survive) -> None:
+    stack = {"db": on("node.labels.rack == a*b|c"), "web": {"deploy": {"replicas": 2}}}
+
+    found = survive(stack, "--label w1:rack=a*b|c --env X=<b>& --failure gone:w1 --html my#.html --markdown out.md")
+
+    page, markdown = Path("my#.html").read_text(), Path("out.md").read_text()
+    link = re.search(r'<td class="never"><a class="run" href="([^"]+)">down forever', page)
+    assert link is not None
+    assert "gone:w1" in Path(unquote(link[1])).read_text()
+    assert "X=&lt;b&gt;&amp;" in page
+    assert "X=<b>" not in page
+    assert "| db ×1 | down forever |" in markdown
+    assert f"`{found.hits['one-node', 'db']['again']}`" in markdown
+    assert shlex.split(found.hits["one-node", "db"]["again"])[-4:] == ["--failure", "gone:w1", "--seed", "1"]
