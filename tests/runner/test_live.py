@@ -264,3 +264,22 @@ def test_stop_at_ends_a_run_before_its_entries_and_duration_does_not() -> None:
 
     assert result.ended_at == 5 * S
     assert not result.passed
+
+
+@pytest.mark.slow
+def test_an_endless_loop_stops_a_live_simulation_where_it_stops_a_run() -> None:
+    """The two orchestrators of jobs from `test_loops`."""
+    job = {"mode": "global-job", "resources": {"reservations": {"cpus": "2"}}}
+    services = {"web": {"image": "nginx", "deploy": job, "networks": ["back"]}}
+    cluster = {"managers": 3, "nodes": {"m1": {"cpus": 1}}}
+    simulation = Simulation(Scenario(cluster=cluster, services=services, networks={"back": {}}))
+    simulation.advance(40_126_000)
+    simulation.act({"partition": "m3", "for": "27.211s"})
+
+    simulation.advance(600 * S)
+
+    result = simulation.result()
+    assert (result.state, result.ended_at < 100 * S) == ("FAIL", True)
+    assert from_file(result.scenario).digest == result.digest
+    with pytest.raises(SwarmsimError, match="endless loop"):
+        simulation.act({"crash": "m1"})
