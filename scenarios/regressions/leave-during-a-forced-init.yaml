@@ -7,7 +7,7 @@ networks:
   net: {}
 timeline:
   - {at: 19024ms, activate: m2}
-  - {at: 19s, when: {event: EntriesApplied, count: 2}, init_swarm: "node of event", force_new_cluster: true}
+  - {at: 19s, when: {event: EntriesApplied, count: 2}, init_swarm: m2, force_new_cluster: true}
   - {at: 19037ms, leave: m2, refused: participating as a manager}
 seed: 101261
 expect:
