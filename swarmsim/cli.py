@@ -24,6 +24,7 @@ from .commands.diff import diff
 from .commands.examples import examples
 from .commands.experiment import experiment
 from .commands.explore import explore
+from .commands.import_ import import_
 from .commands.list import list_
 from .commands.output import say, write_new
 from .commands.play import play
@@ -79,6 +80,7 @@ app.command(short_help="Say why something is as it is.")(why)
 app.command(short_help="Break a swarm by hand, in a browser.")(play)
 app.command(short_help="Minimize a failing scenario.")(shrink)
 app.command(short_help="Reproduce a published experiment with Raft or gossip.")(experiment)
+app.command("import", short_help="Turn a real swarm into a scenario.")(import_)
 app.command(short_help="Check files without running them.")(validate)
 app.command(short_help="Copy the example scenarios and notebooks into a folder.")(examples)
 

@@ -28,8 +28,12 @@ _MAX_EXIT = 255
 _MAX_LABEL = 4096
 
 
-def settings(words: Any, path: KeyPath, tell: Tell) -> dict[str, Any]:
-    """The settings that `words` give, for `ContainerBehaviour`; what is wrong is told and left out."""
+def settings(words: Any, path: KeyPath, tell: Tell, **more: Callable[[Any], Any]) -> dict[str, Any]:
+    """The settings that `words` give, for `ContainerBehaviour`; what is wrong is told and left out.
+
+    `more` are the readers of further keys, which the caller has a use for.
+    """
+    readers = _READERS | more
     if words is None:
         return {}
     if not isinstance(words, Mapping):
@@ -37,9 +41,9 @@ def settings(words: Any, path: KeyPath, tell: Tell) -> dict[str, Any]:
         return {}
     found: dict[str, Any] = {}
     for key, value in words.items():
-        reader = _READERS.get(key) if isinstance(key, str) else None
+        reader = readers.get(key) if isinstance(key, str) else None
         if reader is None:
-            tell((*path, key), _unknown(key))
+            tell((*path, key), _unknown(key, list(readers)))
             continue
         try:
             found[key] = reader(value)
@@ -130,6 +134,14 @@ def _needs(value: Any) -> tuple[tuple[str, str], ...]:
     return tuple(found.items())
 
 
+def _nodes(value: Any) -> tuple[str, ...]:
+    names = value if isinstance(value, list | tuple) else [value]
+    for name in names:
+        if not isinstance(name, str) or not name:
+            raise ValueError(f"{said(name)} is not a node; write one node for each replica, such as [w1, w2, w1]")
+    return tuple(names)
+
+
 def _refresh(value: Any) -> int:
     period = 0 if value == "none" else parse_duration(value)
     if not period and value != "none":
@@ -155,12 +167,13 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "needs_timeout": parse_times,
     "memory": parse_size,
     "proxy_refresh": _refresh,
+    "starts_on": _nodes,
 }
 
 
-def _unknown(key: Any) -> str:
-    close = difflib.get_close_matches(str(key), list(_READERS), n=1)
-    instead = f"did you mean `{close[0]}`?" if close else f"its keys are {', '.join(_READERS)}"
-    if isinstance(key, str) and key.split(":")[0] in _READERS and ":" in key:
+def _unknown(key: Any, known: list[str]) -> str:
+    close = difflib.get_close_matches(str(key), known, n=1)
+    instead = f"did you mean `{close[0]}`?" if close else f"its keys are {', '.join(known)}"
+    if isinstance(key, str) and key.split(":")[0] in known and ":" in key:
         instead = "a space is missing after the colon"
     return f"unknown key `{key}` in `x-sim`; {instead}"

@@ -263,6 +263,7 @@ class ContainerBehaviour:
     needs_timeout: Times = (1_000_000, 1_000_000)  # until it exits
     memory: int = 0  # bytes that it really uses; 0: its reservation
     proxy_refresh: Micros | None = None  # of its own list of tasks; 0: it has none; None: decided by its image
+    starts_on: tuple[str, ...] = ()  # the node of the first task of each slot
 
     def lacks(self, node: str, source: str) -> bool:
         """Is there no such path on that node? What nobody says of a path is assumed: every node has it."""

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from ..errors import SwarmsimError
 from .added import COMPONENT, REQUEST, WITHOUT, Added, using
 from .stack_options import StackOptions
 
@@ -46,18 +45,17 @@ class RunOptions:
         again = more.options()
         if is_stack(file):
             scenario = given.load(file, more.entries())
-            again += given.again()
-            if self.failure is not None:
-                from ..explore.failures import chosen
-
-                scenario = scenario.then([entry for one in chosen(scenario, [self.failure]) for entry in one.entries])
-                again.append(f"--failure {shlex.quote(self.failure)}")
-        elif self.failure is not None:
-            raise SwarmsimError("--failure is for stack files; in a scenario write `timeline`")
         else:
             given.check_unused()
             scenario = load(file, more=more.entries(), settings=given.settings())
-            again += given.again()
+        again += given.again()
+        if self.failure is not None:
+            from ..explore.failures import check_starting_state, chosen
+
+            if not is_stack(file):
+                check_starting_state(scenario)
+            scenario = scenario.then([entry for one in chosen(scenario, [self.failure]) for entry in one.entries])
+            again.append(f"--failure {shlex.quote(self.failure)}")
         scenario.called, scenario.options = called, " ".join(again)
         scenario.miss(self.missing)
         scenario.switch(self.without, self.with_)

@@ -132,7 +132,7 @@ class StackOptions:
             file,
             _count_or_names("managers", self.managers),
             _count_or_names("workers", self.workers),
-            nodes=self._nodes(),
+            nodes=self.node_keys(),
             cluster=self._cluster(),
             env=self._env(),
             stand_in=self.stand_in,
@@ -170,7 +170,7 @@ class StackOptions:
             raise SwarmsimError("--nodes says which nodes there are; leave --managers and --workers out")
         return read_nodes(self.nodes)
 
-    def _nodes(self) -> dict[str, Any]:
+    def node_keys(self) -> dict[str, Any]:
         """`--label` and `--node`, by the nodes that they name."""
         found: dict[str, dict[str, Any]] = {}
         for option, texts in (("label", self.label), ("node", self.node)):

@@ -33,7 +33,9 @@ if TYPE_CHECKING:
 
 @with_option_groups
 def survive(
-    file: Annotated[str, typer.Argument(metavar="FILE", help="A stack file; - reads the standard input.")],
+    file: Annotated[
+        str, typer.Argument(metavar="FILE", help="A stack file or an imported swarm; - reads the standard input.")
+    ],
     given: StackOptions,
     within: Annotated[
         str | None,
@@ -85,10 +87,10 @@ def survive(
     called, file = file, found(file, stack=True)
     wanted = parse_seeds(seeds)
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
-    if not is_stack(file):
-        raise SwarmsimError(f"{file}: is not a stack file; use `run` or `test` for a scenario")
+    if fix is not None and not is_stack(file):
+        raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
     more = Added([], request or [], [])
-    scenario = given.load(file, more.entries())
+    scenario = _load(given, file, more.entries())
     chosen(scenario, failure or [])
     if fix is not None:
         room_for_new(fix, "remove it or choose another name for --fix")
@@ -103,7 +105,7 @@ def survive(
     with progress_bar() as progress:
         surveyor = Surveyor(wanted, policy, functools.partial(_failures, failure or []), progress, jobs)
         with runs_on(dask, jobs):
-            survey = surveyor.survey(functools.partial(given.load, file, more.entries()), command, scenario)
+            survey = surveyor.survey(functools.partial(_load, given, file, more.entries()), command, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
         repaired = repair(survey, surveyor, functools.partial(_fixed, given, file, more.entries()), fix is not None)
     report = Report(survey, wanted, policy, repaired, fix or "")
@@ -140,10 +142,39 @@ def _failures(names: list[str], scenario: Scenario, placement: Placement) -> lis
     return chosen(scenario, names) if names else failures(scenario, placement)
 
 
+def _load(given: StackOptions, file: str, more: list[dict[str, Any]]) -> Scenario:
+    from ..explore.failures import check_starting_state
+    from ..scenario.loader import is_stack, load
+
+    if is_stack(file):
+        return given.load(file, more)
+    given.check_unused()
+    scenario = load(file, more, given.settings())
+    check_starting_state(scenario)
+    return scenario
+
+
 def _fixed(given: StackOptions, file: str, more: list[dict[str, Any]], path: str, labels: tuple[str, ...]) -> Scenario:
     """The stack with an override. A cluster that is assumed gets the labels which the override needs by itself."""
+    from ..scenario.loader import is_stack
+
+    if not is_stack(file):
+        return _with_override(_load(given, file, more), path, labels)
     label = (*given.label, *labels) if given.nodes is not None else given.label
     return replace(given, over=(*given.over, path), label=label).load(file, more)
+
+
+def _with_override(scenario: Scenario, path: str, labels: tuple[str, ...]) -> Scenario:
+    """As with `-c`, the constraints of the override are added to those that the service has."""
+    from ..compose.reader import read_yaml
+
+    override = {key: value for key, value in read_yaml(path, version="1.1")[0].items() if key != "version"}
+    for name, body in override["services"].items():
+        placement = body.get("deploy", {}).get("placement", {})
+        written = scenario.words.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
+        if "constraints" in placement:
+            placement["constraints"] = [*written.get("constraints", ()), *placement["constraints"]]
+    return scenario.but(cluster={"nodes": StackOptions(label=labels).node_keys()}, **override)
 
 
 def _runs_folder(html: str) -> Path:

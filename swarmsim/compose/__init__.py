@@ -13,7 +13,7 @@ This is the client's half of a deploy; the manager's half is `manager.validation
     interpolation.py  ${VARIABLES} and casts                  short_forms.py  8080:80/udp, data:/var/lib:ro
     schema.py         keys and types, version by version      images.py       image references
     decode.py         one form for each thing                 env_file.py     env_file, side files
-    merge.py          -c base.yml -c more.yml                 behaviour.py    x-sim
+    merge.py          -c base.yml -c more.yml                 export.py       from specs back to keys
     convert.py        to specs: names, labels, defaults       loader.py       the doors, the order of work
 
 Problems are `errors.Problem`s in Docker's words and, after a semicolon, what to write; all that one step finds are

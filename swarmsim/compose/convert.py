@@ -15,9 +15,11 @@ from __future__ import annotations
 import difflib
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from ..api.behaviour import JOB_RUN, of_labels
 from ..api.specs import (
     ConfigSpec,
     ContainerBehaviour,
@@ -51,15 +53,13 @@ from ..api.specs import (
     UpdateConfig,
     UpdateOrder,
 )
-from ..api.values import parse_times
+from ..api.values import format_duration
 from . import env_file, images, units
 from .decode import Body, Config
 from .source import KeyPath
 
 NAMESPACE = "com.docker.stack.namespace"
 IMAGE = "com.docker.stack.image"
-#: How long a job of a stack file runs that does not say it.
-JOB_RUN = "10s"
 
 #: Stands for the content of what exists outside of the stack, and of a side file that is not there: the manager takes
 #: no empty secret.
@@ -261,12 +261,23 @@ class _Service:
     def runs_for_ever(self) -> bool:
         """Is it a job of which nobody has said how long it runs?"""
         is_job = self.deploy.get("mode") in ("replicated-job", "global-job")
-        return is_job and "run" not in (self.words.get("x-sim") or {})
+        return is_job and "run" not in self.simulated
+
+    @cached_property
+    def simulated(self) -> dict[str, Any]:
+        """The settings of `x-sim`, and over them those that labels give."""
+        labelled: dict[str, Any] = {}
+        for path, owner in ((["deploy"], self.deploy), ([], self.words)):
+            try:
+                labelled |= of_labels(owner.get("labels") or {})
+            except ValueError as error:
+                self.wrong(str(error), *path, "labels")
+        return {**(self.words.get("x-sim") or {}), **labelled}
 
     def behaviour(self) -> ContainerBehaviour:
         """A stack file that was not written for a simulation does not say that a job ends, but it does."""
-        assumed = {"run": parse_times(JOB_RUN)} if self.runs_for_ever and self.all.naming.stack else {}
-        given = {key: value for key, value in (self.words.get("x-sim") or {}).items() if key != "accept"}
+        assumed = {"run": (JOB_RUN, JOB_RUN)} if self.runs_for_ever and self.all.naming.stack else {}
+        given = {key: value for key, value in self.simulated.items() if key != "accept"}
         return ContainerBehaviour(**{**assumed, **given, "needs": self.needs()})
 
     def needs(self) -> tuple[tuple[str, str], ...]:
@@ -274,7 +285,7 @@ class _Service:
         own = self.all.config.services
         implied = self.words.get("depends_on") or () if self.all.depends_on_as_needs else ()
         found = {name: "exit" for name in implied if name in own}
-        found |= dict((self.words.get("x-sim") or {}).get("needs", ()))
+        found |= dict(self.simulated.get("needs", ()))
         return tuple((self.all.naming.scope(name) if name in own else name, how) for name, how in found.items())
 
     def spec(self) -> ServiceSpec:
@@ -282,7 +293,8 @@ class _Service:
         if self.runs_for_ever:
             text = "is a job, and its containers do not end by themselves; write x-sim: {run: 10s}"
             if self.all.naming.stack:
-                text = f"is a job: taken to run for {JOB_RUN}; write x-sim: {{run: 5m}} for another time"
+                time = format_duration(JOB_RUN)
+                text = f"is a job: taken to run for {time}; write x-sim: {{run: 5m}} for another time"
             self.all.warn(f"service {self.name} {text}")
         if self.all.naming.stack:
             labels = dict(sorted({**labels, IMAGE: self.words.get("image") or ""}.items()))

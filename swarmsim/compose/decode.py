@@ -13,7 +13,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import behaviour, env_file, short_forms, units
+from ..api import behaviour
+from . import env_file, short_forms, units
+from .findings import read_accepted
 from .source import KeyPath, Source
 
 Body = dict[str, Any]
@@ -64,7 +66,7 @@ class Decoder:
                 if decoded is not None:
                     found[key] = decoded
             elif key == "x-sim":
-                found[key] = behaviour.settings(value, (*path, key), self.tell)
+                found[key] = behaviour.settings(value, (*path, key), self.tell, accept=read_accepted)
             elif not key.startswith("x-"):
                 found[key] = value
         self.environment(words, found, path)

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import difflib
 from enum import StrEnum
+from typing import Any
+
+from ..errors import said
 
 
 class Category(StrEnum):
@@ -52,3 +56,15 @@ class Cause(StrEnum):
     UPDATE_STUCK = "update-stuck", Category.RELEASE, "an update never finishes"
     ROLLBACK_FAILS = "rollback-fails", Category.RELEASE, "the rollback does not restore the service"
     SLOW_ROLLBACK = "slow-rollback", Category.RELEASE, "outage before the rollback"
+
+
+def read_accepted(value: Any) -> tuple[str, ...]:
+    """`x-sim: {accept: ...}`: the categories or causes of findings that the service can live with."""
+    names = value if isinstance(value, list | tuple) else [value]
+    known = [*map(str, Category), *map(str, Cause)]
+    for name in names:
+        if name not in known:
+            close = difflib.get_close_matches(str(name), known, n=1)
+            instead = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
+            raise ValueError(f"{said(name)} is not a category or cause of findings; {instead}")
+    return tuple(names)

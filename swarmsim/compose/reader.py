@@ -533,10 +533,10 @@ def _moment(text: str) -> str:
 _PIPED: list[bytes] = []
 
 
-def standard_input() -> bytes:
+def standard_input(limit: int = MAX_BYTES) -> bytes:
     """All of it: read once, for a file is read more than once."""
     if not _PIPED:
-        _PIPED.append(sys.stdin.buffer.read(MAX_BYTES + 1))
+        _PIPED.append(sys.stdin.buffer.read(limit + 1))
     return _PIPED[0]
 
 
@@ -545,7 +545,7 @@ def take_standard_input(data: bytes) -> None:
     _PIPED[:] = [data]
 
 
-def read_text(file: str) -> str:
+def read_text(file: str, limit: int = MAX_BYTES) -> str:
     """The text of a file; every way in which there is none is a problem of the user's."""
 
     def fail(text: str, line: int = 0) -> NoReturn:
@@ -555,14 +555,14 @@ def read_text(file: str) -> str:
     try:
         path = Path(file)
         if file == STANDARD_INPUT:
-            data = standard_input()
+            data = standard_input(limit)
         elif path.is_dir():
             fail("is a folder; write the name of a file in it")
         elif path.exists() and not path.is_file():
             fail("is no ordinary file; write the name of a YAML file")
         else:
             with path.open("rb") as stream:
-                data = stream.read(MAX_BYTES + 1)
+                data = stream.read(limit + 1)
     except FileNotFoundError:
         fail("no such file; write the path of a file that exists")
     except (OSError, ValueError) as error:
@@ -572,8 +572,8 @@ def read_text(file: str) -> str:
     if kind is not None:
         instead = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
         fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {instead}")
-    if len(data) > MAX_BYTES:
-        fail(f"more than {MAX_BYTES >> 20} MiB; write less, or split it")
+    if len(data) > limit:
+        fail(f"more than {limit >> 20} MiB; write less, or split it")
     try:
         return data.decode(encoding)
     except UnicodeDecodeError as error:

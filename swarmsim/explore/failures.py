@@ -83,7 +83,34 @@ def kind_of(name: str) -> Kind:
 def start(scenario: Scenario) -> str:
     """When failures begin: 5 s after all tasks run, plus the time that the slowest service needs to start listening."""
     slowest = max((_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
+    if down_at_start(scenario):  # until the swarm has marked them DOWN
+        slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
     return f"steady + {format_duration(5_000_000 + slowest)}" if slowest else AT
+
+
+def is_starting_state(entry: Words) -> bool:
+    """Does this entry of a timeline only set up the swarm: a node that is down, or a service with special options?"""
+    return entry.get("at") == "0s" and ("crash" in entry or "create" in entry) and not {"for", "when"} & set(entry)
+
+
+def check_starting_state(scenario: Scenario) -> None:
+    """Failures can be added to a scenario that only describes a swarm, as those of `swarmsim import` do."""
+    keys = [key for key in ("expect", "duration", "stop_at") if key in scenario.words]
+    if not all(is_starting_state(entry) or "request" in entry for entry in scenario.words.get("timeline") or ()):
+        keys.append("timeline")
+    if keys or not scenario.services:
+        has = f"its own `{keys[0]}`" if keys else "no services"
+        raise SwarmsimError(
+            f"{scenario.file}: this scenario has {has}, so use `run` or `test`; the failures of `survive` are for "
+            "stack files, and for scenarios that only describe a cluster and its services"
+        )
+
+
+def down_at_start(scenario: Scenario) -> set[str]:
+    """The nodes that the scenario crashes by name at 0s."""
+    entries = [entry for entry in scenario.words.get("timeline") or () if is_starting_state(entry) and "crash" in entry]
+    targets = [entry["crash"] if isinstance(entry["crash"], list) else [entry["crash"]] for entry in entries]
+    return {name for names in targets for name in names if name in scenario.nodes}
 
 
 def _after_steady(container: ContainerSpec) -> Micros:
@@ -128,7 +155,8 @@ def _zone(scenario: Scenario) -> Iterator[Failure]:
 
 def _reboots(scenario: Scenario) -> Iterator[Failure]:
     """Workers first, the leader last, as one does it; the next begins when the one before has been back for a while."""
-    order = [*scenario.workers, *reversed(scenario.managers)]
+    down = down_at_start(scenario)
+    order = [node for node in (*scenario.workers, *reversed(scenario.managers)) if node not in down]
     entries: list[Words] = []
     for i, node in enumerate(order, 1):
         at = f"reboot-{i - 1}.end + 30s" if entries else start(scenario)
@@ -329,7 +357,8 @@ def _by_importance(scenario: Scenario, placement: Placement | None) -> tuple[lis
 
 
 def _all(scenario: Scenario) -> list[Failure]:
-    return [failure for kind in KINDS for failure in kind.make(scenario)]
+    down = down_at_start(scenario)
+    return [failure for kind in KINDS for failure in kind.make(scenario) if failure.name.partition(":")[2] not in down]
 
 
 def chosen(scenario: Scenario, names: Sequence[str]) -> list[Failure]:

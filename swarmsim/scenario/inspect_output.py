@@ -1,47 +1,82 @@
-"""Reads the output of `docker node inspect`, and checks the type of every field that swarmsim uses."""
+"""Reads the output of `docker ... inspect` and responses of the Engine API, and checks every field that swarmsim uses.
+
+Several JSON documents may follow each other, as from a loop or from `--format '{{json .}}'`. Each object is recognised
+by its fields, so files may have any name and may mix kinds. The text between documents may be what a terminal adds:
+prompts, comments, warnings and HTTP headers.
+"""
 
 from __future__ import annotations
 
 import json
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from ..compose.reader import KeyPath, line_in, parse_yaml
+from ..api.docker_json import answers
+from ..api.docker_json.shapes import Json, Map, Mismatch, Whole, read_all
+from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml
 from ..errors import Problem, ScenarioError, said
 from .problems import MAX_PROBLEMS
 
-COMMAND = "docker node inspect $(docker node ls -q) > nodes.json"
-
-
-class Required(NamedTuple):
-    """A field that must be present. All others may be missing or null."""
-
-    shape: Any
-
-
-#: A shape is a type, a set of allowed strings, a list of one shape, or a mapping of fields. The key `*` is any field.
-_LABELS = {"*": object}
-_NODE = {
-    "ID": str,
-    "Spec": Required({"Role": {"manager", "worker"}, "Availability": {"active", "pause", "drain"}, "Labels": _LABELS}),
-    "Description": Required(
-        {
-            "Hostname": str,
-            "Platform": {"OS": str, "Architecture": str},
-            "Resources": {
-                "NanoCPUs": int,
-                "MemoryBytes": int,
-                "GenericResources": [{"*": Required({"Kind": Required(str), "Value": Required(object)})}],
-            },
-            "Engine": {"Labels": _LABELS, "Plugins": [{"Type": Required(str), "Name": Required(str)}]},
-        }
-    ),
-    "Status": {"State": {"unknown", "down", "ready", "disconnected"}},
-    "ManagerStatus": {"Leader": bool},
+#: How to save each kind of object.
+COMMANDS = {
+    "node": "docker node inspect $(docker node ls -q) > nodes.json",
+    "service": "docker service inspect $(docker service ls -q) > services.json",
+    "task": "docker inspect $(docker service ps -q $(docker service ls -q)) > tasks.json",
+    "network": "docker network inspect $(docker network ls -q) > networks.json",
+    "swarm": "docker info --format json > info.json",
 }
-_EXPECTED = {str: "a string", int: "a whole number without quotes", bool: "true or false without quotes"}
-_SPACE = re.compile(r"\s*")
+COMMAND = COMMANDS["node"]
+
+_SHAPES = {
+    "node": answers.NODE,
+    "service": answers.SERVICE,
+    "task": answers.TASK,
+    "network": answers.NETWORK,
+    "swarm": answers.SWARM,
+}
+#: The first line of Docker's tables and of `--pretty`, and a field that only the JSON of `ls` and `ps` has.
+_TABLES = {
+    "node": r"ID\s+HOSTNAME\s|ID:\s+\w{25}\s+(Labels|Hostname):",
+    "service": r"ID\s+NAME\s+MODE\s|ID:\s+\w{25}\s+Name:",
+    "task": r"ID\s+NAME\s+IMAGE\s+NODE\s",
+    "network": r"NETWORK ID\s+NAME\s",
+}
+_SUMMARIES = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
+_EXPECTED = {str: "a string", bool: "true or false without quotes", float: "a number without quotes"}
+_SKIPPED = re.compile(
+    r"(?:[\s\ufeff]+|(?:#|//|```|HTTP/\d|WARNING|[A-Z][\w -]{0,60}: |[^\n\"{]{0,200}?\b(?:docker|curl) ).*)*"
+)
+
+
+@dataclass
+class Inspected:
+    """Objects by kind, in the form that `docker_json.answers` gives them. `other` counts those of no use here."""
+
+    objects: dict[str, list[Json]] = field(default_factory=lambda: {kind: [] for kind in _SHAPES})
+    other: int = 0
+
+    def add(self, text: str, file: str) -> None:
+        """Add the objects in the text; of two with the same ID the later one counts. Raises `ScenarioError`."""
+        _refuse_tables(text, file)
+        problems = []
+        for document in _documents(text, file):
+            wrong = []
+            for place, item in _entries(document.data):
+                kind = _kind(item, file)
+                if kind is None:
+                    self.other += 1
+                    continue
+                found, mismatches = read_all(item, _SHAPES[kind])
+                self.objects[kind].append(found)
+                wrong += [(kind, place, one) for one in mismatches]
+            problems += _problems(wrong[:MAX_PROBLEMS], document, file)
+        if problems:
+            raise ScenarioError(problems[:MAX_PROBLEMS])
+        for kind, objects in self.objects.items():
+            by_id = {one.get("ID") or one.get("Id") or index: one for index, one in enumerate(objects)}
+            self.objects[kind] = list(by_id.values())
 
 
 class _Document(NamedTuple):
@@ -51,37 +86,56 @@ class _Document(NamedTuple):
 
 
 def inspected_nodes(text: str, file: str) -> list[Any] | None:
-    """The nodes in the text, or None if it is not from `docker node inspect`. Raises `ScenarioError`.
-
-    Several JSON documents may follow each other, as from a loop over the nodes or from `--format '{{json .}}'`.
-    """
-    if re.match(r"\s*(ID:\s+\w{25}\s|ID\s+HOSTNAME\s)", text):
-        raise ScenarioError([Problem(file, 0, f"this is Docker's output for people, not JSON; run: {COMMAND}")])
-    documents = _json_documents(text) or [_Document(parse_yaml(text, file=file)[0], text, 0)]
-    nodes = [node for document in documents for _, node in _entries(document.data)]
-    if not any(isinstance(node, Mapping) and ("Spec" in node or "Description" in node) for node in nodes):
-        if any(isinstance(node, Mapping) and "Hostname" in node for node in nodes):
-            problem = f"this is the output of `docker node ls`, which lacks labels and resources; run: {COMMAND}"
-            raise ScenarioError([Problem(file, 0, problem)])
+    """The nodes in the text, or None if it is not from `docker node inspect`. Raises `ScenarioError`."""
+    _refuse_tables(text, file)
+    if not re.search(r"\b(Spec|Description|Hostname)[\"']?\s*:", text):
         return None
-    problems = [problem for document in documents for problem in _problems(document, file)]
-    if problems:
-        raise ScenarioError(problems[:MAX_PROBLEMS])
-    return nodes
+    found = Inspected()
+    found.add(text, file)
+    return found.objects["node"] or None
 
 
-def _json_documents(text: str) -> list[_Document]:
-    """Empty if the text is not JSON."""
+def _refuse_tables(text: str, file: str) -> None:
+    for kind, pattern in _TABLES.items():
+        if re.match(rf"\s*(?:{pattern})", text):
+            raise ScenarioError(
+                [Problem(file, 0, f"this is Docker's output for people, not JSON; run: {COMMANDS[kind]}")]
+            )
+
+
+def _documents(text: str, file: str) -> list[_Document]:
+    """If the text is not JSON but is YAML, such as JSON with comments or trailing commas, it is one document."""
     documents: list[_Document] = []
     decoder, end, lines, start = json.JSONDecoder(parse_float=_number), 0, 0, 0
-    while (space := _SPACE.match(text, end)) and space.end() < len(text):
-        lines, start = lines + text.count("\n", start, space.end()), space.end()
+    while (skipped := _SKIPPED.match(text, end)) and skipped.end() < len(text):
+        lines, start = lines + text.count("\n", start, skipped.end()), skipped.end()
         try:
             data, end = decoder.raw_decode(text, start)
-        except (ValueError, RecursionError):
-            return []
+        except (ValueError, RecursionError) as error:
+            return [_Document(_as_yaml(text, file, error), text, 0)]
         documents.append(_Document(data, text[start:end], lines))
+    if not documents and text.strip():
+        documents.append(_Document(_as_yaml(text, file, None), text, 0))
     return documents
+
+
+def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
+    """Raises `ScenarioError` with the position of the JSON `error`, and without any of the file's content."""
+    try:
+        data = parse_yaml(text, file=file)[0] if len(text) <= MAX_BYTES else None
+    except ScenarioError:
+        data = None
+    if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _entries(data)):
+        return data
+    what, line = "this is not JSON", 0
+    if isinstance(error, json.JSONDecodeError):
+        line = error.lineno
+        what = f"this is not valid JSON ({error.msg.removesuffix(' at').lower()} at column {error.colno})"
+        if not text[error.pos :].strip() or (error.msg.startswith("Unterminated") and "\n" not in text[error.pos :]):
+            what = "the JSON ends too early, so the file is incomplete"
+    elif text.lstrip().startswith(("Error", "Cannot connect")):
+        what = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
+    raise ScenarioError([Problem(file, line, f"{what}; save it again, for example with: {COMMAND}")])
 
 
 def _number(text: str) -> float:
@@ -90,46 +144,76 @@ def _number(text: str) -> float:
     return int(number) if number.is_integer() else number
 
 
-def _entries(data: Any) -> list[tuple[KeyPath, Any]]:
-    return [((index,), node) for index, node in enumerate(data)] if isinstance(data, list) else [((), data)]
+def _entries(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
+    """The objects of a document, also inside nested lists, `docker info` and wrappers such as {"nodes": [...]}."""
+    inner: Any = None
+    if isinstance(data, list):
+        inner = enumerate(data)
+    elif isinstance(data, Mapping) and ("Swarm" in data or "Cluster" in data):
+        inner = [(key, data[key]) for key in ("Swarm", "Cluster") if key in data]
+    elif isinstance(data, Mapping) and not {"id", "spec", "name"} & {str(key).lower() for key in data}:
+        inner = [(key, value) for key, value in data.items() if isinstance(value, list | Mapping)] or None
+    if inner is None or len(path) > 3:
+        yield path, data
+        return
+    for key, value in inner:
+        yield from _entries(value, (*path, key))
 
 
-def _problems(document: _Document, file: str) -> list[Problem]:
-    wrong = [(place, *one) for place, node in _entries(document.data) for one in _mismatches(node, _NODE, ())]
+def _kind(item: Any, file: str) -> str | None:
+    """None for secrets, configs, containers and anything else that is not imported."""
+    if not isinstance(item, Mapping):
+        return None
+    fields = {str(key).lower(): value for key, value in item.items()}
+    if set(fields) == {"message"}:
+        raise ScenarioError(
+            [Problem(file, 0, f"this is an error response from Docker: {str(item.get('message'))[:300]}")]
+        )
+    for kind, key in _SUMMARIES.items():
+        if key in item and not {"spec", "ipam"} & set(fields):
+            ls = "service ps" if kind == "task" else f"{kind} ls"
+            text = f"this is the output of `docker {ls}`, which lacks most fields; run: {COMMANDS[kind]}"
+            raise ScenarioError([Problem(file, 0, text)])
+    spec = {str(key).lower() for key in fields["spec"]} if isinstance(fields.get("spec"), Mapping) else set()
+    if "desiredstate" in fields or "serviceid" in fields:
+        return "task"
+    if "tasktemplate" in spec or "endpoint" in fields:
+        return "service"
+    if "description" in fields or "managerstatus" in fields or "role" in spec:
+        return "node"
+    if "ipam" in fields:
+        return "network"
+    return "swarm" if "raft" in spec else None
+
+
+def _problems(wrong: list[tuple[str, KeyPath, Mismatch]], document: _Document, file: str) -> list[Problem]:
     if not wrong:
         return []
-    line = line_in(parse_yaml(document.text.replace("\t", " "), file=file)[1])
+    try:
+        lines = parse_yaml(document.text.replace("\t", " "), file=file)[1] if len(document.text) <= MAX_BYTES else {}
+    except ScenarioError:
+        lines = {}
     problems = []
-    for place, path, text in wrong:
-        field = f"`{'.'.join(map(str, path))}` of a node" if path else "a node"
-        problems.append(Problem(file, document.lines_before + line((*place, *path)), f"{field} {text}"))
+    for kind, place, one in wrong:
+        line = document.lines_before + (line_in(lines)((*place, *one.path)) or 1)
+        problems.append(Problem(file, line, f"`{'.'.join(map(str, one.path))}` of a {kind} {_complaint(kind, one)}"))
     return problems
 
 
-def _mismatches(value: Any, shape: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
-    """The places where a value does not have the shape, and what is wrong there."""
+def _complaint(kind: str, wrong: Mismatch) -> str:
+    path, value, shape = wrong
+    if value is None:
+        return f"is missing; save the {kind}s with: {COMMANDS[kind]}"
     found = f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else said(value)
-    if isinstance(shape, dict):
-        if not isinstance(value, Mapping):
-            yield path, f"is {found}; expected an object"
-            return
-        for key in value if "*" in shape else shape:
-            inner = shape.get(key, shape.get("*"))
-            if value.get(key) is not None:
-                yield from _mismatches(value[key], inner.shape if isinstance(inner, Required) else inner, (*path, key))
-            elif isinstance(inner, Required):
-                yield (*path, key), f"is missing; save the nodes with: {COMMAND}"
-    elif isinstance(shape, list):
-        if not isinstance(value, list):
-            yield path, f"is {found}; expected a list"
-            return
-        for index, item in enumerate(value):
-            yield from _mismatches(item, shape[0], (*path, index))
-    elif isinstance(shape, set):
-        if not isinstance(value, str) or value not in shape:
-            yield path, f"is {found}; expected one of {', '.join(sorted(shape))}"
-    elif shape is not object and type(value) is not shape:
-        yield path, f"is {found}; expected {_EXPECTED[shape]}"
+    if "Env" in path:
+        found = "of the wrong type"  # the value may be a password
+    if isinstance(shape, set):
+        return f"is {found}; expected one of {', '.join(sorted(shape))}"
+    if isinstance(shape, Whole):
+        return f"is {found}; expected a whole number{' from 0' * (shape.low == 0)} without quotes"
+    if isinstance(shape, dict | Map | list):
+        return f"is {found}; expected {'a list' if isinstance(shape, list) else 'an object'}"
+    return f"is {found}; expected {_EXPECTED[shape]}"
 
 
-__all__ = ["COMMAND", "inspected_nodes"]
+__all__ = ["COMMAND", "COMMANDS", "Inspected", "inspected_nodes"]

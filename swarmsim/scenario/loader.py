@@ -810,13 +810,16 @@ def _services(stack: Any) -> dict[str, ServiceSpec]:
 
 
 def _nodes_of_paths(stack: Any, known: Known, problems: Problems) -> None:
-    """`x-sim: {paths: {w1: /srv}}` and `missing` name nodes."""
+    """`x-sim: {paths: {w1: /srv}}`, `missing` and `starts_on` name nodes."""
     for name, spec in _services(stack).items():
         behaviour = spec.task.container.behaviour
         for key in ("paths", "missing"):
             for node, _ in getattr(behaviour, key):
                 path = ("services", name, "x-sim", key, node)
                 problems.check(path, partial(keyed, key, partial(known.node, node)))
+        for node in dict.fromkeys(behaviour.starts_on):
+            where = ("services", name, "x-sim", "starts_on")
+            problems.check(where, partial(keyed, "starts_on", partial(known.node, node)))
 
 
 def _known(hosts: list[HostWords], stack: Any, deploys: Mapping[str, Any]) -> Known:

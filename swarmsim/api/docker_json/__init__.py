@@ -6,6 +6,7 @@ completely. The functions are pure; the caller supplies the `Clock` for timestam
 
     shapes.py       JSON as Go reads and writes it      unsimulated.py  fields that our specs do not have
     formats.py      times, IDs, keys, certificates      directory.py    names and IDs in references
+    answers.py      the objects of a real engine, for `import`
     swarm.py, nodes.py, services.py, templates.py, containers.py, tasks.py, networks.py, files.py, volumes.py
 
 Departures: certificates are placeholders, so a signing key is never checked against its certificate. A Raft or

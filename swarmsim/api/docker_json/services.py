@@ -171,7 +171,8 @@ def _with_behaviour(spec: ServiceSpec, current: ServiceSpec | None, images: Imag
 
 def _settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:
     container = spec.task.container
-    return behaviour.of_image(container.image, images) | behaviour.of_labels({**spec.labels, **container.labels})
+    labelled = behaviour.of_labels(spec.labels) | behaviour.of_labels(container.labels)
+    return behaviour.of_image(container.image, images) | labelled
 
 
 def _insert_defaults(data: Json) -> None:

@@ -16,7 +16,7 @@ from .formats import Clock, certificate, certificate_names, given, member, meta,
 from .shapes import STRINGS, UINT, UINT32, Always, InvalidJson, Json, Pointer, read
 from .unsimulated import difference, restored
 
-_SWARM_SPEC = {
+SWARM_SPEC = {
     "Name": Always(str, "default"),
     "Labels": Always(STRINGS),
     "Orchestration": Always({"TaskHistoryRetentionLimit": Pointer(int)}),
@@ -46,7 +46,7 @@ _INIT = {
     **_ADDRESSES,
     "DataPathPort": UINT32,
     "ForceNewCluster": Always(bool),
-    "Spec": Always(_SWARM_SPEC),
+    "Spec": Always(SWARM_SPEC),
     "AutoLockManagers": Always(bool),
     "DefaultAddrPool": [str],
     "SubnetSize": UINT32,
@@ -91,7 +91,7 @@ def swarm_spec_from_json(data: Any, current: ClusterSpec) -> ClusterSpec:
         log_driver=current.log_driver,
         raft=current.raft,
     )
-    return _merged(read(data, _SWARM_SPEC, "Spec"), base, _settings(current)["DataPathPort"])
+    return _merged(read(data, SWARM_SPEC, "Spec"), base, _settings(current)["DataPathPort"])
 
 
 def swarm_spec_to_json(spec: ClusterSpec) -> Json:
@@ -240,7 +240,7 @@ def _check_pools(pools: tuple[str, ...], size: int) -> None:
         raise InvalidJson(f"subnet size is out of range: {size}")
     for pool in pools:
         try:
-            length = ipaddress.ip_network(pool if "/" in pool else "", strict=False).prefixlen
+            length = ipaddress.IPv4Network(pool if "/" in pool else "", strict=False).prefixlen
         except ValueError:
             raise InvalidJson(f"invalid base pool {pool}: invalid CIDR address: {pool}") from None
         if size < length:

@@ -62,7 +62,8 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield '<!doctype html><html lang="en"><meta charset="utf-8">'
     yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
     yield """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""
-    yield f"<title>{_text(survey.scenario.stack.name)}: swarmsim survive</title><style>{_STYLE}</style>"
+    name = survey.scenario.stack.name or survey.scenario.name
+    yield f"<title>{_text(name)}: swarmsim survive</title><style>{_STYLE}</style>"
     yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_text(report.verdict)}</h1>'
     yield f"<p>{_text(report.title)}</p>"
     if survey.scenario.assumed:

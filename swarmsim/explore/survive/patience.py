@@ -7,6 +7,7 @@ from ...checks.convergence import UNDER_WAY
 from ...scenario.loader import Scenario
 from ...trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from ...trace.recorder import Recorded
+from ..failures import is_starting_state
 from .impact import PAUSED
 
 #: Once this long has passed since the last fault or step, a run is stopped after `MAX_LATE_EVENTS` more events. So a
@@ -24,8 +25,8 @@ class Patience:
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
-        only_updates = all(entry.verb == "update" for entry in scenario.timeline)
-        self._updates = len(scenario.timeline) if only_updates else -1
+        entries = [entry for entry in scenario.words.get("timeline") or () if not is_starting_state(entry)]
+        self._updates = len(entries) if all("update" in entry for entry in entries) else -1
         self._services: dict[str, ServiceChanged] = {}
         self._last: Micros = 0
         self._late_events = 0

@@ -43,7 +43,7 @@ class Report:
     def title(self) -> str:
         scenario = self.survey.scenario
         nodes = f"{count_of(len(scenario.managers), 'manager')} and {count_of(len(scenario.workers), 'worker')}"
-        title = f"{scenario.stack.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
+        title = f"{scenario.stack.name or scenario.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
         if self.survey.ready_after is None:
             return title
         tried = f"{count_of(len(self.survey.rows), 'failure case')} with {count_of(len(self.seeds), 'seed')} each"

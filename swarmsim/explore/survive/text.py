@@ -84,7 +84,8 @@ def _findings(report: Report, room: int | None) -> list[str]:
             blocks[i] = _finding(report, findings[i], level)
     hint = "--all shows every service and trade-off"
     if report.repair.written and not report.override:
-        hint = f"the fixes were tested together; --fix FILE writes them, {hint}"
+        writes = "--fix FILE writes them, " if report.survey.scenario.stack.name else ""
+        hint = f"the fixes were tested together; {writes}{hint}"
     return [*(line for block in blocks for line in block), *[hint] * bool(findings)]
 
 

@@ -32,6 +32,7 @@ from .node_set import NodeSet
 from .pipeline import PASSED, Pipeline
 from .placement import OneByOne, Placement
 from .spread import Choice, Spread, map_order
+from .starts_on import first_node
 from .tree import Refusals, Tree, Trees
 from .volumes import MissingVolumeError, cluster_mounts, publish_on
 
@@ -298,13 +299,28 @@ class Scheduler(Machine):
     def _tick(self, out: Outbox) -> Work:
         """Place all that wait for a node (scheduler.go `tick`)."""
         queue, self.unassigned = self.unassigned, {}
-        decisions: list[Decision] = []
+        decisions = self._place_first_tasks(queue, out.now)
         for group in _groups(queue, out.rng):
             decisions += self._place_group(map_order(group, out.rng), out)
         _, failed = yield from self._apply(decisions, out)
         for decision in failed:
             self._undo(decision)
             self.unassigned[decision.old.id] = decision.old
+
+    def _place_first_tasks(self, queue: dict[str, Task], now: Micros) -> list[Decision]:
+        """Take the tasks out of the queue that fit the node which `starts_on` gives them."""
+        decisions = []
+        for task in [task for task in queue.values() if task.spec.container.behaviour.starts_on]:
+            info = self.nodes.infos.get(first_node(task, self.store) or "")
+            if info is not None and Pipeline(wants(task, self.store)).process(info) == PASSED:
+                del queue[task.id]
+                service_tasks = info.active_by_service.get(task.service_id, 0)
+                new = self._book(ASSIGNED_MESSAGE, now, task, info)
+                event = TaskPlaced(
+                    task.id, _name(new, info), info.node.hostname, 1, service_tasks, "", "set by starts_on"
+                )
+                decisions.append(Decision(task, new, event, self._cause_of(task)))
+        return decisions
 
     def _place_group(self, group: list[Task], out: Outbox) -> list[Decision]:
         """Tasks of one spec, with one tree (`scheduleTaskGroup`)."""

@@ -1,0 +1,56 @@
+"""The shapes of the objects that a real engine returns, as far as `swarmsim import` and `--nodes` read them."""
+
+from __future__ import annotations
+
+from .networks import NETWORK_SPEC
+from .services import SERVICE_SPEC
+from .shapes import STRINGS, UINT, Always, Map, Required
+from .swarm import SWARM_SPEC
+from .templates import GENERIC, PLATFORM
+
+_LABELS = Map(object)  # a file that was edited by hand may have numbers here
+
+NODE = {
+    "ID": str,
+    "Spec": Required({"Role": {"manager", "worker"}, "Availability": {"active", "pause", "drain"}, "Labels": _LABELS}),
+    "Description": Required(
+        {
+            "Hostname": str,
+            "Platform": PLATFORM,
+            "Resources": {"NanoCPUs": int, "MemoryBytes": int, "GenericResources": GENERIC},
+            "Engine": {"Labels": _LABELS, "Plugins": [{"Type": Required(str), "Name": Required(str)}]},
+        }
+    ),
+    "Status": Always({"State": {"unknown", "down", "ready", "disconnected"}, "Addr": str}),
+    "ManagerStatus": {"Leader": bool, "Reachability": str},
+}
+SERVICE = {"ID": Required(str), "Spec": Required(SERVICE_SPEC), "UpdateStatus": Always({"State": str})}
+NETWORK = {**NETWORK_SPEC, "Id": Required(str), "Scope": Always(str, "swarm")}
+_DRIVER = Always({"Name": str, "Options": STRINGS})
+TASK = {
+    "ID": Required(str),
+    "ServiceID": Always(str),
+    "Slot": Always(UINT),
+    "NodeID": Always(str),
+    "DesiredState": Required(str),
+    "Status": Required({"State": Always(str), "Err": str}),
+    "NetworksAttachments": [
+        {
+            "Network": Always(
+                {
+                    "ID": Always(str),
+                    "Spec": Always(
+                        {
+                            "Name": str,
+                            "Labels": STRINGS,
+                            **dict.fromkeys(("Internal", "Attachable", "Ingress"), bool),
+                            "DriverConfiguration": _DRIVER,
+                        }
+                    ),
+                    "IPAMOptions": Always({"Configs": [{"Subnet": str}]}),
+                }
+            )
+        }
+    ],
+}
+SWARM = {"ID": str, "Spec": Required(SWARM_SPEC), "DefaultAddrPool": [str], "SubnetSize": UINT}

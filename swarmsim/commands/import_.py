@@ -1,0 +1,71 @@
+"""`swarmsim import`: turn a real swarm into a scenario (docs/import.md)."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ..errors import SwarmsimError
+from .output import room_for_new, say, write_new
+
+#: The limit for one input file; the tasks of a large swarm take much more space than any scenario.
+MAX_BYTES = 256 << 20
+
+
+def import_(
+    files: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="[FILES]", help="Output of `docker ... inspect` or API responses, or a folder of them; - is stdin."
+        ),
+    ] = None,
+    from_docker: Annotated[
+        bool, typer.Option("--from-docker", help="Read the swarm that your `docker` CLI is connected to (read-only).")
+    ] = False,
+    output: Annotated[
+        str | None, typer.Option("-o", "--output", metavar="FILE", help="Write a new file instead of printing.")
+    ] = None,
+) -> int:
+    """Turn a real swarm into a scenario: its nodes, services, networks and current task placement."""
+    from ..report.columns import WIDTH, wrap
+    from ..scenario.imported import import_swarm
+    from ..scenario.inspect_output import Inspected
+    from .docker_cli import inspect_swarm
+
+    if bool(files) == from_docker:
+        raise SwarmsimError(
+            "give either files of `docker ... inspect` output or --from-docker; see swarmsim docs import"
+        )
+    if output is not None:
+        room_for_new(output)
+    found = Inspected()
+    for source, text in inspect_swarm() if from_docker else _read(files or []):
+        found.add(text, source)
+    imported = import_swarm(found)
+    if output is None:
+        sys.stdout.buffer.write(imported.text.encode())
+    else:
+        write_new(output, imported.text)
+    lines = [f"Imported {imported.summary}.", *["Changed or left out:"] * bool(imported.notes)]
+    lines += [line for note in imported.notes for line in wrap(note, WIDTH, "  - ", "    ")]
+    lines += [f"Next: swarmsim survive {shlex.quote(output)}"] if output and found.objects["service"] else []
+    say("\n".join(lines), file=sys.stderr)
+    return 0
+
+
+def _read(paths: list[str]) -> Iterator[tuple[str, str]]:
+    from ..compose.reader import read_text
+
+    for path in paths:
+        files = [path]
+        if Path(path).is_dir():
+            inside = (one for one in Path(path).iterdir() if not one.name.startswith("."))
+            files = sorted(str(one) for one in inside if one.suffix.lower() in (".json", ".jsonl", ".ndjson"))
+            if not files:
+                raise SwarmsimError(f"{path}: there are no .json files in this folder")
+        yield from ((file, read_text(file, MAX_BYTES)) for file in files)

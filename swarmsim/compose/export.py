@@ -1,0 +1,221 @@
+"""Writes specs as Compose keys: the opposite of `convert`, for `swarmsim import`.
+
+Values that equal Docker's defaults are left out. So are the values of environment variables, the options of log
+drivers and most options of volume drivers, because they often hold credentials.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from ..api.docker_json.formats import given, word
+from ..api.docker_json.networks import VXLAN_IDS
+from ..api.specs import (
+    DEFAULT_MONITOR,
+    DEFAULT_RESTART_DELAY,
+    ContainerSpec,
+    FileReference,
+    Global,
+    HealthConfig,
+    Mount,
+    NetworkSpec,
+    Placement,
+    PortConfig,
+    PublishMode,
+    Replicated,
+    ReplicatedJob,
+    ResourceRequirements,
+    Resources,
+    RestartCondition,
+    RestartPolicy,
+    ServiceMode,
+    ServiceSpec,
+    UpdateConfig,
+)
+from ..api.values import Micros, format_duration
+
+Keys = dict[str, Any]
+
+_DEFAULT_GRACE_PERIOD = 10_000_000
+
+
+def service_keys(spec: ServiceSpec) -> Keys:
+    """The body of a service that is created under its own name. Dollar signs are not yet escaped."""
+    task, container = spec.task, spec.task.container
+    networks = {
+        one.target: given(aliases=list(one.aliases), driver_opts=dict(one.driver_opts)) for one in task.networks
+    }
+    resources = task.resources or ResourceRequirements()
+    deploy = given(
+        placement=_placement(task.placement or Placement()),
+        resources=given(limits=_amounts(resources.limits), reservations=_amounts(resources.reservations)),
+        restart_policy=_restart(task.restart or RestartPolicy()),
+        update_config=_update(spec.update or UpdateConfig()),
+        rollback_config=_update(spec.rollback or UpdateConfig()),
+        endpoint_mode=spec.endpoint and spec.endpoint.mode and word(spec.endpoint.mode),
+        labels=dict(spec.labels),
+    )
+    return {
+        "image": container.image,
+        **given(
+            deploy={**_mode(spec.mode), **deploy},
+            ports=[_port(port) for port in spec.endpoint.ports] if spec.endpoint else None,
+            networks=networks if any(networks.values()) else list(networks),
+            logging=task.log_driver and given(driver=task.log_driver.name),
+        ),
+        **_container(container),
+    }
+
+
+def volume_keys(mount: Mount) -> Keys:
+    """The entry under the top-level `volumes` for a named volume."""
+    kind = dict(mount.options.get("driver_opts", {})).get("type")
+    return given(driver=mount.volume_driver, driver_opts=given(type=kind), labels=mount.options.get("labels"))
+
+
+def network_keys(spec: NetworkSpec) -> Keys:
+    return given(
+        driver=spec.driver != "overlay" and spec.driver,
+        driver_opts={key: value for key, value in spec.driver_opts.items() if key != VXLAN_IDS},
+        internal=spec.internal,
+        attachable=spec.attachable,
+        ipam=given(config=[{"subnet": pool.subnet} for pool in spec.ipam]),
+        labels=dict(spec.labels),
+    )
+
+
+def escaped(value: Any) -> Any:
+    """With every dollar sign doubled, so that the Compose reader does not take it for a variable."""
+    if isinstance(value, Mapping):
+        return {key: escaped(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [escaped(item) for item in value]
+    return value.replace("$", "$$") if isinstance(value, str) else value
+
+
+def size(count: int) -> str:
+    """Exact, in the largest unit that divides it."""
+    power = next(power for power in (4, 3, 2, 1, 0) if count % 1024**power == 0)
+    return f"{count // 1024**power}{('B', 'KiB', 'MiB', 'GiB', 'TiB')[power]}"
+
+
+def _duration(time: Micros | None, default: Micros | None = None) -> str | None:
+    """Go's durations have no unit for days."""
+    if time is None or time == default:
+        return None
+    text = format_duration(time)
+    return f"{time // 1_000_000}s" if "d" in text else text
+
+
+def _container(spec: ContainerSpec) -> Keys:
+    options = dict(spec.options)
+    options.pop("credential_spec", None)
+    hosts = [line.split() for line in options.pop("extra_hosts", ())]
+    return {
+        **given(
+            entrypoint=list(spec.command),
+            command=list(spec.args),
+            hostname=spec.hostname,
+            environment=list(dict.fromkeys(filter(None, (one.partition("=")[0] for one in spec.env)))),
+            working_dir=spec.dir,
+            user=spec.user,
+            volumes=[_mount(mount) for mount in spec.mounts],
+            secrets=[_reference(one) for one in spec.secrets],
+            configs=[_reference(one) for one in spec.configs],
+            healthcheck=spec.healthcheck and _health(spec.healthcheck),
+            stop_grace_period=_duration(spec.stop_grace_period, _DEFAULT_GRACE_PERIOD),
+            stop_signal=spec.stop_signal,
+            init=spec.init,
+            isolation=spec.isolation,
+            extra_hosts=[f"{name}:{line[0]}" for line in hosts for name in line[1:]],
+            labels=dict(spec.labels),
+        ),
+        **options,
+    }
+
+
+def _health(check: HealthConfig) -> Keys:
+    if check.test == ("NONE",):
+        return {"disable": True}
+    times = {key: _duration(getattr(check, key)) for key in ("interval", "timeout", "start_period", "start_interval")}
+    return given(test=list(check.test), **times, retries=check.retries)
+
+
+def _mount(mount: Mount) -> Keys | str:
+    options = mount.options
+    more = given(
+        consistency=mount.consistency,
+        bind=given(propagation=options.get("propagation")),
+        volume=given(nocopy=options.get("nocopy"), subpath=options.get("subpath")),
+        tmpfs=given(size=options.get("size")),
+    )
+    source = {"bind": r"/[^:]*", "volume": r"\w[\w.-]+"}.get(mount.type)
+    if source and not more and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
+        return f"{mount.source}:{mount.target}{':ro' * mount.read_only}"
+    return {"type": mount.type, **given(source=mount.source, target=mount.target, read_only=mount.read_only), **more}
+
+
+def _reference(file: FileReference) -> Keys | str:
+    plain = FileReference(file.name, file.name)
+    keys = {
+        key: value for key in ("target", "uid", "gid", "mode") if (value := getattr(file, key)) != getattr(plain, key)
+    }
+    return {"source": file.name, **keys} if keys else file.name
+
+
+def _port(port: PortConfig) -> Keys | str:
+    protocol = "" if port.protocol == "tcp" else port.protocol
+    if port.publish_mode is PublishMode.INGRESS and port.published_port and port.target_port:
+        return f"{port.published_port}:{port.target_port}{'/' * bool(protocol)}{protocol}"
+    mode = port.publish_mode and word(port.publish_mode)
+    return {"target": port.target_port, **given(published=port.published_port, protocol=protocol, mode=mode)}
+
+
+def _mode(mode: ServiceMode) -> Keys:
+    if isinstance(mode, Replicated):
+        return {"replicas": mode.replicas}
+    if isinstance(mode, ReplicatedJob):
+        return {"mode": "replicated-job", "replicas": mode.total_completions}
+    return {"mode": "global" if isinstance(mode, Global) else "global-job"}
+
+
+def _placement(placement: Placement) -> Keys:
+    return given(
+        constraints=list(placement.constraints),
+        preferences=[{"spread": one} for one in placement.preferences],
+        max_replicas_per_node=placement.max_replicas,
+    )
+
+
+def _amounts(amounts: Resources) -> Keys:
+    generic = [{"kind": one.kind, "value": one.count or len(one.names)} for one in amounts.generic]
+    return given(
+        cpus=amounts.nano_cpus and f"{amounts.nano_cpus / 1e9:.9f}".rstrip("0").rstrip("."),
+        memory=amounts.memory_bytes and size(amounts.memory_bytes),
+        pids=amounts.pids,
+        generic_resources=[{"discrete_resource_spec": one} for one in generic],
+    )
+
+
+def _restart(policy: RestartPolicy) -> Keys:
+    return given(
+        condition=policy.condition is not RestartCondition.ANY and word(policy.condition),
+        delay=_duration(policy.delay, DEFAULT_RESTART_DELAY),
+        max_attempts=policy.max_attempts,
+        window=_duration(policy.window, 0),
+    )
+
+
+def _update(config: UpdateConfig) -> Keys:
+    return {
+        **({} if config.parallelism == 1 else {"parallelism": config.parallelism}),
+        **given(
+            delay=_duration(config.delay, 0),
+            failure_action=config.failure_action and word(config.failure_action),
+            monitor=_duration(config.monitor, DEFAULT_MONITOR),
+            max_failure_ratio=config.max_failure_ratio,
+            order=config.order and word(config.order),
+        ),
+    }

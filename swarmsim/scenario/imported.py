@@ -1,0 +1,288 @@
+"""Turns the objects of a real swarm into a scenario file (docs/import.md).
+
+Nodes become `cluster`, services and networks become Compose keys, and the current placement becomes `starts_on`.
+Whatever is changed or left out on the way is listed in `Imported.notes`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from ipaddress import ip_network
+from textwrap import wrap
+from typing import Any
+
+from ..api import docker_json
+from ..api.docker_json.formats import given
+from ..api.docker_json.shapes import Json
+from ..api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
+from ..api.values import format_duration
+from ..compose.export import escaped, network_keys
+from ..compose.reader import MAX_BYTES, parse_yaml
+from ..errors import ApiError, ScenarioError, SwarmsimError, printable
+from .imported_nodes import Nodes
+from .imported_services import NotImported, ServiceImport, import_service
+from .inspect_output import COMMANDS, Inspected
+from .loader import Scenario
+from .words import count_of, listed
+from .writer import as_flow
+
+#: Keys of `cluster.swarm`, and the fields of `ClusterSpec` that they set.
+_SWARM = {
+    "dispatcher_heartbeat": "heartbeat_period",
+    "cert_expiry": "node_cert_expiry",
+    "default_addr_pool": "default_addr_pool",
+    "default_addr_pool_mask_length": "subnet_size",
+    **{key: key for key in ("task_history_limit", "heartbeat_tick", "election_tick", "autolock", "snapshot_interval")},
+    **{key: key for key in ("keep_old_snapshots", "log_entries_for_slow_followers")},
+}
+_LIVE = ("assigned", "accepted", "preparing", "ready", "starting", "running")
+_WIDTH = 100
+
+
+@dataclass(frozen=True)
+class Imported:
+    text: str  # the scenario file
+    summary: str
+    notes: list[str]
+
+
+def import_swarm(found: Inspected) -> Imported:
+    """Raises `SwarmsimError` if the objects do not describe a swarm that can be simulated."""
+    if not found.objects["node"]:
+        raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {COMMANDS['node']}")
+    return _Import(found).result()
+
+
+class _Import:
+    def __init__(self, found: Inspected) -> None:
+        self.objects = found.objects
+        self.notes: list[str] = []
+        self.nodes = Nodes(self.objects["node"], self.notes.append)
+        self.swarm = self._swarm()
+        self.networks = self._networks()
+        self.tasks: dict[str, list[Json]] = {}
+        for task in self.objects["task"]:
+            self.tasks.setdefault(task["ServiceID"], []).append(task)
+        self.placed = 0
+        self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] * bool(self.nodes.down)
+        self.services = list(self._services())
+        self._note_what_is_missing(found.other)
+
+    def result(self) -> Imported:
+        images = {image: platforms for one in self.services for image, platforms in one.platforms.items()}
+        settings = {key: getattr(self.swarm, name) for key, name in _SWARM.items()}
+        settings = {key: value for key, value in settings.items() if value != getattr(ClusterSpec(), _SWARM[key])}
+        settings |= {
+            key: format_duration(settings[key]) for key in ("dispatcher_heartbeat", "cert_expiry") & settings.keys()
+        }
+        sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
+        networks = self._network_section()
+        words = given(
+            cluster={**self.nodes.cluster(), **given(swarm=dict(sorted(settings.items())), images=images)},
+            services=escaped({one.spec.name: one.keys for one in self.services}),
+            networks=escaped(networks),
+            **escaped(sections),
+            timeline=self.timeline,
+        )
+        counts = {"node": len(self.nodes.names), "service": len(self.services), "network": len(networks)}
+        summary = ", ".join(count_of(count, noun) for noun, count in counts.items())
+        summary += f" and the placement of {count_of(self.placed, 'replica')}"
+        text = _file(words, summary, self.notes)
+        _check(text)
+        return Imported(text, summary, self.notes)
+
+    def _swarm(self) -> ClusterSpec:
+        if len(self.objects["swarm"]) > 1:
+            raise SwarmsimError("the files describe more than one swarm; import one at a time")
+        for data in self.objects["swarm"]:
+            try:
+                spec = docker_json.init_request_from_json({**data, "ListenAddr": "0.0.0.0"}).spec
+            except ApiError as error:
+                self.notes.append(f"the swarm's settings are replaced by the defaults: {error}")
+                break
+            if spec.external_cas:
+                self.notes.append("the external CA is left out; the simulated swarm signs its own certificates")
+            return spec
+        return ClusterSpec()
+
+    # -- networks --
+    def _networks(self) -> dict[str, NetworkSpec]:
+        """By ID. Tasks describe the networks that they are attached to, which helps if those were not saved."""
+        attached = (one["Network"] for task in self.objects["task"] for one in task.get("NetworksAttachments", ()))
+        described = {one["ID"]: _as_inspected(one) for one in attached}
+        described |= {one["Id"]: one for one in self.objects["network"] if one["Scope"] != "local"}
+        found = {}
+        for id, data in described.items():
+            try:
+                found[id] = docker_json.network_spec_from_json(data)
+            except ApiError:
+                self.notes.append(f"network {data.get('Name')}: its subnet is not valid, and is left out")
+                found[id] = docker_json.network_spec_from_json({**data, "IPAM": None})
+        return found
+
+    def _network_name(self, target: str) -> str:
+        if target not in self.networks and all(spec.name != target for spec in self.networks.values()):
+            name = f"network-{target[:12]}" if re.fullmatch(r"[0-9a-z]{25}", target) else target
+            self.networks[target] = NetworkSpec(name)
+            self.notes.append(f"network {target} was not saved; it is simulated as an overlay network called {name}")
+        return self.networks[target].name if target in self.networks else target
+
+    def _network_section(self) -> Json:
+        ingress = next(
+            ip_network(self.swarm.default_addr_pool[0], strict=False).subnets(new_prefix=self.swarm.subnet_size)
+        )
+        used = {one.target for service in self.services for one in service.spec.task.networks}
+        section: Json = {}
+        for spec in sorted(self.networks.values(), key=lambda spec: spec.name):
+            subnets = [ip_network(pool.subnet, strict=False) for pool in spec.ipam]
+            if spec.ingress:
+                if subnets and subnets[0].prefixlen != ingress.prefixlen:
+                    self.notes.append(f"the ingress network is simulated as {ingress}, not {subnets[0]}")
+            elif spec.name in ("host", "bridge"):
+                section |= {spec.name: {"external": True}} if spec.name in used else {}
+            elif not re.fullmatch(r"[a-zA-Z0-9._-]+", spec.name):
+                self.notes.append(f"network {spec.name} is left out: its name is not valid in a Compose file")
+            else:
+                section[spec.name] = network_keys(
+                    self._simulated(spec, [one.overlaps(ingress) or one.version == 6 for one in subnets])
+                )
+        # Networks without a subnet come last, so that they do not take the subnet of another.
+        return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
+
+    def _simulated(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
+        if spec.driver not in ("", "overlay"):
+            self.notes.append(f"network {spec.name}: the driver {spec.driver} is simulated as overlay")
+            return replace(spec, driver="", driver_opts={}, ipam=())
+        if any(unusable):
+            dropped = ", ".join(pool.subnet for pool, bad in zip(spec.ipam, unusable, strict=True) if bad)
+            self.notes.append(
+                f"network {spec.name}: {dropped} is left out; it is IPv6 or overlaps the simulated ingress"
+            )
+        return replace(spec, ipam=tuple(pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad))
+
+    # -- services --
+    def _services(self) -> Iterator[ServiceImport]:
+        by_name = {data["Spec"].get("Name", ""): data for data in self.objects["service"]}
+        if len(by_name) < len(self.objects["service"]):
+            raise SwarmsimError("two services have the same name; import the files of one swarm at one time")
+        for name, data in sorted(by_name.items()):
+            try:
+                one = import_service(data["Spec"], self.nodes, self._network_name)
+            except NotImported as error:
+                self.notes.append(f"service {name} is left out: {error}")
+                continue
+            self.notes += [f"service {name}: {note}" for note in one.notes]
+            state, tasks, mode = data["UpdateStatus"].get("State", ""), self.tasks.get(data["ID"], []), one.spec.mode
+            if state not in ("", "completed", "rollback_completed"):
+                self.notes.append(f"service {name}: its update is unfinished ({state}); all tasks get the current spec")
+            if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
+                entry = {"at": "0s", "name": f"job-{len(self.timeline) + 1}", "create": name}
+                self.timeline.append({**entry, "max_concurrent": mode.max_concurrent})
+            if isinstance(mode, Replicated) and self.objects["task"]:
+                self._place(one, tasks, mode.replicas)
+            self._note_failures(one.spec, tasks)
+            yield one
+
+    def _place(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
+        """Slots are renumbered from 1. During a start-first update a slot has two tasks; the running one counts."""
+        live = [
+            task for task in tasks if task["DesiredState"] in ("ready", "running") and task["Status"]["State"] in _LIVE
+        ]
+        live.sort(key=lambda task: (task["Slot"], _LIVE.index(task["Status"]["State"])))
+        slots = {task["Slot"]: name for task in live if (name := self.nodes.name_if_up(task["NodeID"]))}
+        nodes = list(slots.values())[:replicas]
+        self.placed += len(nodes)
+        if nodes:
+            service.keys.setdefault("x-sim", {})["starts_on"] = nodes
+        if len(nodes) < replicas:
+            missing = f"{replicas - len(nodes)} of {count_of(replicas, 'replica')}"
+            self.notes.append(f"service {service.spec.name}: the scheduler places {missing} that had no working node")
+
+    def _note_failures(self, spec: ServiceSpec, tasks: list[Json]) -> None:
+        """Tasks that failed or were rejected, and that nothing has replaced yet."""
+
+        def place(task: Json) -> Any:
+            return task["Slot"] or task["NodeID"]
+
+        working = {place(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
+        failed = [
+            task for task in tasks if task["Status"]["State"] in ("failed", "rejected") and place(task) not in working
+        ]
+        if failed:
+            nodes = listed(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
+            error = failed[-1]["Status"].get("Err", "no message")[:200]
+            self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
+
+    def _section(self, key: str) -> Json:
+        return dict(sorted((name, body) for one in self.services for name, body in one.sections[key].items()))
+
+    def _note_what_is_missing(self, other: int) -> None:
+        if any(one.spec.task.container.env for one in self.services):
+            self.notes.append("the values of environment variables are left out")
+        if self._section("secrets") or self._section("configs"):
+            self.notes.append("the contents of secrets and configs are left out; they are declared as external")
+        if not self.objects["service"]:
+            self.notes.append(f"no services were found; to add them: {COMMANDS['service']}")
+        elif not self.objects["task"]:
+            self.notes.append(f"no tasks were found, so the scheduler places them; to add them: {COMMANDS['task']}")
+        if not self.objects["swarm"]:
+            self.notes.append(f"the swarm's settings are the defaults; to add them: {COMMANDS['swarm']}")
+        if other:
+            self.notes.append(f"ignored: {count_of(other, 'object')} other than nodes, services, tasks and networks")
+
+
+def _as_inspected(network: Json) -> Json:
+    """A network from a task's attachment, in the form of `docker network inspect`."""
+    spec, driver = network["Spec"], network["Spec"]["DriverConfiguration"]
+    ipam = {"Config": network["IPAMOptions"].get("Configs")}
+    return {**spec, "Driver": driver.get("Name"), "Options": driver.get("Options"), "IPAM": ipam}
+
+
+def _file(words: Json, summary: str, notes: list[str]) -> str:
+    lines = [f"# Imported from a real swarm: {summary}."]
+    if notes:
+        lines += ["#", "# Changed or left out:"]
+    for note in notes:
+        lines += wrap(
+            printable(note),
+            _WIDTH,
+            initial_indent="# - ",
+            subsequent_indent="#   ",
+            break_on_hyphens=False,
+            break_long_words=False,
+        )
+    for key, value in words.items():
+        lines += ["", *_block(key, value, "")]
+    return "\n".join(lines) + "\n"
+
+
+def _block(key: str, value: Any, indent: str) -> Iterator[str]:
+    """Short values stay on one line, except at the top level. Long lists of names are wrapped."""
+    head = f"{indent}{as_flow(key)}:"
+    line = f"{head} {as_flow(value)}"
+    if (indent and len(line) <= _WIDTH) or not value or not isinstance(value, Mapping | list | tuple):
+        yield line
+    elif isinstance(value, Mapping):
+        yield head
+        for name, item in value.items():
+            yield from _block(name, item, indent + "  ")
+    elif key in ("managers", "workers", "starts_on", "environment") and " " not in "".join(value):
+        yield from wrap(line, _WIDTH, subsequent_indent=indent + "  ", break_on_hyphens=False, break_long_words=False)
+    else:
+        yield head
+        yield from (f"{indent}  - {as_flow(item)}" for item in value)
+
+
+def _check(text: str) -> None:
+    """The file must load, whatever the swarm looks like."""
+    if len(text.encode()) > MAX_BYTES:
+        raise SwarmsimError(f"the scenario would exceed the limit of {MAX_BYTES >> 20} MiB; import fewer services")
+    try:
+        Scenario.of_words(parse_yaml(text, file="scenario", version="1.2")[0], "scenario")
+    except ScenarioError as error:
+        raise SwarmsimError(f"this swarm cannot be simulated: {error.problems[0].text}") from None
+
+
+__all__ = ["Imported", "import_swarm"]

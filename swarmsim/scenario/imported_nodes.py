@@ -1,0 +1,165 @@
+"""Turns the nodes of a real swarm into the keys of `cluster`, for `swarmsim import` and `--nodes`."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+
+from ..api.constraints import Subject, matches, parse_constraint
+from ..api.docker_json.formats import given
+from ..api.docker_json.shapes import Json
+from ..api.objects import BUILT_IN
+from ..api.specs import Platform
+from ..api.states import NodeRole
+from ..compose.export import size
+from ..errors import SwarmsimError
+from .words import check_host, listed
+
+Note = Callable[[str], None]
+
+_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+
+
+def hostname(node: Json) -> str:
+    return str(node["Description"].get("Hostname") or node.get("ID") or "")
+
+
+def is_manager(node: Json) -> bool:
+    return bool(node["Spec"].get("Role") == "manager")
+
+
+def is_down(node: Json) -> bool:
+    return bool(node["Status"].get("State") == "down")
+
+
+def leader_first(nodes: Sequence[Json]) -> list[Json]:
+    """The first manager of a scenario is the leader at 0s."""
+    return sorted(nodes, key=lambda node: not node.get("ManagerStatus", {}).get("Leader"))
+
+
+def node_keys(node: Json) -> Json:
+    """The properties of a node as a scenario has them, without those that are empty or the default."""
+    about, spec = node["Description"], node["Spec"]
+    platform, resources, engine = (about.get(key, {}) for key in ("Platform", "Resources", "Engine"))
+    generic = [one for item in resources.get("GenericResources", ()) for one in item.values()]
+    plugins = [(one["Type"], one["Name"]) for one in engine.get("Plugins", ())]
+    cpus = resources.get("NanoCPUs", 0) / 1e9
+    return given(
+        cpus=int(cpus) if cpus.is_integer() else cpus,
+        memory="MemoryBytes" in resources and size(resources["MemoryBytes"]),
+        platform=len(platform) == 2 and f"{platform['OS']}/{platform['Architecture']}",
+        availability=spec.get("Availability") != "active" and spec.get("Availability"),
+        labels=spec.get("Labels"),
+        engine_labels=engine.get("Labels"),
+        generic_resources=[f"{one.get('Kind', '')}={one.get('Value', 0)}" for one in generic],
+        plugins=[
+            f"{kind.lower()}:{name}"
+            for kind, name in plugins
+            if (kind, name) not in BUILT_IN and kind in ("Volume", "Network", "Log")
+        ],
+    )
+
+
+class Nodes:
+    """The nodes of an imported swarm. `names` has the simulated name of each by its real ID."""
+
+    def __init__(self, nodes: Sequence[Json], note: Note) -> None:
+        up = {hostname(node) for node in nodes if not is_down(node)}
+        # The old entry of a manager that joined again still counts for the quorum, so it stays.
+        stale = [node for node in nodes if is_down(node) and hostname(node) in up and not is_manager(node)]
+        if stale:
+            note(f"the old entries of workers that joined again are left out: {listed([*map(hostname, stale)])}")
+        kept = sorted(
+            (node for node in nodes if node not in stale), key=lambda node: (_is_off(node), _natural(hostname(node)))
+        )
+        self._nodes = {node.get("ID") or hostname(node): node for node in leader_first(kept)}
+        self.names = dict(self._names(note))
+        self.down = [self.names[id] for id, node in self._nodes.items() if _is_off(node)]
+        managers = [node for node in kept if is_manager(node)]
+        if not managers:
+            raise SwarmsimError("none of the nodes is a manager; save all nodes, not only some")
+        if 2 * sum(map(_is_off, managers)) >= len(managers):
+            note("too many managers are down for a quorum, so no service can be created")
+        if self.down:
+            note(f"nodes that are down or unreachable crash at 0s, and are marked DOWN soon after: {listed(self.down)}")
+
+    def _names(self, note: Note) -> Iterator[tuple[str, str]]:
+        taken: set[str] = set()
+        real = {hostname(node) for node in self._nodes.values()}
+        for id, node in self._nodes.items():
+            name = base = _valid(hostname(node))
+            number = 1
+            while name in taken or (name != hostname(node) and name in real):
+                number += 1
+                name = f"{base}-{number}"
+            if name != hostname(node):
+                note(f"node {hostname(node)} ({id}) is called {name}, because its name is taken or not allowed")
+            taken.add(name)
+            yield id, name
+
+    def name_if_up(self, id: str) -> str | None:
+        return self.names[id] if id in self._nodes and not _is_off(self._nodes[id]) else None
+
+    def cluster(self) -> Json:
+        """The most common hardware goes into `defaults`."""
+        each = {self.names[id]: node_keys(node) for id, node in self._nodes.items()}
+        defaults = {}
+        for key in ("cpus", "memory", "platform", "plugins"):
+            if all(key in keys for keys in each.values()):
+                defaults[key] = json.loads(
+                    Counter(json.dumps(keys[key]) for keys in each.values()).most_common(1)[0][0]
+                )
+        own = {name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in each.items()}
+        return given(
+            managers=[self.names[id] for id, node in self._nodes.items() if is_manager(node)],
+            workers=[self.names[id] for id, node in self._nodes.items() if not is_manager(node)],
+            defaults=defaults,
+            nodes={name: keys for name, keys in own.items() if keys},
+        )
+
+    def constraints(self, texts: Sequence[str], note: Note) -> tuple[str, ...]:
+        """Constraints on IDs, addresses and renamed hosts are replaced by ones that select the same nodes by name."""
+        found: list[str] = []
+        for text in texts:
+            constraint = parse_constraint(text)
+            key, same = constraint.key.lower(), [text]
+            if key in ("node.id", "node.ip", "node.hostname"):
+                fit = [self.names[id] for id, node in self._nodes.items() if matches([constraint], _subject(id, node))]
+                if key == "node.ip" or fit != [name for name in self.names.values() if constraint.matches(name)]:
+                    others = [f"node.hostname != {name}" for name in self.names.values() if name not in fit]
+                    same = [f"node.hostname == {fit[0]}"] if len(fit) == 1 else others
+                    note(f"the constraint `{text}` is replaced by constraints on host names")
+            found += same
+        return tuple(found)
+
+    def excluded_by(self, platforms: Sequence[Platform]) -> bool:
+        """Is there a node that cannot run an image for these platforms?"""
+        supported = {(one.os, _ARCHITECTURES.get(one.architecture, one.architecture)) for one in platforms}
+        for node in self._nodes.values() if platforms else ():
+            platform = node["Description"].get("Platform", {})
+            os, architecture = platform.get("OS", "linux"), platform.get("Architecture", "x86_64")
+            if not {(os, _ARCHITECTURES.get(architecture, architecture)), (os, "")} & supported:
+                return True
+        return False
+
+
+def _is_off(node: Json) -> bool:
+    return is_down(node) or node.get("ManagerStatus", {}).get("Reachability") == "unreachable"
+
+
+def _natural(name: str) -> str:
+    """A sort key that puts w2 before w10."""
+    return re.sub(r"\d+", lambda number: number[0].zfill(12), name)
+
+
+def _valid(name: str) -> str:
+    try:
+        return check_host(name)
+    except ValueError:
+        return f"node-{re.sub(r'[^A-Za-z0-9]+', '-', name).strip('-')[:200]}".rstrip("-") if name else "unnamed"
+
+
+def _subject(id: str, node: Json) -> Subject:
+    return Subject(id, hostname(node), node["Status"].get("Addr", ""), NodeRole.WORKER, "", "", {}, {})

@@ -1,0 +1,159 @@
+"""Turns the spec of one real service into Compose keys, and finds out what those keys cannot express."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from typing import Any
+
+from ..api import docker_json
+from ..api.behaviour import JOB_RUN, of_labels
+from ..api.docker_json.shapes import Json
+from ..api.specs import GlobalJob, Placement, Platform, ReplicatedJob, ServiceSpec
+from ..api.values import format_duration
+from ..compose import load_inline
+from ..compose.export import escaped, service_keys, volume_keys
+from ..errors import ApiError, ScenarioError
+from ..manager import validation
+from .imported_nodes import Nodes
+
+REDACTED = "REDACTED"
+
+#: Names of variables, options and labels whose values are credentials.
+_SENSITIVE = r"passw(?:or)?d|secret|token|api[-_]?key|access[-_]?key|requirepass|masterauth|auth\.users|basic\.users"
+_ASSIGNED = re.compile(rf"((?:{_SENSITIVE})[=:]|(?<!\S)--(?:{_SENSITIVE}) +)[^\s/$][^\s]*", re.IGNORECASE)
+_IN_URL = re.compile(r"(://[^\s/:@]{0,200}:)[^\s/@]{1,500}(?=@)")
+#: Fields that differ on purpose, or whose value is history and not configuration.
+_NOT_COMPARED = ("Env", "Secrets", "Configs", "Platforms", "ForceUpdate", "MaxConcurrent")
+
+
+class NotImported(Exception):
+    """The text says why the service cannot be part of a scenario."""
+
+
+@dataclass
+class ServiceImport:
+    """`sections` has what the service needs under the top-level `volumes`, `secrets` and `configs`."""
+
+    spec: ServiceSpec
+    keys: Json
+    sections: dict[str, Json]
+    platforms: dict[str, list[str]]
+    notes: list[str]
+
+
+def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str]) -> ServiceImport:
+    """Raises `NotImported`."""
+    try:
+        spec = docker_json.service_spec_from_json(data)
+        validation.check_service_spec(replace(spec, update=None))  # `docker service inspect` adds one to jobs
+    except ApiError as error:
+        raise NotImported(error.text) from None
+    if spec.task.runtime is not None:
+        raise NotImported("it runs a plugin, not a container")
+    notes: list[str] = []
+    spec = _for_simulation(spec, nodes, network_name, notes)
+    container, keys = spec.task.container, service_keys(spec)
+    if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in of_labels({**spec.labels, **container.labels}):
+        keys["x-sim"] = {"run": format_duration(JOB_RUN)}
+        notes.append(f"the job runs again from the start, and each task is assumed to take {format_duration(JOB_RUN)}")
+    sections = {
+        "volumes": {one.source: volume_keys(one) for one in container.mounts if one.type == "volume" and one.source},
+        "secrets": {one.name: {"external": True} for one in container.secrets},
+        "configs": {one.name: {"external": True} for one in container.configs},
+    }
+    lost = list(dict.fromkeys(_differences(_comparable(spec), _comparable(_read_back(spec, keys, sections)))))
+    if lost:
+        notes.append(f"left out: {', '.join(lost)}")
+    if _redact(keys, container.env):
+        notes.append(f"text that looks like a credential is replaced by {REDACTED}")
+    platforms = (spec.task.placement or Placement()).platforms
+    restricted = (
+        {container.image: list(dict.fromkeys(map(_platform, platforms)))} if nodes.excluded_by(platforms) else {}
+    )
+    return ServiceImport(spec, keys, sections, restricted, notes)
+
+
+def _for_simulation(
+    spec: ServiceSpec, nodes: Nodes, network_name: Callable[[str], str], notes: list[str]
+) -> ServiceSpec:
+    """With names in place of IDs, and without the image's digest: the simulated registry has its own."""
+    task, container = spec.task, spec.task.container
+    tagged = container.image.partition("@")[0]
+    mounts = tuple(mount for mount in container.mounts if mount.type not in ("cluster", "image"))
+    notes += [f"the {one.type} mount {one.target} is left out" for one in container.mounts if one not in mounts]
+    container = replace(container, image=tagged if ":" in tagged.rpartition("/")[2] else container.image, mounts=mounts)
+    placement = task.placement and replace(
+        task.placement, constraints=nodes.constraints(task.placement.constraints, notes.append)
+    )
+    networks = tuple(replace(one, target=network_name(one.target)) for one in task.networks)
+    return replace(spec, task=replace(task, container=container, placement=placement, networks=networks))
+
+
+def _platform(platform: Platform) -> str:
+    """The client leaves out the architecture of images for 32-bit ARM."""
+    return f"{platform.os or 'linux'}/{platform.architecture or 'arm'}"
+
+
+def _read_back(spec: ServiceSpec, keys: Json, sections: dict[str, Json]) -> ServiceSpec:
+    networks = {one.target: {"external": True} for one in spec.task.networks}
+    words = escaped({"services": {spec.name: keys}, "networks": networks, **sections})
+    try:
+        return load_inline(words, file="scenario", base=".", env={}).services[0]
+    except ScenarioError as error:
+        raise NotImported(error.problems[0].text.partition("; write")[0]) from None
+
+
+def _comparable(spec: ServiceSpec) -> Json:
+    data = docker_json.service_spec_to_json(spec, insert_defaults=True)
+    data.setdefault("EndpointSpec", {"Mode": "vip"})
+    data["TaskTemplate"]["ContainerSpec"]["Image"] = ""  # the reader normalises its spelling
+    return data
+
+
+def _leaves(data: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Each value that is not empty, with its field names. The order of lists does not matter here."""
+    if isinstance(data, dict):
+        for key, value in data.items():
+            yield from _leaves(value, (*path, key)) if key not in _NOT_COMPARED else ()
+    elif isinstance(data, list):
+        for item in data:
+            yield from _leaves(item, path)
+    elif data:
+        yield path, json.dumps(data)
+
+
+def _differences(real: Json, simulated: Json) -> Iterator[str]:
+    kept = set(_leaves(simulated))
+    for path, value in _leaves(real):
+        if (path, value) not in kept:
+            names = [name for name in path if name not in ("TaskTemplate", "ContainerSpec")]
+            yield ".".join(names[: names.index("Options") + 1] if "Options" in names else names)
+
+
+def _redact(keys: Json, env: tuple[str, ...]) -> bool:
+    """Replace what looks like a credential in commands, health checks and labels. Returns whether there was any."""
+    pairs = (one.partition("=") for one in env)
+    values = [value for name, _, value in pairs if re.search(f"{_SENSITIVE}|pass|pwd", name, re.IGNORECASE)]
+    known = sorted((value for value in values if len(value) >= 4 and not value.startswith("/")), key=len, reverse=True)
+
+    def clean(text: str, name: str) -> str:
+        """`name` is the label's key, or the argument before this one."""
+        if name.startswith(("com.docker.", "x-sim")):
+            return text
+        if re.fullmatch(rf"[\w.-]*(?:{_SENSITIVE})", name, re.IGNORECASE) and not text.startswith(("-", "/")):
+            return REDACTED
+        for value in known:
+            text = text.replace(value, REDACTED)
+        return _IN_URL.sub(rf"\1{REDACTED}", _ASSIGNED.sub(rf"\1{REDACTED}", text))
+
+    before = json.dumps(keys)
+    for owner, key in ((keys, "entrypoint"), (keys, "command"), (keys.get("healthcheck", {}), "test")):
+        if key in owner:
+            owner[key] = [clean(text, flag) for text, flag in zip(owner[key], ["", *owner[key]], strict=False)]
+    for owner in (keys, keys.get("deploy", {})):
+        if "labels" in owner:
+            owner["labels"] = {name: clean(text, name) for name, text in owner["labels"].items()}
+    return json.dumps(keys) != before
