@@ -95,7 +95,7 @@ def is_starting_state(entry: Words) -> bool:
 
 def check_starting_state(scenario: Scenario) -> None:
     """Failures can be added to a scenario that only describes a swarm, as those of `swarmsim import` do."""
-    keys = [key for key in ("expect", "duration", "stop_at") if key in scenario.words]
+    keys: list[str] = [key for key in ("expect", "duration", "stop_at") if key in scenario.words]
     if not all(is_starting_state(entry) or "request" in entry for entry in scenario.words.get("timeline") or ()):
         keys.append("timeline")
     if keys or not scenario.services:

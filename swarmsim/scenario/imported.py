@@ -21,6 +21,7 @@ from ..api.values import format_duration
 from ..compose.export import escaped, network_keys
 from ..compose.reader import MAX_BYTES, parse_yaml
 from ..errors import ApiError, ScenarioError, SwarmsimError, printable
+from ..manager.allocator.network import free_subnet
 from .imported_nodes import Nodes
 from .imported_services import NotImported, ServiceImport, import_service
 from .inspect_output import COMMANDS, Inspected
@@ -130,9 +131,7 @@ class _Import:
         return self.networks[target].name if target in self.networks else target
 
     def _network_section(self) -> Json:
-        ingress = next(
-            ip_network(self.swarm.default_addr_pool[0], strict=False).subnets(new_prefix=self.swarm.subnet_size)
-        )
+        ingress = ip_network(free_subnet(self.swarm))
         used = {one.target for service in self.services for one in service.spec.task.networks}
         section: Json = {}
         for spec in sorted(self.networks.values(), key=lambda spec: spec.name):

@@ -21,7 +21,7 @@ E = TypeVar("E", bound=IntEnum)
 
 _KEY_PREFIX = "SWMKEY-1-"
 _KEY_LENGTH = 43
-#: The subject `CN=swarm-ca`, and the header of a P-256 public key, in DER.
+#: The subject `CN=swarm-ca`, and the header of an ECDSA public key, in DER.
 _SUBJECT = b"0\x131\x110\x0f\x06\x03U\x04\x03\x13\x08swarm-ca"
 _P256 = bytes.fromhex("3059301306072a8648ce3d020106082a8648ce3d03010703420004")
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
