@@ -7,7 +7,7 @@ drivers and most options of volume drivers, because they often hold credentials.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ..api.docker_json.formats import given, word
@@ -45,7 +45,7 @@ def service_keys(spec: ServiceSpec) -> Keys:
     """The body of a service that is created under its own name. Dollar signs are not yet escaped."""
     task, container = spec.task, spec.task.container
     networks = {
-        one.target: given(aliases=list(one.aliases), driver_opts=dict(one.driver_opts)) for one in task.networks
+        one.target: given(aliases=_unique(one.aliases), driver_opts=dict(one.driver_opts)) for one in task.networks
     }
     resources = task.resources or ResourceRequirements()
     deploy = given(
@@ -101,6 +101,11 @@ def size(count: int) -> str:
     return f"{count // 1024**power}{('B', 'KiB', 'MiB', 'GiB', 'TiB')[power]}"
 
 
+def _unique(texts: Iterable[str]) -> list[str]:
+    """The engine accepts an item twice in lists where Compose does not."""
+    return list(dict.fromkeys(texts))
+
+
 def _duration(time: Micros | None, default: Micros | None = None) -> str | None:
     """Go's durations have no unit for days."""
     if time is None or time == default:
@@ -110,7 +115,7 @@ def _duration(time: Micros | None, default: Micros | None = None) -> str | None:
 
 
 def _container(spec: ContainerSpec) -> Keys:
-    options = dict(spec.options)
+    options = {key: _unique(value) if isinstance(value, tuple) else value for key, value in spec.options.items()}
     options.pop("credential_spec", None)
     hosts = [line.split() for line in options.pop("extra_hosts", ())]
     return {
@@ -118,7 +123,7 @@ def _container(spec: ContainerSpec) -> Keys:
             entrypoint=list(spec.command),
             command=list(spec.args),
             hostname=spec.hostname,
-            environment=list(dict.fromkeys(filter(None, (one.partition("=")[0] for one in spec.env)))),
+            environment=_unique(filter(None, (one.partition("=")[0] for one in spec.env))),
             working_dir=spec.dir,
             user=spec.user,
             volumes=[_mount(mount) for mount in spec.mounts],
@@ -129,7 +134,7 @@ def _container(spec: ContainerSpec) -> Keys:
             stop_signal=spec.stop_signal,
             init=spec.init,
             isolation=spec.isolation,
-            extra_hosts=[f"{name}:{line[0]}" for line in hosts for name in line[1:]],
+            extra_hosts=_unique(f"{name}:{line[0]}" for line in hosts for name in line[1:]),
             labels=dict(spec.labels),
         ),
         **options,

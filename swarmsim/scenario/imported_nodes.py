@@ -158,7 +158,7 @@ def _valid(name: str) -> str:
     try:
         return check_host(name)
     except ValueError:
-        return f"node-{re.sub(r'[^A-Za-z0-9]+', '-', name).strip('-')[:200]}".rstrip("-") if name else "unnamed"
+        return f"node-{re.sub(r'[^A-Za-z0-9]+', '-', name).strip('-')[:200] or 'unnamed'}"
 
 
 def _subject(id: str, node: Json) -> Subject:

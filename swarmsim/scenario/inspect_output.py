@@ -88,7 +88,9 @@ class _Document(NamedTuple):
 def inspected_nodes(text: str, file: str) -> list[Any] | None:
     """The nodes in the text, or None if it is not from `docker node inspect`. Raises `ScenarioError`."""
     _refuse_tables(text, file)
-    if not re.search(r"\b(Spec|Description|Hostname)[\"']?\s*:", text):
+    has_key = r"(?<![\w.-])({})[\"']?\s*:"
+    is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
+    if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
         return None
     found = Inspected()
     found.add(text, file)

@@ -153,6 +153,15 @@ def test_the_settings_of_the_swarm_come_from_docker_info(command: Command) -> No
     assert scenario.words["cluster"]["swarm"] == {"dispatcher_heartbeat": "20s", "election_tick": 3}
 
 
+def test_values_that_only_the_engine_accepts_do_not_stop_the_import(command: Command) -> None:
+    web = service("web", 1, {"Hosts": ["10.1.1.1 a b", "10.1.1.1 a"], "CapabilityAdd": ["CAP_KILL", "CAP_KILL"]})
+
+    scenario, _ = imported(command, nodes=[node("сервер", "manager"), node("узел")], services=[web])
+
+    assert scenario.nodes == ["node-unnamed", "node-unnamed-2"]
+    assert scenario.services["web"].task.container.options["extra_hosts"] == ("10.1.1.1 a", "10.1.1.1 b")
+
+
 def test_text_stays_text(command: Command) -> None:
     texts = ["${HOME}", "$$", "a: b # c", "yes", "1.0", "line\nbreak", "\x1b[2J", "é\u2028", ""]
     labels = {f"k{index}$": text for index, text in enumerate(texts)}

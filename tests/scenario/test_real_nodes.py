@@ -68,7 +68,7 @@ def test_the_old_entry_of_a_node_that_joined_again_is_left_out(tmp_path: Path) -
 
 @pytest.mark.parametrize("prefix", ["", "cluster: "])
 def test_the_words_of_a_scenario_describe_nodes_too(prefix: str, tmp_path: Path) -> None:
-    made = on(tmp_path, prefix + "{managers: 1, workers: [nas], nodes: {nas: {labels: {disk: hdd}}}}")
+    made = on(tmp_path, prefix + "{managers: 1, workers: [nas], nodes: {nas: {labels: {disk: hdd, Description: old}}}}")
 
     assert made.workers == ["nas"]
     assert "fits no node" in made.warnings[0], "nothing is assumed of real nodes"
