@@ -1,0 +1,66 @@
+"""A warning about nodes on which the memory limits of the running containers add up to more than the node has.
+
+The scheduler counts only reservations, so the placement is correct; but the containers may grow until the node is full.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import Any
+
+from ..api.specs import ServiceSpec
+from ..api.values import format_size
+from ..checks.verdict import seconds
+from ..errors import ScenarioError
+from ..trace.events import ContainerExited, ContainerStarted, StepSent
+from ..trace.recorder import Trace
+from ..workload.update import Update
+from .phrases import both
+
+
+def overcommitted(scenario: Any, trace: Trace) -> list[str]:
+    """One warning, about the node that was worst; none if all limits fit at all times."""
+    memory = {host.name: host.memory for host in scenario.hosts}
+    limits = {name: _limit(spec) for name, spec in scenario.services.items()}
+    entries = {entry.label: entry for entry in scenario.timeline}
+    running: dict[str, int] = {}  # task -> its limit
+    sums: Counter[str] = Counter()
+    worst: dict[str, tuple[int, int]] = {}  # node -> its highest sum, and when
+    for recorded in trace.of(StepSent, ContainerStarted, ContainerExited):
+        e = recorded.event
+        if type(e) is StepSent:
+            limits |= {spec.name: _limit(spec) for spec in _specs_sent(scenario, entries.get(e.entry), e.target)}
+        elif type(e) is ContainerExited:
+            sums[e.node] -= running.pop(e.task, 0)
+        elif e.node in memory:
+            running[e.task] = limits.get(e.service, 0)
+            sums[e.node] += running[e.task]
+            if sums[e.node] > worst.get(e.node, (memory[e.node], 0))[0]:
+                worst[e.node] = (sums[e.node], recorded.at)
+    if not worst:
+        return []
+    node = max(worst, key=lambda name: worst[name][0] / memory[name])
+    total, at = worst.pop(node)
+    others = f" (likewise {both(list(worst))})" if worst else ""
+    return [
+        f"at {seconds(at)} the memory limits on {node} add up to {format_size(total)}, and it has "
+        f"{format_size(memory[node])}{others}; the scheduler counts only reservations, so set those too"
+    ]
+
+
+def _specs_sent(scenario: Any, entry: Any, target: str) -> Iterator[ServiceSpec]:
+    """The specs of a step that may change limits."""
+    if entry is not None and entry.label in scenario.deploys:
+        yield from scenario.deploys[entry.label].services
+    elif entry is not None and isinstance(entry.what, Update) and "resources" in (entry.what.patch.get("deploy") or {}):
+        for stack in (scenario.stack, *scenario.deploys.values()):
+            try:
+                yield stack.update(target, entry.what.patch)
+            except ScenarioError:
+                continue  # the service belongs to another stack
+            return
+
+
+def _limit(spec: ServiceSpec) -> int:
+    return spec.task.resources.limits.memory_bytes if spec.task.resources else 0

@@ -1,0 +1,182 @@
+"""Containers that hang, memory that runs out, registries that deny pulls, releases that crash late."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from hypothesis import given, seed
+from hypothesis import strategies as st
+
+import swarmsim
+from swarmsim.api.health import Health, Probes, first_verdict
+from swarmsim.api.specs import HealthConfig
+from swarmsim.report.memory_limits import overcommitted
+from swarmsim.trace.events import ContainerHealthChanged, OutOfMemory, PullDenied
+
+from .world import SHIPPED, on, page, run, service, serving, times, verdict
+
+CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "5s", "retries": 3}}
+
+
+@pytest.mark.parametrize("file", sorted(SHIPPED.glob("*.yaml")), ids=lambda file: file.stem)
+def test_shipped_scenarios_pass(file: Path) -> None:
+    assert swarmsim.run(str(file), gossip=False).passed
+
+
+# ---- health ----
+@seed(1)
+@given(st.integers(1, 9), st.integers(0, 30), st.integers(1, 9), st.integers(1, 4), st.integers(0, 60))
+def test_single_probes_agree_with_the_computed_verdict(
+    interval: int, start_period: int, start_interval: int, retries: int, able: int
+) -> None:
+    check = HealthConfig(("CMD",), interval, None, start_period, start_interval, retries)
+    after, health = first_verdict(check, able)
+
+    assert Probes.until(check, able, after).health is Health.STARTING
+    assert Probes.until(check, able, after + 1).health is health
+
+
+def test_a_container_is_unhealthy_at_the_third_failed_probe_and_is_replaced() -> None:
+    result = run({"web": service(more=CHECK)}, {"at": "20s", "unhealthy": "web"})
+
+    healthy = times(result, ContainerHealthChanged, health="healthy")[0]
+    assert times(result, ContainerHealthChanged, health="unhealthy") == [pytest.approx(healthy + 25)]
+    assert (serving(result, "web", 19), serving(result, "web", 20), serving(result, "web")) == (1, 0, 1)
+    assert result.passed
+
+
+def test_a_short_hang_passes_unnoticed() -> None:
+    result = run({"web": service(more=CHECK)}, {"at": "20s", "unhealthy": "web", "for": "9s"})
+
+    assert not times(result, ContainerHealthChanged, health="unhealthy")
+    assert (serving(result, "web", 28), serving(result, "web", 29)) == (0, 1)
+
+
+def test_a_hang_without_a_health_check_is_never_repaired() -> None:
+    result = run({"web": service()}, {"at": "20s", "unhealthy": "web"})
+
+    assert verdict(result, "convergence").passed
+    assert verdict(result).state == "FAIL"
+    assert "no health check will notice" in page(result)
+
+
+def test_a_run_that_ends_before_a_hang_can_be_noticed_is_unknown() -> None:
+    assert (
+        verdict(run({"web": service(more=CHECK)}, {"at": "20s", "unhealthy": "web"}, duration="25s")).state == "UNKNOWN"
+    )
+
+
+# ---- memory ----
+def limited(size: str, **deploy: Any) -> dict[str, Any]:
+    return {"resources": {"limits": {"memory": size}}, **deploy}
+
+
+def killed(result: swarmsim.Result) -> list[tuple[str, str]]:
+    return [(r.event.service, r.event.scope) for r in result.trace.of(OutOfMemory)]
+
+
+@pytest.mark.parametrize(("deploy", "scope"), [(limited("1G"), "limit"), ({}, "node")])
+def test_a_leak_ends_at_the_limit_or_else_when_the_node_is_full(deploy: dict[str, Any], scope: str) -> None:
+    result = run({"web": service(deploy)}, {"at": "10s", "oom": "web"})
+
+    assert killed(result) == [("web", scope)]
+    assert result.passed
+
+
+def test_a_container_that_needs_more_than_its_limit_never_stays_up() -> None:
+    result = run({"web": service(limited("1G"), memory="2G")})
+
+    assert len(killed(result)) > 1
+    assert verdict(result).state == "FAIL"
+
+
+def test_a_full_node_kills_its_largest_container_until_memory_is_back() -> None:
+    services = {"small": service(on("w1"), memory="1G"), "large": service(on("w1"), memory="3G")}
+    result = run(services, {"at": "10s", "memory": "w1", "free": "2G", "for": "20s"})
+
+    assert set(killed(result)) == {("large", "node")}
+    assert (serving(result, "large", 29), serving(result, "large")) == (0, 1)
+    assert result.passed
+
+
+def test_the_size_of_the_node_counts() -> None:
+    services = {"web": service({"replicas": 2}, memory="3G")}
+
+    assert not killed(run(services, cluster={"managers": 1}))
+    assert killed(run(services, cluster={"managers": 1, "defaults": {"memory": "4GiB"}}))
+
+
+def warning(result: swarmsim.Result) -> str:
+    return "".join(overcommitted(result.scenario, result.trace))
+
+
+def test_limits_that_exceed_a_node_get_a_warning() -> None:
+    services, cluster = {"jvm": service(limited("3G", replicas=4))}, {"managers": 1, "workers": 1}
+    larger = {"at": "10s", "update": "jvm", "deploy": limited("5G")}
+
+    assert "memory limits" not in warning(run(services, cluster=cluster))
+    assert "on m1 add up to 12GiB, and it has 8GiB" in warning(
+        run(services, {"at": "10s", "crash": "w1"}, cluster=cluster)
+    )
+    assert "add up to 10GiB" in warning(run(services, larger, cluster=cluster))
+
+
+# ---- registry ----
+PRIVATE = {"managers": 1, "workers": 2, "private_images": "app"}
+LOGGED_IN = {"at": "0s", "create": "web", "with_registry_auth": True}
+
+
+def test_a_private_image_needs_credentials() -> None:
+    denied = run({"web": service()}, cluster=PRIVATE)
+
+    assert serving(denied, "web") == 0 and not denied.passed
+    assert "no credentials" in page(denied)
+    assert serving(run({"web": service()}, LOGGED_IN, cluster=PRIVATE), "web") == 1
+
+
+def test_a_node_that_has_the_image_needs_no_registry() -> None:
+    cluster = {**PRIVATE, "nodes": {"w1": {"images": "app:1"}}}
+    result = run({"web": service({"mode": "global"})}, cluster=cluster, duration="20s")
+
+    assert [container.node for container in result.cluster.containers("web")] == ["w1"]
+
+
+def test_an_update_keeps_the_credentials_of_the_service() -> None:
+    result = run({"web": service()}, LOGGED_IN, {"at": "10s", "update": "web", "image": "app:2"}, cluster=PRIVATE)
+
+    assert result.passed and not times(result, PullDenied)
+
+
+def test_expired_credentials_stop_a_task_from_moving_but_not_from_restarting_in_place() -> None:
+    expired = {"at": "10s", "registry": "nodes", "is": "unauthorized"}
+
+    def after(entry: dict[str, Any], deploy: dict[str, Any]) -> int:
+        result = run({"web": service(deploy)}, LOGGED_IN, expired, {"at": "20s", **entry}, duration="40s")
+        return serving(result, "web")
+
+    assert after({"kill": "web"}, on("w1")) == 1
+    assert after({"drain": "node running web.1"}, {}) == 0
+
+
+# ---- releases ----
+def release(config: dict[str, Any], duration: str, **sim: Any) -> swarmsim.Result:
+    update = {"at": "10s", "update": "app", "image": "app:2", "x-sim": sim}
+    return run({"app": service({"replicas": 2, "update_config": config})}, update, duration=duration)
+
+
+def test_a_release_that_crashes_after_monitor_fails_the_run() -> None:
+    result = release({"failure_action": "rollback"}, "3m", run="40s", exit=1)
+
+    assert result.state == "FAIL"
+    assert "only for `monitor` (5s)" in verdict(result).seen
+
+
+def test_a_release_that_is_rolled_back_or_ends_well_passes() -> None:
+    assert release({"failure_action": "rollback", "monitor": "1m"}, "4m", run="40s", exit=1).passed
+    assert release({}, "3m", run="40s", exit=0).passed
+
+
+def test_a_run_that_ends_before_the_release_exits_is_unknown() -> None:
+    assert release({}, "2m", run="10m", exit=1).state == "UNKNOWN"
