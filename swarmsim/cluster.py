@@ -30,6 +30,7 @@ from .api.objects import (
 from .api.specs import ClusterSpec, GenericResource, IpamConfig, NetworkSpec, NodeSpec, Platform, Resources
 from .api.states import Availability, NodeRole, NodeState
 from .ca.renewal import BACKDATE
+from .components.invariant import Invariant
 from .errors import EXPIRED, LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
 from .gossip import Common
 from .machine import SECOND, Address, Machine, Micros, RecordingOutbox, Request
@@ -43,9 +44,10 @@ from .node import SWARM_STATE, Formed, Guard, Identity, Join, Keyrings, Lock, Ra
 from .raft.raft import RawNode
 from .sim import rng
 from .sim.clock import Clock
+from .sim.container import Container
 from .sim.dependencies import Dependencies
 from .sim.driver import Driver, Failure
-from .sim.engine import Container, Engine
+from .sim.engine import Engine
 from .sim.external_ca import ExternalCas
 from .sim.host import Host
 from .sim.links import Latency, Way
@@ -122,7 +124,7 @@ class ClusterDescription:
     @property
     def differences(self) -> tuple[Difference, ...]:
         """All in which the software differs from SwarmKit; where two say otherwise, the first one counts."""
-        return (*self.components, *self.without)
+        return (*(kind for kind in self.components if not issubclass(kind, Invariant)), *self.without)
 
 
 def describe(managers: int = 3, workers: int = 3, **settings: Any) -> ClusterDescription:

@@ -16,6 +16,7 @@ import pytest
 
 if TYPE_CHECKING:
     from .explore.suite import Outcome
+    from .scenario.loader import Scenario
 
 _A_SCENARIO = re.compile(r"^cluster *:", re.MULTILINE)
 _A_SCENARIO_OR_STACK = re.compile(r"^(cluster|services) *:", re.MULTILINE)
@@ -25,6 +26,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     said = "run scenario files as tests under these seeds, such as 1..5"
     parser.getgroup("swarmsim").addoption("--swarmsim-seeds", metavar="SEEDS", help=said)
     parser.addini("swarmsim_seeds", said)
+    group = parser.getgroup("swarmsim")
+    component = "run scenario files with this component or invariant, such as mine:BinPack"
+    group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component)
+    strict = "also fail runs that end in a SwarmKit limitation or are not judged"
+    group.addoption("--swarmsim-strict", action="store_true", help=strict)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -41,6 +47,22 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFi
         return None
     made: ScenarioFile = ScenarioFile.from_parent(parent, path=file_path)
     return made
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Counts the outcomes, because a run can pass without having recovered."""
+    reports = [r for state in ("passed", "failed") for r in terminalreporter.stats.get(state, ())]
+    runs = [r for r in reports if r.nodeid.partition("::")[0].endswith((".yaml", ".yml"))]
+    properties = [pair for report in runs for pair in getattr(report, "user_properties", ())]
+    if properties:
+        from .checks.outcome import Outcome, Tally
+        from .report.outcomes import tally_lines
+
+        tally = Tally()
+        tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
+        tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
+        for line in tally_lines(tally):
+            terminalreporter.write_line(f"swarmsim {line}")
 
 
 def _seeds(config: pytest.Config) -> str:
@@ -75,10 +97,17 @@ class Run(pytest.Item):
         self.seed = seed
 
     def runtest(self) -> None:
+        from .commands.added import using
         from .commands.stack_options import StackOptions
         from .explore.suite import run_one
 
-        outcome = run_one(_shown(self.path, self.config), self.seed, StackOptions().read)
+        def read(file: str) -> Scenario:
+            return using(StackOptions().read(file), self.config.getoption("--swarmsim-component"))
+
+        outcome = run_one(_shown(self.path, self.config), self.seed, read, self.config.getoption("--swarmsim-strict"))
+        if outcome.judgement is not None:
+            self.user_properties.append(("outcome", outcome.judgement.outcome.value))
+            self.user_properties += [("disabled", text) for text in outcome.judgement.disabled]
         if outcome.state != "PASS":
             raise NotPassed(outcome)
 

@@ -17,6 +17,7 @@ from ..trace.events import (
     FaultStarted,
     HostCrashed,
     HostsReady,
+    NewClusterForced,
     NodeChanged,
     NodeLeft,
     RestartScheduled,
@@ -67,6 +68,7 @@ class Bound:
             FaultEnded: self._disturbance,
             HostCrashed: self._host_crashed,
             StepSent: self._step_sent,
+            NewClusterForced: self._forced,
             NodeLeft: self._node_left,
             ClientSaid: self._client_said,
             StepAnswered: self._disturbance,
@@ -145,6 +147,10 @@ class Bound:
         """As if it had gone off."""
         self.fault = self.node = True
         self.manager = self.manager or recorded.event.node in self._managers
+
+    def _forced(self, recorded: Recorded) -> None:
+        """All nodes have to find the new leader."""
+        self.node = self.manager = True
 
     def _client_said(self, recorded: Recorded) -> None:
         """A deploy updates the services that are there already."""

@@ -273,7 +273,7 @@ class ConvergenceWatch:
         e: ContainerStarted = recorded.event
         slot = self._slots.get(e.task)
         if slot is not None:
-            slot.containers[e.task] = e.node
+            slot.containers[e.task, e.node] = None
             slot.changed = recorded
             self._by_node.setdefault(e.node, {})[slot] = None
             self._dirty[slot] = None
@@ -281,7 +281,8 @@ class ConvergenceWatch:
     def _exited(self, recorded: Recorded) -> None:
         self.ended = recorded.event, recorded.at
         slot = self._slots.get(recorded.event.task)
-        if slot is not None and slot.containers.pop(recorded.event.task, None) is not None:
+        if slot is not None and (recorded.event.task, recorded.event.node) in slot.containers:
+            del slot.containers[recorded.event.task, recorded.event.node]
             slot.changed = recorded
             self._dirty[slot] = None
             if recorded.event.why == "exited":
@@ -347,9 +348,8 @@ class ConvergenceWatch:
         """The state of the slot, the kind of its problem, and its unwanted containers on READY nodes."""
         service = slot.service.event
         wanted = list(slot.tasks.values())
-        meant = wanted[0].task if len(wanted) == 1 and service is not None else ""
-        running = slot.containers.items()
-        extra = sum(task != meant and self._ready(self._on_host.get(host, host)) for task, host in running)
+        meant = self._container_of(wanted[0]) if len(wanted) == 1 and service is not None else None
+        extra = sum(one != meant and self._ready(self._on_host.get(one[1], one[1])) for one in slot.containers)
         if service is None:
             return NOTHING, "", extra
         if service.mode.endswith("job"):
@@ -393,12 +393,15 @@ class ConvergenceWatch:
             return NODE_NOT_READY
         if service.mode == "global" and not self._allowed(slot.key, service):
             return NODE_EXCLUDED
-        known = self.nodes.get(task.node)
-        if slot.containers.get(task.task) != (task.node if known is None else known.node):
+        if self._container_of(task) not in slot.containers:
             return NO_CONTAINER
         return ""
 
     # -- nodes --
+    def _container_of(self, task: TaskChanged) -> tuple[str, str]:
+        known = self.nodes.get(task.node)
+        return task.task, task.node if known is None else known.node
+
     def _ready(self, node: str) -> bool:
         known = self.nodes.get(node)
         return known is not None and known.state is NodeState.READY

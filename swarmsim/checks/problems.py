@@ -129,7 +129,8 @@ class Problems:
 
 def _only_start_first(slots: Sequence[Slot]) -> bool:
     """Are all extra containers old ones that are still wanted beside their replacements? Their slots report that."""
-    return all(slot.why == kinds.TOO_MANY and len(slot.containers) == 1 for slot in slots if slot.extra)
+    affected = (slot for slot in slots if slot.extra)
+    return all(s.why == kinds.TOO_MANY and all(task in s.tasks for task, _ in s.containers) for s in affected)
 
 
 def _has_enough(service: Watched, event: ServiceChanged) -> bool:
@@ -144,7 +145,7 @@ def _when(*events: Recorded | None) -> dict[str, int]:
 
 
 def _extra_containers(service: Watched, slots: Sequence[Slot]) -> Violation:
-    nodes = sorted({node for slot in slots for node in slot.containers.values()})
+    nodes = sorted({node for slot in slots for _, node in slot.containers})
     return violation(
         kinds.EXTRA_CONTAINERS,
         "{service}: {count} more containers run than are meant, on {nodes}",
@@ -152,7 +153,6 @@ def _extra_containers(service: Watched, slots: Sequence[Slot]) -> Violation:
         count=service.extra,
         nodes=", ".join(nodes),
         node=nodes[0] if len(nodes) == 1 else "",
-        slots=tuple(slot.key for slot in slots),
         **_when(*(slot.changed for slot in slots)),
     )
 

@@ -41,7 +41,7 @@ class Slot:
         self.service = service
         self.key = key
         self.tasks: dict[str, TaskChanged] = {}
-        self.containers: dict[str, str] = {}  # task id -> node
+        self.containers: dict[tuple[str, str], None] = {}  # task and host; a forced new cluster may place a task twice
         self.refused = ""  # why the restart policy leaves it empty
         self.left = False  # a task has been here and ended
         self.failure = ""  # how the last one ended that said an error

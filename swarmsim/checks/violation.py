@@ -42,10 +42,12 @@ class Violation:
     @property
     def text(self) -> str:
         """What is wrong, followed by the responsible component if there is one."""
-        if not self.component:
-            return self.message
-        decision = f"; its last relevant decision: {self.decision}" if self.decision else ""
-        return f"{self.message} (with {self.component}{decision})"
+        return f"{self.message} ({self.responsible})" if self.component else self.message
+
+    @property
+    def responsible(self) -> str:
+        """`with mine:BinPack; its last relevant decision: ...`."""
+        return f"with {self.component}" + (f"; its last relevant decision: {self.decision}" if self.decision else "")
 
     @property
     def signature(self) -> str:

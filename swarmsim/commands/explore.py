@@ -1,7 +1,8 @@
-"""`swarmsim explore`: which situation does a swarm not recover from? (docs/fuzzing.md#explore)"""
+"""`swarmsim explore`: searches for scenarios that a swarm does not recover from (docs/fuzzing.md#explore)."""
 
 from __future__ import annotations
 
+import json
 import shlex
 import time
 from pathlib import Path
@@ -12,7 +13,8 @@ import typer
 from ..errors import SwarmsimError
 from .added import Component, Without, using
 from .option_groups import with_option_groups
-from .output import room_for, room_in, say, write_numbered
+from .outcomes import Json, Strict
+from .output import room_for, room_in, say, write, write_numbered
 from .progress import progress_bar
 from .run_options import RunOptions
 from .seeds import parse_seeds
@@ -32,38 +34,53 @@ def explore(
     given: StackOptions,
     file: Annotated[
         str | None,
-        typer.Argument(metavar="[FILE]", help="Whose cluster, services and rules to use; default: drawn, too."),
+        typer.Argument(
+            metavar="[FILE]", help="Take the cluster, services and rules from this file. Default: generate them."
+        ),
     ] = None,
-    seeds: Annotated[str, typer.Option(metavar="A..B", help="Seeds, one for each situation.")] = "1..200",
+    seeds: Annotated[
+        str, typer.Option(metavar="A..B", help="Generate one scenario for each of these seeds.")
+    ] = "1..200",
     for_: Annotated[
-        str | None, typer.Option("--for", metavar="TIME", help="Begin no more after so long, such as 10m.")
+        str | None, typer.Option("--for", metavar="TIME", help="Stop starting new runs after this time, such as 10m.")
     ] = None,
-    first: Annotated[bool, typer.Option("--first", help="Stop at the first find.")] = False,
+    first: Annotated[bool, typer.Option("--first", help="Stop at the first failure.")] = False,
+    strict: Strict = False,
     without: Without = None,
     with_component: Component = None,
     compare: Annotated[
         bool | None,
-        typer.Option(help="Also find what ends otherwise than with SwarmKit as it is; default: if a quirk is off."),
+        typer.Option(help="Also report differences from unmodified SwarmKit. Default: if a quirk is disabled."),
     ] = None,
-    out: Annotated[str, typer.Option(metavar="DIR", help="Folder for a scenario of each cause.")] = "out",
+    out: Annotated[
+        str, typer.Option(metavar="DIR", help="Write a minimal scenario for each cause to this folder.")
+    ] = "out",
     matrix: Annotated[
         bool, typer.Option("--matrix", help="Crash a node of each role at each step of a service's creation instead.")
     ] = False,
     log: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Keep what is done in this file, and go on from there.")
+        str | None, typer.Option(metavar="FILE", help="Save progress to this file and resume from it.")
     ] = None,
+    json_: Json = None,
     jobs: Jobs = None,
     dask: Dask = None,
 ) -> int:
-    """Draw situations at random, and report those that a swarm does not recover from."""
+    """Generate random scenarios, run them, and report those that the swarm does not recover from."""
+    from ..checks.outcome import Tally
     from ..explore.search import comparing, open_log, search
+    from ..report.outcomes import tally_lines
+    from ..scenario.words import count_of
 
     started = time.perf_counter()
     wanted = parse_seeds(seeds)
     limit = parse_time("--for", for_)
     base = _base(file, given, without or [], with_component)
-    room_for(log)
+    room_for(log, json_)
     room_in(out)
+    if file is not None and base is not None:
+        _report_ignored(file, base)
+    if matrix and json_ is not None:
+        raise SwarmsimError("--json cannot be used with --matrix")
     if matrix:
         with runs_on(dask, jobs):
             return _matrix(base or _example(), wanted, jobs, out, started)
@@ -72,23 +89,46 @@ def explore(
     if saved is not None and saved.outdated:
         _report_outdated(saved)
     causes: dict[str, list[Find]] = {}
-    done = 0
+    done, tally = 0, Tally()
     with runs_on(dask, jobs), progress_bar() as progress:
         for find in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
             done += 1
             progress(done, len(wanted))
-            if find.wrong:
-                causes.setdefault(find.kind, []).append(find)
+            tally.add(find.judgement, find.seed)
+            if find.fails(strict):
+                causes.setdefault(find.cause, []).append(find)
                 if first:
                     break
     for finds in sorted(causes.values(), key=len, reverse=True):
         _tell(finds, base, out)
+    for line in tally_lines(tally, _command(file, given, without or [], with_component or [])):
+        say(line)
+    if json_ is not None:
+        failures = [find.to_json() for finds in causes.values() for find in finds]
+        write(json_, [json.dumps({**tally.to_json(), "failures": failures}, indent=2), "\n"])
     bad = sum(map(len, causes.values()))
-    said = f"FAIL: {bad} of {done} situations did not end well" if bad else f"PASS: all {done} situations ended well"
+    scenarios = count_of(done, "generated scenario")
+    said = f"FAIL: {bad} of {scenarios} failed" if bad else f"PASS: no violation in {scenarios}"
     if saved is not None and saved.reused:
         said += f" · {saved.reused} taken from {log}"
         done -= saved.reused
     return _end(said, bool(bad), done, started)
+
+
+def _report_ignored(file: str, base: Scenario) -> None:
+    """The search generates its own timeline, so whatever refers to the file's timeline has no meaning in it."""
+    ignored = [key for key in ("timeline", "expect", "duration", "seed") if base.words.get(key)]
+    if ignored:
+        keys = ", ".join(f"`{key}`" for key in ignored)
+        say(f"{file}: ignoring {keys}, because `explore` generates its own timelines")
+    if "expect" in ignored:
+        say("  to check a rule of your own in every run, write an Invariant: swarmsim docs components")
+
+
+def _command(file: str | None, given: StackOptions, without: list[str], components: list[str]) -> str:
+    """The command that generates the same scenarios, without its seeds."""
+    options = [*(f"--without {rule}" for rule in without), *(f"--with-component {name}" for name in components)]
+    return " ".join(["swarmsim explore", *([shlex.quote(file)] if file else []), *given.again(), *options])
 
 
 def _report_outdated(log: Log[Find]) -> None:
@@ -125,7 +165,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
         path = write_numbered(path, as_file(moved({**cell.words, "seed": cell.seed}, base.file, path), [question]))
         say(f"{_outcome(cell)}: swarmsim run {shlex.quote(path)}")
     crashes = sum(map(len, rows.values()))
-    said = f"FAIL: {len(bad)} of {count_of(crashes, 'situation')} did not end well" if bad else "PASS: all recovered"
+    said = f"FAIL: {len(bad)} of {count_of(crashes, 'case')} did not recover" if bad else "PASS: all recovered"
     return _end(said, bool(bad), crashes * len(seeds), started)
 
 
@@ -178,17 +218,18 @@ def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
     from ..scenario.writer import as_file, moved
 
     find, found = smallest(base, finds)
-    say(f"{count_of(len(finds), 'time')}: {find.wrong[0]}")
+    text = find.judgement.findings[0].text
+    say(f"{count_of(len(finds), 'time')}: {text}")
     path = str(Path(out) / f"explore-{find.seed}.yaml")
     comments = [
         f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
-        f"Found:    {find.wrong[0]}",
+        f"Found:    {text}",
     ]
     path = write_numbered(path, as_file(found if base is None else moved(found, base.file, path), comments))
-    say(f"  swarmsim run {shlex.quote(path)}")
+    say(f"  swarmsim run {shlex.quote(path)}" + ("" if find.wrong else " --strict"))
 
 
 QUESTION = "does the swarm recover from this?"
-COMPARED = "does this end well, and as it does with SwarmKit?"
+COMPARED = "does the swarm recover, and end as it does with unmodified SwarmKit?"
 
 __all__ = ["explore"]

@@ -8,6 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
+from ..errors import SwarmsimError
 from .output import say
 
 
@@ -17,6 +18,7 @@ class What(StrEnum):
     faults = "faults"
     steps = "steps"
     checks = "checks"
+    limitations = "limitations"
     rules = "rules"
     figures = "figures"
     scenarios = "scenarios"
@@ -24,12 +26,17 @@ class What(StrEnum):
     experiments = "experiments"
 
 
-def list_(what: Annotated[What, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in What))]) -> int:
-    """List all faults, steps, checks, rules, figures, scenarios, events or experiments."""
-    rows = _LISTS[what]()
+def list_(
+    what: Annotated[What, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in What))],
+    name: Annotated[str, typer.Argument(metavar="[NAME]", help="Describe this limitation in full.")] = "",
+) -> int:
+    """List all faults, steps, checks, limitations, rules, figures, scenarios, events or experiments."""
+    if name and what is not What.limitations:
+        raise SwarmsimError(f"only `swarmsim list limitations` takes a name; run `swarmsim list {what}`")
+    rows = _limitation(name) if name else _LISTS[what]()
     width = max((len(name) for name, _ in rows), default=0)
-    for name, text in rows:
-        say(f"{name:<{width}}  {text}".rstrip())
+    for label, text in rows:
+        say(f"{label:<{width}}  {text}".rstrip())
     return 0
 
 
@@ -49,6 +56,31 @@ def _checks() -> list[tuple[str, str]]:
     from ..checks import CHECKS
 
     return [(str(getattr(check, "name", check)), first_line(check)) for check in CHECKS]
+
+
+def _limitations() -> list[tuple[str, str]]:
+    from ..invariants.limitations import LIMITATIONS
+
+    return [(limitation.name, limitation.summary) for limitation in LIMITATIONS]
+
+
+def _limitation(name: str) -> list[tuple[str, str]]:
+    from ..invariants.limitations import LIMITATIONS
+    from ..scenario.words import did_you_mean
+
+    known = {limitation.name: limitation for limitation in LIMITATIONS}
+    if name not in known:
+        close = did_you_mean(name, known)
+        instead = f"did you mean `{close}`?" if close else "`swarmsim list limitations` shows them all"
+        raise SwarmsimError(f"there is no limitation `{name}`; {instead}")
+    found = known[name]
+    return [
+        (name, found.summary),
+        ("condition", found.condition),
+        ("what to do", found.advice),
+        ("evidence", found.evidence),
+        ("see it", f"swarmsim run {name}"),
+    ]
 
 
 def _rules() -> list[tuple[str, str]]:
@@ -91,6 +123,7 @@ _LISTS = {
     What.faults: _faults,
     What.steps: _steps,
     What.checks: _checks,
+    What.limitations: _limitations,
     What.rules: _rules,
     What.figures: _figures,
     What.scenarios: _scenarios,

@@ -11,6 +11,7 @@ import typer
 
 from ..errors import SwarmsimError
 from .option_groups import with_option_groups
+from .outcomes import Strict
 from .output import file_name, room_for, say, write
 from .progress import run_progress
 from .run_options import RunOptions
@@ -35,6 +36,7 @@ def run(
     html: Annotated[
         str | None, typer.Option(metavar="FILE", help="Write the run as a page to click through in a browser.")
     ] = None,
+    strict: Strict = False,
     quiet: Annotated[
         bool, typer.Option("--quiet", "-q", help="Print only verdicts that are not PASS, and the last lines.")
     ] = False,
@@ -57,6 +59,7 @@ def run(
 
     with run_progress(scenario.duration) as hear:
         result = run_scenario(scenario, seed, hear=hear)
+    result.strict = strict
     if trace is not None:
         from ..report.saved import trace_lines
 

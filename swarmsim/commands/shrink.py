@@ -10,6 +10,7 @@ import typer
 
 from ..errors import SwarmsimError
 from .option_groups import with_option_groups
+from .outcomes import Strict
 from .output import room_for_new, say, write_new
 from .progress import progress_line
 from .run_options import RunOptions
@@ -32,6 +33,7 @@ def shrink(
         str | None, typer.Option(metavar="FILE", help="Where to write the result; default: NAME.small.yaml beside it.")
     ] = None,
     save: Annotated[bool, typer.Option("--save", help=f"Write it into {REGRESSIONS}, to keep it for CI.")] = False,
+    strict: Strict = False,
 ) -> int:
     """Minimize a failing scenario: remove what its failure does not need. Never overwrites a file."""
     from ..explore.shrink import left
@@ -47,7 +49,7 @@ def shrink(
     scenario.of_words(moved(scenario.words, scenario.file, path), path)  # fails if a component is not found from there
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
-        found = smaller(scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"))
+        found = smaller(scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict)
     if found is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; write --seed and a seed with which it fails")
     said = left(scenario.words, found.words)
@@ -60,5 +62,5 @@ def shrink(
         if not verdict.passed:
             say(verdict)
     print(f"{path} written after {found.runs} runs: {said}")
-    print(f"again: swarmsim run {shlex.quote(path)} --seed {seed}")
+    print(f"again: swarmsim run {shlex.quote(path)} --seed {seed}" + (" --strict" if strict else ""))
     return 0

@@ -15,6 +15,7 @@ from ..errors import SwarmsimError
 from ..files import note_input
 from .added import Component, using
 from .option_groups import with_option_groups
+from .outcomes import Json, Strict
 from .output import room_for, say, write
 from .progress import progress_bar
 from .seeds import parse_seeds
@@ -38,25 +39,29 @@ def test(
     ] = None,
     twice: Annotated[bool, typer.Option("--twice", help="Repeat each first seed in another process.")] = False,
     junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
+    json_: Json = None,
+    strict: Strict = False,
     jobs: Jobs = None,
     dask: Dask = None,
     baseline: Annotated[
         str | None,
         typer.Option(
-            metavar="FILE", help="Fail if a service is short for longer than this file says; written if not there."
+            metavar="FILE",
+            help="Fail if a service is under-replicated for longer than this file records. A missing file is created.",
         ),
     ] = None,
-    tolerance: Annotated[str, typer.Option(metavar="SHARE", help="How much longer is no failure.")] = "20%",
-    update_baseline: Annotated[bool, typer.Option("--update-baseline", help="Write the baseline anew.")] = False,
+    tolerance: Annotated[str, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline.")] = "20%",
+    update_baseline: Annotated[bool, typer.Option("--update-baseline", help="Write the baseline again.")] = False,
     with_component: Component = None,
 ) -> int:
     """Run scenarios and stack files under many seeds, in parallel."""
     from ..explore import suite
+    from ..report.outcomes import tally_lines
     from ..scenario.shipped import found
 
     wanted = parse_seeds(seeds) if seeds is not None else None
     kept = _Kept.of(baseline, wanted, tolerance, update_baseline)
-    outputs = [junit, baseline if kept.writes else None]
+    outputs = [junit, json_, baseline if kept.writes else None]
     if baseline is not None and not kept.writes:
         note_input(baseline)
     room_for(*outputs)
@@ -73,7 +78,7 @@ def test(
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        for report in suite.run_all(chosen.files, wanted, twice, progress, read, jobs, chosen.parts):
+        for report in suite.run_all(chosen.files, wanted, twice, progress, read, jobs, chosen.parts, strict):
             kept.judge(report)
             _tell(report, width)
             reports.append(report)
@@ -82,9 +87,13 @@ def test(
     kept.end(reports)
     outcomes = [outcome for report in reports for outcome in report.outcomes]
     code = suite.exit_code(outcomes)
+    for line in tally_lines(suite.tally(outcomes)):
+        say(line)
     print(suite.summary(reports, time.perf_counter() - started, code))
     if junit is not None:
         write(junit, [suite.junit(outcomes)])
+    if json_ is not None:
+        write(json_, [suite.as_json(outcomes)])
     return code
 
 

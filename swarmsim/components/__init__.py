@@ -13,6 +13,9 @@
 | `Placement`         | `choose`                   | which node a task gets                                   |
 | `RestartSupervisor` | `delay_of`, `refusal`      | when, and whether, a task that ended gets a successor    |
 | `Orchestrator`      | `handle`                   | what else the leader does when something changes         |
+| `Updater`           | `order`, `delay_after`     | in which order, and how fast, slots are updated          |
+| `Dispatcher`        | `grace`                    | when a silent node is marked DOWN                        |
+| `Invariant`         | `check`, `at_end`          | whether a run was right; it changes nothing              |
 | `RawNode`           | any of its methods         | a rule of Raft, each of which is a method                |
 
 `bin_pack` and `rebalancer` are examples. `named` finds the classes that a user names. The class takes its place as
@@ -22,18 +25,23 @@ one does that lacks a rule (`swarmsim.ablation`).
 from ..api.objects import Node, Service, Task
 from ..api.states import NodeState, TaskState
 from ..machine import Outbox
+from ..manager.dispatcher import Dispatcher
 from ..manager.orchestrator.beside import Orchestrator
 from ..manager.orchestrator.restart import RestartSupervisor
+from ..manager.orchestrator.update import Updater
 from ..manager.scheduler.node_info import NodeInfo
 from ..manager.scheduler.placement import Placement
 from ..raft.raft import RawNode
 from ..store.actions import Change
 from .bin_pack import BinPack
+from .invariant import Invariant, Swarm
 from .rebalancer import Rebalancer
 
 __all__ = [
     "BinPack",
     "Change",
+    "Dispatcher",
+    "Invariant",
     "Node",
     "NodeInfo",
     "NodeState",
@@ -44,6 +52,8 @@ __all__ = [
     "Rebalancer",
     "RestartSupervisor",
     "Service",
+    "Swarm",
     "Task",
     "TaskState",
+    "Updater",
 ]

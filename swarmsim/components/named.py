@@ -25,6 +25,7 @@ from ..bugs import OURS, bug_said
 from ..errors import ComponentError, Problem, SwarmsimError, from_here, said
 from ..manager.orchestrator.beside import Orchestrator
 from ..manager.scheduler.placement import Placement
+from .invariant import Invariant
 
 _NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
@@ -161,25 +162,38 @@ def _told(error: BaseException) -> str:
 
 def check(kind: type) -> None:
     """Raises `ComponentError` where the class could do nothing, or would fail when it is first asked."""
-    place = Orchestrator if issubclass(kind, Orchestrator) else place_of(kind)
+    place = next((base for base in (Orchestrator, Invariant) if issubclass(kind, base)), None) or place_of(kind)
     if place is None or kind is place:
-        text = (
-            f"`{kind.__name__}` is no component; derive it from Placement, RestartSupervisor, Orchestrator or RawNode"
+        bases = "Placement, RestartSupervisor, Orchestrator, Updater, Dispatcher, Invariant or RawNode"
+        raise ComponentError.at(
+            kind, f"`{kind.__name__}` is not a component; derive it from {bases} of swarmsim.components"
         )
-        raise ComponentError.at(kind, f"{text} of swarmsim.components")
     written = _written(kind, place)
     known = {name: method for name, method in written.items() if hasattr(place, name)}
     needed = NEEDED.get(place)
     if needed and needed not in known:
         raise ComponentError.at(kind, f"`{kind.__name__}` has no method `{needed}`; write {_header(place, needed)}")
-    if not known:
+    if not known.keys() - {"__init__"} if place is Invariant else not known:
         methods = [name for name, value in inspect.getmembers(place, inspect.isfunction) if not name.startswith("_")]
         close = [found for name in written for found in get_close_matches(name, methods, n=1)]
         instead = f"did you mean `{close[0]}`?" if close else f"write one of its methods: {', '.join(methods[:8])} …"
         raise ComponentError.at(kind, f"`{kind.__name__}` changes nothing of {place.__name__}; {instead}")
+    if place is Invariant and (typo := _misspelt(written, place)):
+        raise ComponentError.at(kind, f"`{typo[0]}` of `{kind.__name__}` is never called; did you mean `{typo[1]}`?")
+    if isinstance(getattr(kind, "waives", ()), str):
+        raise ComponentError.at(kind, f"`waives` of `{kind.__name__}` must be a list of names; write it in brackets")
     for name, method in known.items():
+        if name == "__init__" and place is Invariant:
+            continue
         if not _takes_the_same(method, getattr(place, name)):
             raise ComponentError.at(method, f"`{name}` is called in another way; write {_header(place, name)}")
+
+
+def _misspelt(written: dict[str, Any], place: type) -> tuple[str, str] | None:
+    """A method whose name is almost that of a hook. It would never be called, so the invariant would pass."""
+    hooks = [name for name in vars(place) if not name.startswith("_") and name not in written]
+    pairs = ((name, hook) for name in written for hook in get_close_matches(name, hooks, n=1, cutoff=0.8))
+    return next(pairs, None)
 
 
 def _written(kind: type, place: type) -> dict[str, Any]:

@@ -6,16 +6,18 @@ depend on how many processes there are, nor on whether the search was interrupte
 
 from __future__ import annotations
 
-import re
+import traceback
 from collections.abc import Iterable, Iterator
 from copy import copy
 from functools import partial
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from ..ablation import RULES
 from ..bugs import bug_said
+from ..checks.outcome import Finding, Judgement
+from ..checks.violation import violation
 from ..errors import ScenarioError, SwarmsimError
-from ..invariants import wrong_in
 from ..report.page import lines
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
@@ -42,24 +44,40 @@ TIMELINES = (
 )  # fmt: skip
 #: Of one run in so many the report is made, too: it may crash on what nobody thought of.
 REPORTED = 5
-REFUSED = "a drawn scenario was refused"
+# Kinds of violation for a run that could not be finished.
+REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
+#: These would take a minute, or end the process, each time they are repeated.
+TIMED_OUT, PROCESS_DIED = "run-timed-out", "process-died"
 
 
 class Find(NamedTuple):
-    """What went wrong in the scenario of a seed; nothing where it ended well."""
+    """The result of the generated scenario of one seed. `wrong` has the text of each violation."""
 
     seed: int
     wrong: tuple[str, ...]
+    judgement: Judgement = Judgement()
+
+    @classmethod
+    def of(cls, seed: int, judgement: Judgement) -> Find:
+        """Messages are rendered here, so that a result from a log is equal to a fresh one."""
+        judgement = Judgement.from_json(judgement.to_json())
+        return cls(seed, tuple(problem.text for problem in judgement.violations), judgement)
 
     @property
     def cause(self) -> str:
-        """The first of it without its numbers: what must stay the same while it is shrunk."""
-        return re.sub(r"\d[\d.]*", "#", self.wrong[0]) if self.wrong else ""
+        """Equal for results that count as the same failure: they are grouped by it, and minimizing preserves it."""
+        return self.judgement.signature
 
     @property
     def kind(self) -> str:
-        """And without the names of tasks and nodes: finds that share it are one fault, as a rule."""
-        return re.sub(r"[\w-]+\.[mwn]?\d+|\b[mwn]\d+|\d+", "#", self.wrong[0]) if self.wrong else ""
+        """Another name for `cause`."""
+        return self.cause
+
+    def fails(self, strict: bool) -> bool:
+        return bool(self.wrong) or (strict and self.judgement.outcome.fails_if_strict)
+
+    def to_json(self) -> dict[str, Any]:
+        return {"seed": self.seed, "wrong": self.wrong, **self.judgement.to_json()}
 
 
 def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:
@@ -92,17 +110,27 @@ def judged(words: Words, file: str) -> Find:
             result = observed(Scenario.of_words(words, file), seed)
             if seed % REPORTED == 0:
                 lines(result)
-            return Find(seed, wrong_in(result))
+            return Find.of(seed, result.judgement)
     except Exception as error:
         return _crashed(seed, error)
 
 
 def _crashed(seed: int, error: Exception) -> Find:
+    """Errors are the same failure if they are of one class and were raised at one place."""
+    origin = error.__cause__ or error
+    frame = traceback.extract_tb(origin.__traceback__)[-1]
+    variant = f"{type(origin).__name__} at {Path(frame.filename).name}:{frame.lineno}"
+    if isinstance(origin, TimeoutError):
+        return _failure(seed, TIMED_OUT, f"the run did not end: {origin}")
     if isinstance(error, ScenarioError):
-        return Find(seed, (f"{REFUSED}: {error.problems[0].text}",))
-    if isinstance(error, SwarmsimError):  # of a user's component
-        return Find(seed, (str(error).partition("\n")[0],))
-    return Find(seed, (f"a bug in swarmsim: {bug_said(error)}",))
+        return _failure(seed, REFUSED, f"a generated scenario was refused: {error.problems[0].text}")
+    if isinstance(error, SwarmsimError):
+        return _failure(seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
+    return _failure(seed, CRASH, f"a bug in swarmsim: {bug_said(error)}", variant)
+
+
+def _failure(seed: int, kind: str, text: str, variant: str = "") -> Find:
+    return Find.of(seed, Judgement.of([Finding.violation(violation(kind, "{text}", text=text, variant=variant))]))
 
 
 def observed(scenario: Scenario, seed: int) -> Result:
@@ -153,7 +181,7 @@ def search(
 
 
 def _died(seed: int) -> Find:
-    return Find(seed, (f"a bug in swarmsim: {DIED}",))
+    return _failure(seed, PROCESS_DIED, f"a bug in swarmsim: {DIED}")
 
 
 def _loads(base: Scenario | None) -> list[Load]:
@@ -168,8 +196,8 @@ def open_log(path: str, base: Scenario | None) -> Log[Find]:
         None if base is None else base.words,
         fingerprint(_loads(base)),
         key=lambda find: find.seed,
-        encode=Find._asdict,
-        decode=lambda line: Find(line["seed"], tuple(line["wrong"])),
+        encode=Find.to_json,
+        decode=lambda line: Find.of(line["seed"], Judgement.from_json(line)),
     )
 
 

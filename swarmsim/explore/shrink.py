@@ -6,7 +6,7 @@ one by one, until nothing more can be left out. What is left need not be the sma
 
 Then what is left is made plain: times are rounded, settings dropped.
 
-"In the same way" is: the verdict that failed first fails again, in the same words but for the numbers. An entry
+"In the same way" is: the verdict that failed first fails again, with a violation of the same kind. An entry
 without a `name` draws by its verb and ordinal (docs/scenarios.md#time), so the draws of those after one that is left
 out may move; whether it fails is seen from the run and never assumed.
 """
@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 Words = dict[str, Any]
-Failure = tuple[str, str, str]  # state, verdict, and what was seen, without its numbers
+Failure = tuple[str, str, str]  # state, verdict, and the signature of its first violation
 
 #: A time alone, or after a moment: `steady + 1.234s`.
 _TIME = re.compile(r"(.*\+ )?([\d.]+[\d.a-z]*)")
@@ -47,7 +48,7 @@ def failure(result: Result) -> Failure | None:
     for state in ("FAIL", "UNKNOWN"):
         for verdict in result.verdicts:
             if verdict.state == state:
-                return state, verdict.name, re.sub(r"[\d.]+", "#", verdict.seen)
+                return state, verdict.name, verdict.violations[0].signature if verdict.violations else ""
     return None
 
 
@@ -55,15 +56,16 @@ def shrink(
     scenario: Scenario,
     seed: int,
     told: Callable[[int, int], None] | None = None,
+    strict: bool = False,
 ) -> Shrunk | None:
     """The scenario without what its failure does not need; None if it passes.
 
-    `told`: runs, entries that are left.
+    `told`: runs, entries that are left. `strict`: limitations and unjudged runs count as failures.
     """
     from ..runner.run import run
     from ..scenario.loader import Scenario
 
-    result = run(scenario, seed)
+    result = replace(run(scenario, seed), strict=strict)
     wanted = failure(result)
     if wanted is None:
         return None
@@ -71,7 +73,7 @@ def shrink(
     def fails(words: Words) -> bool:
         nonlocal result
         try:
-            again = run(Scenario.of_words(words, scenario.file), seed)
+            again = replace(run(Scenario.of_words(words, scenario.file), seed), strict=strict)
         except SwarmsimError:  # what was left out is referred to
             return False
         if failure(again) == wanted:

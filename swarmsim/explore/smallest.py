@@ -11,13 +11,13 @@ from contextlib import suppress
 from itertools import islice
 
 from ..api.values import format_duration
-from ..invariants import PROBE, wrong_in
+from ..checks.outcome import Finding, Judgement
+from ..invariants import PROBE
 from ..scenario.loader import Scenario
 from ..trace.events import FaultStarted, StepSent
 from .begin import Words
 from .draw import file_of
-from .in_order import DIED
-from .search import REFUSED, REPORTED, Find, drawn, judged, observed
+from .search import PROCESS_DIED, REFUSED, REPORTED, TIMED_OUT, Find, drawn, judged, observed
 from .shrink import minimal
 from .time_limit import limited
 
@@ -32,11 +32,11 @@ def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
     file = file_of(base)
     with limited():
         words = drawn(find.seed, base)
-    if TimeoutError.__name__ in find.cause or DIED in find.cause:  # each try would take a minute, or end this process
+    if find.cause in (TIMED_OUT, PROCESS_DIED):
         return find, _judged_alike(words)
 
     def fails(less: Words) -> bool:
-        if find.cause.startswith(REFUSED) and {**less, "timeline": words["timeline"]} != words:
+        if find.cause == REFUSED and {**less, "timeline": words["timeline"]} != words:
             return False  # the refusal would hide that something is missing
         return judged(less, file).cause == find.cause
 
@@ -95,12 +95,13 @@ def _without_probe(words: Words, file: str, find: Find) -> tuple[Find, Words]:
             ended_at = observed(Scenario.of_words(words, file), words["seed"]).ended_at
             for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
                 result = observed(Scenario.of_words(tried, file), words["seed"])
-                failed = tuple(f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL")
-                for wrong, written in ((wrong_in(result), _judged_alike(tried)), (failed, tried)):
-                    if Find(find.seed, wrong).cause == find.cause:
-                        return Find(find.seed, wrong), written
+                failed = (problem for v in result.standard_verdicts if v.state == "FAIL" for problem in v.violations)
+                standard = Judgement.of(map(Finding.violation, failed))
+                for judgement, written in ((result.judgement, _judged_alike(tried)), (standard, tried)):
+                    if judgement.signature == find.cause:
+                        return Find.of(find.seed, judgement), written
     again = judged(words, file)
-    return again if again.wrong else find, _judged_alike(words)
+    return again if again.cause else find, _judged_alike(words)
 
 
 def _judged_alike(words: Words) -> Words:

@@ -6,6 +6,7 @@ first seed is repeated in a fresh interpreter under another PYTHONHASHSEED: equa
 
 from __future__ import annotations
 
+import json
 import os
 import pickle
 import shlex
@@ -13,7 +14,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
@@ -26,6 +27,7 @@ from ..scenario.problems import MAX_PROBLEMS
 from ..scenario.words import count_of
 
 if TYPE_CHECKING:
+    from ..checks.outcome import Judgement, Tally
     from ..scenario.loader import Scenario
 
 #: Reads a file, in a worker process.
@@ -49,6 +51,7 @@ class Outcome:
     seconds: float = 0.0
     twice: bool = False  # only the second run, in another process, has shown it
     options: str = ""  # that the command to repeat it needs
+    judgement: Judgement | None = None  # None if the run did not finish
 
     @property
     def test(self) -> str:
@@ -98,12 +101,26 @@ class FileReport:
 
     def details(self) -> list[str]:
         """The lines below: what was seen under the first bad seed, and how to see it again."""
-        if self.state in ("PASS", "SKIPPED"):
+        if self.state == "PASS":
+            return self._not_recovered()
+        if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":
             return self.outcomes[0].lines[1:]
         first = next(o for o in self.outcomes if o.state == self.state)
-        return [*first.lines, *first.again()]
+        blamed = [] if first.judgement is None else first.judgement.violations[:1]
+        decisions = [
+            one.responsible for one in blamed if one.component and not any(one.text in line for line in first.lines)
+        ]
+        return [*first.lines, *decisions, *first.again()]
+
+    def _not_recovered(self) -> list[str]:
+        """A run can pass without having recovered, for example if the scenario expects that."""
+        seeds: dict[str, list[int]] = {}
+        for outcome in self.outcomes:
+            if outcome.judgement is not None and outcome.judgement.findings:
+                seeds.setdefault(outcome.judgement.summary, []).append(outcome.seed)
+        return [f"{seeds_said(some)}: {summary}" for summary, some in seeds.items()]
 
 
 def seeds_said(seeds: list[int]) -> str:
@@ -164,14 +181,15 @@ def choose(paths: list[str]) -> Chosen:
 # ---- one run, in a worker process ------------------------------------------------------------------------
 
 
-def run_one(file: str, seed: int | None, read: Read) -> Outcome:
+def run_one(file: str, seed: int | None, read: Read, strict: bool = False) -> Outcome:
     """Never raises: a bug of ours is an outcome, too, so that the other files run."""
     started = time.perf_counter()
     number, options = seed if seed is not None else -1, ""
     try:
         scenario = read(file)
         number, options = scenario.seed if seed is None else seed, scenario.options
-        outcome = _run(file, scenario, number)
+        options = f"{options} --strict".lstrip() if strict else options
+        outcome = _run(file, scenario, number, strict)
     except SwarmsimError as error:
         outcome = Outcome(file, number, "ERROR", _without_file(error, file))
     except Exception as error:
@@ -180,16 +198,18 @@ def run_one(file: str, seed: int | None, read: Read) -> Outcome:
     return outcome
 
 
-def _run(file: str, scenario: Scenario, seed: int) -> Outcome:
+def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
     from ..runner.run import run
 
-    result = run(scenario, seed, gossip=False)
+    result = replace(run(scenario, seed, gossip=False), strict=strict)
     lines = [verdict_line(v) for v in result.verdicts if str(v.state) != "PASS"]
     history, short_name = result.history, result.scenario.stack.short
     services = {
         short_name(name): max((o.length / 1e6 for o in all_), default=0) for name, all_ in history.outages.items()
     }
-    return Outcome(file, seed, result.state, lines, history.longest_outage, services, result.digest)
+    return Outcome(
+        file, seed, result.state, lines, history.longest_outage, services, result.digest, judgement=result.judgement
+    )
 
 
 def verdict_line(verdict: object) -> str:
@@ -221,6 +241,7 @@ def run_all(
     read: Read,
     jobs: int | None = None,
     parts: Collection[str] = (),
+    strict: bool = False,
 ) -> Iterator[FileReport]:
     """The files in order, each as soon as all its seeds are done. `progress(done, of)` is told of each run.
 
@@ -231,7 +252,7 @@ def run_all(
     wanted: list[int | None] = list(seeds) if seeds else [None]
     total = len(files) * len(wanted)
     runs = [(file, seed, twice and seed == wanted[0]) for file in files for seed in wanted]
-    results = InOrder(partial(_work, read), runs, _died, jobs, loads=[partial(read, file) for file in files])
+    results = InOrder(partial(_work, read, strict), runs, _died, jobs, loads=[partial(read, file) for file in files])
     outcomes = []
     for done, outcome in enumerate(results, 1):
         progress(done, total)
@@ -243,9 +264,9 @@ def run_all(
             outcomes = []
 
 
-def _work(read: Read, run: tuple[str, int | None, bool]) -> Outcome:
+def _work(read: Read, strict: bool, run: tuple[str, int | None, bool]) -> Outcome:
     file, seed, twice = run
-    outcome = run_one(file, seed, read)
+    outcome = run_one(file, seed, read, strict)
     if twice and outcome.digest:  # a run without a digest has reported its own error
         _compare(outcome, partial(digest_elsewhere, file, seed, read))
     return outcome
@@ -307,6 +328,16 @@ def exit_code(outcomes: Iterable[Outcome]) -> int:
     return next((code for code, state in codes if state in states), 0)
 
 
+def tally(outcomes: Iterable[Outcome]) -> Tally:
+    from ..checks.outcome import Tally
+
+    counted = Tally()
+    for outcome in outcomes:
+        if outcome.judgement is not None:
+            counted.add(outcome.judgement, outcome.seed)
+    return counted
+
+
 def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     """`1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
     words = {
@@ -324,6 +355,10 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
 
 
+#: The fields of a run's first finding that become JUnit properties.
+_FIELDS = ("name", "kind", "service", "slot", "node", "time", "cause", "component")
+
+
 def junit(outcomes: Sequence[Outcome]) -> str:
     """One test for each run, in JUnit's XML."""
     from xml.etree import ElementTree
@@ -338,6 +373,9 @@ def junit(outcomes: Sequence[Outcome]) -> str:
         case = ElementTree.SubElement(
             suite, "testcase", classname=printable(o.file), name=printable(o.test), time=f"{o.seconds:.3f}"
         )
+        properties = ElementTree.SubElement(case, "properties") if o.judgement is not None else case
+        for name, value in _properties(o):
+            ElementTree.SubElement(properties, "property", name=name, value=printable(value))
         if o.state == "SKIPPED":
             ElementTree.SubElement(case, "skipped", message=printable(o.lines[0]))
         elif o.state != "PASS":
@@ -348,3 +386,21 @@ def junit(outcomes: Sequence[Outcome]) -> str:
             told.text = printable("\n".join([*o.lines, *o.again()]))
     ElementTree.indent(suite)
     return ElementTree.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
+
+
+def _properties(outcome: Outcome) -> Iterator[tuple[str, str]]:
+    if outcome.judgement is None:
+        return
+    yield "outcome", outcome.judgement.outcome.value
+    for first in (finding.to_json() for finding in outcome.judgement.findings[:1]):
+        yield from ((name, str(first[name])) for name in _FIELDS if first[name] not in ("", None))
+    yield from (("disabled", text) for text in outcome.judgement.disabled)
+
+
+def as_json(outcomes: Sequence[Outcome]) -> str:
+    runs = [
+        {"file": o.file, "seed": o.seed, "state": o.state, "lines": o.lines, "digest": o.digest}
+        | ({} if o.judgement is None else o.judgement.to_json())
+        for o in outcomes
+    ]
+    return json.dumps({**tally(outcomes).to_json(), "runs": runs}, indent=2) + "\n"

@@ -1,69 +1,58 @@
-"""What must hold whatever happens to a swarm (docs/checks.md#invariants).
+"""What must hold whatever happens to a swarm, and the outcome of a run (docs/checks.md#invariants).
 
-`explore` judges drawn scenarios by it, and a file asks for it with `checks: invariants`. The standard checks cannot
-serve there: a drawn command may be refused, or ask for the impossible, and nobody is at fault.
+`explore` judges generated scenarios by these invariants, and a file asks for them with `checks: invariants`. The
+standard checks do not suit such scenarios: a random command may be refused, or ask for something impossible.
 
-    observer    at every event: `conduct` of tasks and nodes, `roles`, `timers`, `refusals`, `elections`
-    stored      the objects, for `placement`, `volumes`, `allocation`, `updates`, `restarts` and `recovery`
-    ends        when all has healed; `rest`: before the last command, too; `endpoints` of load balancers; `logs`
-    known       what SwarmKit leaves to its operators
+    observer        runs the monitors at every event: `conduct`, `roles`, `timers`, `recovery`, `elections`, `updates`,
+                    `restarts`, `restless`, `placement`, `allocation`, `volumes` and `refusals`
+    ends, rest      problems at the end of a run and before its last command, with `leaks`, `endpoints` and `logs`
+    judge           explains each problem by `unsatisfiable` or the `limitations`; the rest are violations
+    scope, blame    what a user's component changes about the above, and what it is held responsible for
+    own             runs the invariants that users write
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ..checks import FAIL, PASS, Convergence, Timeline, Verdict
+from ..checks.outcome import EXPECTED, Outcome
+from ..checks.problems import first_reasons
 from ..checks.verdict import Broken
-from ..trace.events import EntryNotFired, FaultEnded, FaultStarted, StepSent
-from .ends import faults_of
+from .ends import PROBE
+from .judge import judge
 from .observer import Observer
 from .result import Result
 
-NAME = "invariants"
-#: The name of what is asked for at the end: a service, or an entry of a Raft group's log.
-PROBE = "probe"
-#: So many microseconds before it the last of the other entries must have begun.
-HEALS = 30_000_000
-#: Without a probe, so long nothing must have happened.
-ALONE = 90_000_000
+NAME, STRICT = "invariants", "strict"
 
 
 def wrong_in(result: Result) -> tuple[str, ...]:
-    """What must never be; how all has ended; and with `checks: compare`, what differs from SwarmKit."""
-    return result.misconduct or _bad_end(result) or result.differences
+    """The text of each violation."""
+    return tuple(problem.text for problem in result.judgement.violations)
 
 
-def _bad_end(result: Result) -> tuple[str, ...]:
-    """If all could heal."""
-    begun = [*result.trace.of(StepSent, FaultStarted)]
-    short = result.scenario.stack.short  # a stack's services have its name before theirs
-    created = [r for r in begun if type(r.event) is StepSent and r.event.verb == "create"]
-    probes = [r.seq for r in created if short(r.event.target) == PROBE]
-    probes += [r.seq for r in begun if r.event.entry == PROBE]  # of a Raft group
-    probes += [r.seq for r in result.trace.of(EntryNotFired) if r.event.entry == PROBE]  # it asks the leader: nobody is
-    if not probes:
-        return tuple(faults_of(result)) if _is_left_alone(result) else ()
-    probe = result.trace[probes[-1]]
-    healed = all(r is probe or r.at <= probe.at - HEALS for r in begun)  # what waited for an event may have come late
-    return tuple(faults_of(result)) if healed else ()
+def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
+    """The standard verdicts, and one for the violations that none of them reports.
+
+    With `checks: invariants` that one is always there, in the place of *timeline* and *convergence*. `strict` adds a
+    failing verdict if the run ended in a limitation or was not judged.
+    """
+    by_invariants, judgement = result.scenario.by_invariants, result.judgement
+    kept = [v for v in result.standard_verdicts if not (by_invariants and v.name in (Timeline.name, Convergence.name))]
+    reported = {(p.kind, p.at) for verdict in kept for p in verdict.violations}
+    violations = (f for f in judgement.findings if f.outcome is Outcome.VIOLATION and f.name != EXPECTED)
+    found = tuple(f.problem for f in violations if (f.problem.kind, f.problem.at) not in reported)
+    if found:
+        first, details = found[0], tuple(first_reasons(found)[1:])
+        broken = (Broken(first.at, first.cause, NAME, first.message),) if first.cause else ()
+        kept.append(Verdict(NAME, FAIL, first.text, 0, details, broken=broken, at=result.ended_at, violations=found))
+    elif by_invariants:
+        kept.append(Verdict(NAME, PASS, "none is violated" if all(v.passed for v in kept) else "no other violation"))
+    if strict and judgement.outcome.fails_if_strict:
+        problem = replace(judgement.findings[0].problem, kind=judgement.name, variant="")
+        kept.append(Verdict(STRICT, FAIL, judgement.summary, at=result.ended_at, violations=(problem,)))
+    return kept
 
 
-def _is_left_alone(result: Result) -> bool:
-    """Has every fault ended, long before the `duration` of the run? Of those that are over at once only kills heal."""
-    happened = [*result.trace.of(StepSent, FaultStarted, FaultEnded)]
-    begun = sum(type(r.event) is FaultStarted and not r.event.tasks for r in happened)
-    ended = sum(type(r.event) is FaultEnded for r in happened)
-    last = max((r.at for r in happened), default=0)
-    return result.ended_at == result.scenario.duration and begun == ended and last <= result.ended_at - ALONE
-
-
-def verdicts_by_invariants(result: Result) -> list[Verdict]:
-    """The standard ones, with *invariants* in the place of *timeline* and *convergence*."""
-    kept = [v for v in result.standard_verdicts if v.name not in (Timeline.name, Convergence.name)]
-    wrong = [text for text in wrong_in(result) if not text.startswith(tuple(f"{v.name}: " for v in kept))]
-    if not wrong:
-        return [*kept, Verdict(NAME, PASS, "none is violated" if all(v.passed for v in kept) else "nothing more")]
-    broken = (Broken(result.ended_at, result.wrong_event, NAME, wrong[0]),) if result.wrong_event else ()
-    return [*kept, Verdict(NAME, FAIL, wrong[0], details=tuple(wrong[1:]), broken=broken, at=result.ended_at)]
-
-
-__all__ = ["PROBE", "Observer", "verdicts_by_invariants", "wrong_in"]
+__all__ = ["PROBE", "Observer", "Outcome", "judge", "verdicts_of", "wrong_in"]

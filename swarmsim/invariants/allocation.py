@@ -7,16 +7,16 @@ from collections.abc import Iterable
 from ..api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from ..api.specs import EndpointSpec, PortConfig, PublishMode
 from ..api.states import TaskState
-from ..checks.verdict import Handlers
 from ..manager.allocator.network import VXLAN_IDS_WANTED
 from ..trace.events import LeadershipGained, StepAnswered, StepSent
 from ..trace.recorder import Recorded
+from .monitor import Monitor
 from .stored import Stored
 
 
-class Allocation:
+class Allocation(Monitor):
     def __init__(self, stored: Stored) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._stored = stored
         self._holders: dict[str, str] = {}  # `port 8080/tcp` -> a name
         self._held: dict[str, list[str]] = {}  # by id
@@ -27,10 +27,12 @@ class Allocation:
         self._last_vni = 0  # that this leader has chosen
         self._commands = 0  # under way
         self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed
-        self.handlers: Handlers = {LeadershipGained: self._led, StepSent: self._command, StepAnswered: self._command}
+        self.handlers = {LeadershipGained: self._led, StepSent: self._command, StepAnswered: self._command}
 
     def _command(self, recorded: Recorded) -> None:
         self._commands += 1 if isinstance(recorded.event, StepSent) else -1
+        if not self._commands:  # the race is over once the commands that overlapped the removal have been answered
+            self._looked_up.clear()
 
     def _led(self, recorded: Recorded) -> None:
         self._last_vni = 0
@@ -42,7 +44,7 @@ class Allocation:
             self._hold(new.id, new.name, _addresses(new.networks))
             published = bool(_routed(new.endpoint_spec) and _routed(new.endpoint))  # so it is on `ingress`, too
             if len(new.networks) < len({one.target for one in new.spec.networks}) + published:
-                self.found.append(f"{new.name} was given to the scheduler without all its networks")
+                self.report("task-lacks-network", "{name} was given to the scheduler without all its networks", new)
 
     def _node(self, old: Node, new: Node | None) -> None:
         if new is None:
@@ -56,12 +58,17 @@ class Allocation:
             return
         known = {name for network in self._stored.networks.values() for name in (network.id, network.name)}
         missing = [one.target for one in new.spec.task.networks if one.target not in known | self._looked_up]
-        self.found += [f"{new.name} was accepted, though there is no network {name}" for name in missing]
+        for name in missing:
+            template = "{service} was accepted, though there is no network {network}"
+            self.report("unknown-network-accepted", template, service=new.name, network=name)
         held = []
         if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being given up
             held += [_said(port) for port in _routed(new.endpoint)]
             asked = [_said(port) for port in _routed(new.spec.endpoint) if port.published_port]
-            self.found += [f"{new.name} asked for {port}, and did not get it" for port in asked if port not in held]
+            for port in (port for port in asked if port not in held):
+                self.report(
+                    "port-not-given", "{service} asked for {port} and did not get it", service=new.name, port=port
+                )
             held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
         self._hold(new.id, new.name, held)
 
@@ -75,10 +82,12 @@ class Allocation:
             self._hold(new.id, new.name, [t for subnet, vni in given for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
             wanted = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
             if wanted.lstrip("+0") not in ("", str(new.vni)):
-                self.found.append(f"{new.name} asked for VXLAN id {wanted}, and got {new.vni}")
+                template = "{network} asked for VXLAN id {wanted}, and got {got}"
+                self.report("wrong-vxlan-id", template, network=new.name, wanted=wanted, got=new.vni)
             if not wanted and old is not None and not old.vni:  # in turn: nodes may still use one that was freed
                 if new.vni <= self._last_vni:
-                    self.found.append(f"{new.name} was given VXLAN id {new.vni}, whose turn has passed")
+                    template = "{network} was given VXLAN id {got}, which should not have been reused yet"
+                    self.report("vxlan-id-reused", template, network=new.name, got=new.vni)
                 self._last_vni = new.vni
 
     def _hold(self, id: str, name: str, things: list[str]) -> None:
@@ -86,7 +95,8 @@ class Allocation:
         self._held[id] = things
         for thing in dict.fromkeys(things):
             if thing in self._holders:
-                self.found.append(f"{name} was given {thing}, which {self._holders[thing]} has")
+                template = "{owner} was given {what}, which {holder} has"
+                self.report("allocated-twice", template, owner=name, what=thing, holder=self._holders[thing])
             self._holders[thing] = name
 
     def _release(self, id: str) -> None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ..api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from ..api.values import Micros
-from ..checks.verdict import Handlers
+from ..checks.limits import Limits
 from ..trace.events import (
     ClusterChanged,
     FaultEnded,
@@ -27,6 +27,7 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from ..workload import BY_VERB
+from .monitor import Monitor
 from .stored import Stored
 from .troubles import Troubles
 
@@ -59,14 +60,15 @@ class Successor(NamedTuple):
     waits: bool  # for the old one to stop, whose node is not DOWN
 
 
-class Conduct:
+class Conduct(Monitor):
     """`moves`: an orchestrator of the user's may move tasks that run. `ranks`: SwarmKit chooses their nodes."""
 
-    def __init__(self, troubles: Troubles, stored: Stored, moves: bool, ranks: bool) -> None:
-        self.found: list[str] = []
+    def __init__(self, troubles: Troubles, stored: Stored, moves: bool, ranks: bool, limits: Limits) -> None:
+        super().__init__()
         self._troubles = troubles
         self._stored = stored
         self._moves = moves
+        self._limits = limits
         self._services: dict[str, ServiceChanged] = {}
         self._nodes: dict[str, NodeChanged] = {}
         self._since: dict[str, Micros] = {}  # when a node came into its state
@@ -85,7 +87,7 @@ class Conduct:
         self._led_since: Micros = 0
         self._leader = self._led_before = ""
         self._clocks = False  # they differ, and delays with them
-        self.handlers: Handlers = {
+        self.handlers = {
             ServiceChanged: self._service,
             NodeChanged: self._node,
             TaskChanged: self._task,
@@ -164,7 +166,9 @@ class Conduct:
         if was is not None and was.state is not e.state and e.state is NodeState.DOWN and not self._troubles.cuts:
             decided = self._given_up.pop(e.id, recorded.at)  # without a majority it is written much later
             if e.node not in self._troubles.off and decided - self._touched.get(e.node, -CALM) > CALM:
-                self.found.append(f"{e.node} was marked DOWN, though nothing was wrong with it")
+                self.report(
+                    "healthy-node-down", "{node} was marked DOWN, though nothing was wrong with it", node=e.node
+                )
         self._nodes[e.id] = e
 
     def _ready(self, recorded: Recorded) -> None:
@@ -187,8 +191,10 @@ class Conduct:
         waits = waits and recorded.at - e.silent >= self._led_since  # else its predecessor counts, who is cut off
         waits = waits and (e.node != self._led_before or e.node in self._troubles.off)  # and may give itself up
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
-        if e.silent < owed * self._period:
-            self.found.append(f"{e.node} was given up after {e.silent / 1e6:.1f} s without a heartbeat")
+        least = owed * self._period if self._limits.grace is None else min(e.grace, owed * self._period)
+        if e.silent < least:
+            template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
+            self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
 
     # -- tasks --
     def _task(self, recorded: Recorded) -> None:
@@ -225,14 +231,14 @@ class Conduct:
             return
         late = self._is_late(old.node, recorded.at - QUEUED)
         if old.now is TaskState.RUNNING and not (service.constraints or late) and self._is_fit(old.node, recorded.at):
-            self.found.append(f"{new.name} was replaced, though it ran as it should")
+            self.report("healthy-task-replaced", "{name} was replaced, though it was running and up to date", old)
         node = self._nodes.get(old.node)
         drained = node is not None and node.availability is Availability.DRAIN
         waits = node is not None and node.state is not NodeState.DOWN
         self._successors[new.task] = Successor(old.task, old.now, self._over.get(old.task, recorded.at), drained, waits)
         self._restarts[slot, new.spec_version] += old.spec_version == new.spec_version  # else the updater may act
         if 0 < service.max_attempts < self._restarts[slot, new.spec_version]:
-            self.found.append(f"{new.name} was started again more often than its service allows")
+            self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
 
     def _starts(self, recorded: Recorded, service: ServiceChanged) -> None:
         """A task that waited for its predecessor, or for its restart delay, waits no more."""
@@ -243,14 +249,14 @@ class Conduct:
         waited = recorded.at - one.since
         if one.was > TaskState.RUNNING:
             if not one.drained and waited < 0.9 * service.restart_delay:
-                self.found.append(f"{e.name} was started again before its restart delay was over")
+                self.report("restart-too-soon", "{name} was restarted before its restart delay was over", e)
         elif one.waits and waited < WAITS:
             old = self._tasks[one.old]
             node = self._nodes.get(old.node)
             there = node is not None and node.state is NodeState.READY and recorded.at - self._since[old.node] > MOMENT
             runs = TaskState.ASSIGNED < old.now <= TaskState.RUNNING and old.action != "REMOVE"
             if there and runs and not self._is_late(old.node, recorded.at):
-                self.found.append(f"{e.name} was started again while the task before it ran")
+                self.report("restart-overlaps", "{name} was restarted while the previous task was still running", e)
 
     def _placed(self, recorded: Recorded) -> None:
         e: TaskPlaced = recorded.event
@@ -276,7 +282,12 @@ class Conduct:
             self._is_fit(node, recorded.at) and not fails(node, pending, recorded.at)
             for node in {*self._nodes} - refused
         ):
-            self.found.append(f"{e.name} went to {e.node}, where it fails, though other nodes are free")
+            self.report(
+                "placed-on-failing-node",
+                "{name} was placed on {node}, where it keeps failing, though other nodes are free",
+                task,
+                node=e.node,
+            )
 
 
 __all__ = ["Conduct"]

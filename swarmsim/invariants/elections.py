@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 from ..api.values import Micros
-from ..checks.verdict import Handlers
 from ..scenario.physics import numbers
 from ..scenario.schema import ClusterWords
 from ..trace.events import (
@@ -28,6 +27,7 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from .contact import Contact
+from .monitor import Monitor
 
 #: SwarmKit's longest election timeout.
 TIMEOUT: Micros = 20_000_000
@@ -37,9 +37,9 @@ MOMENT: Micros = 1_000_000
 TIES = 7
 
 
-class Elections:
+class Elections(Monitor):
     def __init__(self, cluster: ClusterWords) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._raft = cluster.raft
         self._alone = bool(cluster.only)  # no manager hands its leadership over
         self._timeout = cluster.raft.election[1] if cluster.raft.election else TIMEOUT
@@ -63,7 +63,7 @@ class Elections:
         self._disturbed: Micros = -2 * TIMEOUT
         self._whole: Micros = -2 * TIMEOUT  # since when every server that is on hears the others
         self._candidates: dict[int, set[str]] = {}  # since there was a leader
-        self.handlers: Handlers = {
+        self.handlers = {
             SwarmReady: self._ready,
             MembershipChanged: self._changed,
             BecamePreCandidate: self._asks,
@@ -141,12 +141,13 @@ class Elections:
         for node, since in self._deaf.items() if self._raft.check_quorum else ():
             alone = recorded.at - since
             if alone > 2.5 * self._lease + MOMENT and self._contact.is_clean(node, since - 2 * TIMEOUT):
-                self.found.append(f"{node} led on for {alone / 1e6:.0f} s without a majority")
+                template = "{node} stayed leader for {seconds:.0f} s without a majority"
+                self.report("leader-without-majority", template, node=node, seconds=alone / 1e6)
         for node in self._idle:
             if self._leads[node][0] < self._term:
                 continue  # those of a later term may take it for no member, and tell it nothing
             if self._is_calm(recorded.at) and recorded.at - self._leads[node][1] > self._timeout:
-                self.found.append(f"{node} leads, and has committed nothing in its term")
+                self.report("leader-commits-nothing", "{node} leads, and has committed nothing in its term", node=node)
 
     # -- elections --
     def _asks(self, recorded: Recorded) -> None:
@@ -162,9 +163,10 @@ class Elections:
             self._asked[e.node] = None
         change = self._applying.get((e.node, recorded.at))
         if change and (rival := self._hasty.setdefault(change, e.node)) != e.node:
-            self.found.append(f"{rival} and {e.node} both asked for votes while they applied a change of members")
+            template = "{rival} and {node} both asked for votes while they applied a membership change"
+            self.report("campaign-during-change", template, node=e.node, rival=rival)
         if self._raft.pre_vote and self._alone and not asked and len(self._groups.get(e.node, ())) > 1:
-            self.found.append(f"{e.node} raised the term without asking whether it could win")
+            self.report("no-pre-vote", "{node} raised the term without asking whether it could win", node=e.node)
         if self._cuts or recorded.at - self._whole < TIMEOUT:  # streams that lost much stall for a while
             return
         if e.node not in self._latest[1]:  # who was removed may not know it, and asks for ever
@@ -173,7 +175,8 @@ class Elections:
             return
         self._candidates.setdefault(e.term, set()).add(e.node)
         if all(len(self._candidates.get(e.term - back, ())) > 1 for back in range(TIES)):
-            self.found.append(f"{TIES} elections in a row had no winner, for several asked at once")
+            template = "{count} elections in a row had no winner, because the vote was split"
+            self.report("split-votes", template, node=e.node, count=TIES)
 
     def _votes(self, recorded: Recorded) -> None:
         """Who hears its leader does not even learn of the term in which another asks for its vote."""
@@ -185,7 +188,8 @@ class Elections:
         hears = {leader, e.node} <= {*self._groups.get(leader, ())} and recorded.at - led < self._lease - 2 * self._beat
         calm = self._contact.is_calm(e.node, leader, recorded.at - 2 * TIMEOUT)
         if hears and calm and leader not in (e.node, e.candidate):
-            self.found.append(f"{e.node} voted for {e.candidate}, though it heard its leader {leader}")
+            template = "{node} voted for {candidate}, though it heard its leader {leader}"
+            self.report("vote-against-leader", template, node=e.node, candidate=e.candidate, leader=leader)
 
     def _wins(self, recorded: Recorded) -> None:
         e: BecameLeader = recorded.event

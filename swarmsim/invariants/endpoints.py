@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from ..api.objects import Task
 from ..api.states import TaskState
 from ..api.values import Micros
+from ..checks.violation import Violation, violation
 from ..trace.events import (
     ContainerExited,
     ContainerStarted,
@@ -21,8 +22,8 @@ from .result import Result
 REPAIRED: Micros = 90_000_000
 
 
-def wrong_endpoints(result: Result) -> Iterator[str]:
-    """One line for each that a node still has at the end of the run, or still lacks."""
+def wrong_endpoints(result: Result) -> Iterator[Violation]:
+    """One violation for each endpoint that a node still has at the end of the run, or still lacks."""
     known: dict[str, dict[tuple[str, str], str]] = {}  # node -> task and network -> the task's name
     ids: dict[str, str] = {}
     for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, RoleTaken):
@@ -40,7 +41,9 @@ def wrong_endpoints(result: Result) -> Iterator[str]:
     for node, endpoints in known.items():
         for (task, _), name in endpoints.items():
             if task in ended and _takes_part(node, result):
-                yield f"{node} still sends traffic to {name}, whose container ended long ago"
+                template = "{node} still sends traffic to {name}, whose container ended long ago"
+                about = {"service": last[task].event.service, "task": task, "name": name, "at": last[task].at}
+                yield violation("stale-endpoint", template, node=node, **about)
     settled = {
         r.event.task: r.event.node
         for r in last.values()
@@ -54,7 +57,9 @@ def _takes_part(name: str, result: Result) -> bool:
     return node.identity is not None and node.error is None
 
 
-def _missing(result: Result, known: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]) -> Iterator[str]:
+def _missing(
+    result: Result, known: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]
+) -> Iterator[Violation]:
     """Nodes whose tasks have long been on one network know each other's. `settled`: such tasks, and their hosts."""
     store = result.cluster.store()
     on: dict[str, list[Task]] = {}
@@ -65,7 +70,8 @@ def _missing(result: Result, known: dict[str, dict[tuple[str, str], str]], settl
     for network, tasks in on.items():
         for node in dict.fromkeys(settled[task.id] for task in tasks):
             lacks = [task for task in tasks if (task.id, network) not in known.get(node, {})]
-            yield from (f"{node} sends no traffic to {task.name}, which has long been running" for task in lacks)
+            template = "{node} sends no traffic to {name}, which has long been running"
+            yield from (violation("missing-endpoint", template, task, node=node) for task in lacks)
 
 
 __all__ = ["wrong_endpoints"]

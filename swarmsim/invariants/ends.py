@@ -1,135 +1,98 @@
-"""How a run ends when all has healed: what it is compared by, and what must not be, whatever was drawn."""
+"""What must hold at the end of a run in which every fault has healed, beyond convergence."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import pairwise
-from typing import NamedTuple
 
 from ..agent.agent import Agent
 from ..api.objects import Secret
-from ..api.states import Availability, NodeRole, NodeState, TaskState
+from ..api.states import NodeState, TaskState
 from ..api.values import Micros
-from ..checks.convergence import Convergence
+from ..checks.violation import Violation, violation
 from ..cluster import Cluster
 from ..history.short import outages
-from ..raft.quorum import VoteResult, joint_vote
 from ..trace.events import (
     ContainerExited,
+    EntryNotFired,
     FaultStarted,
     StepAnswered,
     StepSent,
     TaskChanged,
 )
 from .endpoints import wrong_endpoints
-from .known import MOVING, has_early_certificates, is_disowned, is_known, is_lost, is_stuck
 from .leaks import leaks
 from .logs import wrong_replays
 from .placement import misplaced
-from .rest import behind, rested_until, unrest
+from .rest import at_rest, behind
 from .result import Result
+from .snapshot import MOVING, UNDISTURBED, Snapshot
 from .updates import unfinished
 from .volumes import kept_volumes
 
+#: The name of the last entry of a generated scenario: it creates a service, or proposes an entry of a Raft log.
+PROBE = "probe"
+#: All other entries must have begun this long before it.
+HEALS: Micros = 30_000_000
 
-class End(NamedTuple):
-    """How a swarm is when all has healed, without what chance decides."""
-
-    nodes: tuple[tuple[str, NodeRole, NodeRole, NodeState, Availability], ...]
-    members: tuple[str, ...]  # of the Raft group
-    tasks: tuple[tuple[str, str, str], ...]  # service, slot or node, and where what is wanted there stands, or goes
-    leads: bool
+NODE_DOWN = "node-not-ready"
 
 
-def end_of(result: Result) -> End:
-    cluster, leader = result.cluster, result.cluster.leader()
-    if leader is None:
-        return End((), (), (), leads=False)
-    store = cluster.store()
-    nodes = store.nodes.values()
-    names = {node.id: node.hostname for node in nodes}
-    raft = cluster.nodes[leader].raft
-    assert raft is not None, "a leader without a Raft member"
-    moving = _moving(result)
-    wanted = [task for task in store.tasks.values() if task.desired_state <= TaskState.RUNNING]
-    states = {task.id: TaskState.RUNNING if task.id in moving else task.state for task in wanted}
-    return End(
-        tuple(sorted((n.hostname, n.role, n.spec.desired_role, n.status.state, n.spec.availability) for n in nodes)),
-        tuple(sorted(raft.members())),
-        tuple(sorted({(t.service_name, str(t.slot or names.get(t.node_id, "")), states[t.id].name) for t in wanted})),
-        leads=True,
-    )
-
-
-def _moving(result: Result) -> set[str]:
+def moving_tasks(result: Result) -> set[str]:
     """Tasks that are on their way when the run ends: a service may fail and start again for ever."""
     return {r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= result.ended_at - MOVING}
 
 
-# ---- one run ---------------------------------------------------------------------------------------------
+def is_healed(end: Snapshot) -> bool:
+    """Has the swarm had time to recover: is there a probe long after all else, or did all faults end long ago?"""
+    begun = list(end.events(StepSent, FaultStarted))
+    short = end.result.scenario.stack.short  # a stack's services have its name before theirs
+    probes = [
+        r for r in begun if type(r.event) is StepSent and r.event.verb == "create" and short(r.event.target) == PROBE
+    ]
+    probes += [r for r in (*begun, *end.events(EntryNotFired)) if r.event.entry == PROBE]  # of a Raft-only cluster
+    if probes and all(r is probes[-1] or r.at <= probes[-1].at - HEALS for r in begun):
+        return True
+    return not end.lasting_faults and end.last_disturbance <= end.at - UNDISTURBED
 
 
-def faults_of(result: Result) -> list[str]:
-    """What must not be when all has healed, whatever was drawn."""
-    found = [f"{v.name}: {v.seen}" for v in result.standard_verdicts if v.state == "FAIL" and v.name != "timeline"]
-    unsafe = [text for text in found if not text.startswith(Convergence.name)]
-    if has_early_certificates(result):
-        return unsafe
-    if result.cluster.leader() is None:
-        return [*unsafe, *_leaderless(result.cluster)]
-    if is_stuck(result) or is_disowned(result):
-        return unsafe
-    rested = rested_until(result)
-    if rested is not None:
-        found += unrest(result, rested)
-    found = [text for text in found if not is_known(text, result)]
-    moving = _moving(result)
-    return [
-        *found,
+def end_problems(end: Snapshot) -> list[Violation]:
+    """For a swarm that has a leader. Problems without a time of their own get that of the end."""
+    result = end.result
+    moving = moving_tasks(result)
+    found = [
         *_nodes(result),
         *_tasks(result, moving),
         *misplaced(result, moving),
         *_secrets(result, moving),
         *leaks(result, moving),
-        *kept_volumes(result.cluster.store(), moving),
+        *kept_volumes(end.store, moving),
         *wrong_replays(result.cluster),
         *_unanswered(result),
         *unfinished(result),
-        *_stores(result, rested),
+        *_stores(end),
         *_copies(result.cluster),
         *wrong_endpoints(result),
         *_outages(result),
     ]
+    return [problem if problem.at else replace(problem, at=end.at) for problem in found]
 
 
-def _leaderless(cluster: Cluster) -> Iterator[str]:
-    """Those who were away when another joined, or were removed before it knew, may be no help to it in SwarmKit."""
-    there = [name for name in cluster.nodes if cluster.hosts[name].up and name not in cluster.chronicle.former]
-    rafts = {name: raft for name in there if (raft := cluster.nodes[name].raft) is not None}
-    ends = {name: (raft.raw.log.last_term(), raft.raw.log.last_index) for name, raft in rafts.items()}
-    for name, raft in rafts.items():
-        running = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
-        running = [m for m in running if ends[m] <= ends[name]]  # who has more gives it no vote
-        conf = raft.raw.conf
-        votes = {id: raft.group.host(id) in running for id in (*conf.voters, *conf.voters_outgoing)}
-        if name in running and joint_vote(conf.voters, conf.voters_outgoing, votes) is VoteResult.WON:
-            yield f"nobody leads, though {len(running)} of {len(raft.members())} members run"
-            return
-
-
-def _nodes(result: Result) -> Iterator[str]:
+def _nodes(result: Result) -> Iterator[Violation]:
     cluster = result.cluster
     known = cluster.store().nodes
     for name, node in cluster.nodes.items():
         id = node.identity.node_id if node.identity is not None else ""
         if cluster.hosts[name].up and node.error is None and id in known:
             state = known[id].status.state
-            if state is not NodeState.READY and not is_lost(name, result):
-                yield f"{name} is up, and {state.name}: {known[id].status.message}"
+            if state is not NodeState.READY:
+                facts = {"state": state.name, "message": known[id].status.message, "at": known[id].updated_at}
+                yield violation(NODE_DOWN, "{node} is up, and {state}: {message}", node=name, **facts)
 
 
-def _tasks(result: Result, moving: set[str]) -> Iterator[str]:
+def _tasks(result: Result, moving: set[str]) -> Iterator[Violation]:
     cluster = result.cluster
     store = cluster.store()
     running = {container.task for container in cluster.containers()}
@@ -138,14 +101,14 @@ def _tasks(result: Result, moving: set[str]) -> Iterator[str]:
         if node is None or node.status.state is not NodeState.READY or task.id in moving:
             continue
         if task.state is TaskState.ASSIGNED:
-            yield f"{task.service_name} is ASSIGNED on {node.hostname}, which is READY"
+            yield violation("task-not-delivered", "{name} is still ASSIGNED on {node}, which is READY", task)
         if task.state is TaskState.RUNNING and task.id not in running:
-            yield f"{task.service_name} is RUNNING on {node.hostname}, without a container"
+            yield violation("running-without-container", "{name} is RUNNING on {node}, without a container", task)
         if task.state is TaskState.RUNNING and task.desired_state > TaskState.COMPLETE:
-            yield f"{task.service_name} on {node.hostname} shall stop, and runs"
+            yield violation("task-not-stopped", "{name} on {node} should have stopped, but is still running", task)
 
 
-def _secrets(result: Result, moving: set[str]) -> Iterator[str]:
+def _secrets(result: Result, moving: set[str]) -> Iterator[Violation]:
     """A node has the secrets of the tasks that run there; that it has no others is the check *secrets stay*."""
     store = result.cluster.store()
     for container in result.cluster.containers() if store.secrets else ():
@@ -155,10 +118,11 @@ def _secrets(result: Result, moving: set[str]) -> Iterator[str]:
         held = driver.machine.secrets if driver is not None and isinstance(driver.machine, Agent) else {}
         for secret in (store.by_name(Secret, wanted.name) for wanted in task.spec.container.secrets):
             if secret is not None and not {secret.id, f"{secret.id}.{task.id}"} & held.keys():  # a driver's: its own
-                yield f"{task.name} runs on {container.node}, which lacks its secret {secret.name}"
+                template = "{name} runs on {node}, which lacks its secret {secret}"
+                yield violation("secret-missing", template, task, secret=secret.name)
 
 
-def _unanswered(result: Result) -> Iterator[str]:
+def _unanswered(result: Result) -> Iterator[Violation]:
     """The first command, to a swarm that nothing has befallen, may be refused; it must not run into a time limit."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
@@ -167,26 +131,25 @@ def _unanswered(result: Result) -> Iterator[str]:
     sent, answer = first
     is_spare = any(name in result.scenario.spare for name in sent.nodes)
     if re.search("Timeout was reached|DeadlineExceeded", answer.error) and not is_spare:
-        yield f"`{answer.verb}` timed out, though nothing was wrong"
+        yield violation("command-timed-out", "`{verb}` timed out, though nothing was wrong", verb=answer.verb)
 
 
-def _stores(result: Result, rested: Micros | None) -> Iterator[str]:
+def _stores(end: Snapshot) -> Iterator[Violation]:
     """Members that lack what was committed long ago, though they know who leads."""
-    cluster = result.cluster
+    cluster = end.cluster
     leader = cluster.leader()
     raft = cluster.nodes[leader].raft if leader else None
     members = raft.members() if raft is not None else ()
     terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
     if raft is not None and raft.term < max(terms):
         members = tuple(name for name in members if name != leader)  # it may have been replaced without a word
-    for at in (result.ended_at, *(() if rested is None else (rested,))):
-        for name, text in behind(result, at):
-            own = cluster.nodes[name].raft if name in members and cluster.hosts[name].up else None
-            if own is not None and leader in own.members() and not is_lost(name, result):
-                yield text
+    for problem in (problem for now in (end, at_rest(end.result)) if now is not None for problem in behind(now)):
+        own = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
+        if own is not None and leader in own.members():
+            yield problem
 
 
-def _copies(cluster: Cluster) -> Iterator[str]:
+def _copies(cluster: Cluster) -> Iterator[Violation]:
     """Managers that have applied the same entries have the same store, by a snapshot or not."""
     leader, store = cluster.leader(), cluster.store()
     for name, node in cluster.nodes.items():
@@ -194,14 +157,16 @@ def _copies(cluster: Cluster) -> Iterator[str]:
             continue
         copy = cluster.store(name)
         if copy.index == store.index and copy.tables != store.tables:
-            yield f"{name} and {leader} have applied the same entries, and their stores differ"
+            template = "{node} and {leader} have applied the same entries, and their stores differ"
+            yield violation("stores-differ", template, node=name, leader=leader)
 
 
-def _outages(result: Result) -> Iterator[str]:
+def _outages(result: Result) -> Iterator[Violation]:
     """Reports add them up."""
     for service in result.history.services.by_name.values():
         if any(one.until > later.since for one, later in pairwise(outages(service, result.ended_at))):
-            yield f"a time in which {service.name} was short is counted twice"
+            template = "a period in which {service} was under-replicated is counted twice"
+            yield violation("outage-counted-twice", template, service=service.name)
 
 
-__all__ = ["End", "end_of", "faults_of"]
+__all__ = ["end_problems", "is_healed"]

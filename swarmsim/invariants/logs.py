@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..checks.violation import Violation, violation
 from ..cluster import Cluster
 from ..errors import ApiError
 from ..store.actions import REMOVE
 
 
-def wrong_replays(cluster: Cluster) -> Iterator[str]:
+def wrong_replays(cluster: Cluster) -> Iterator[Violation]:
     """No command of Docker's resumes a watch, so the leader is asked here, when the run is over."""
     leader, store = cluster.leader() or "", cluster.store()
     raft = cluster.nodes[leader].raft
@@ -20,14 +21,15 @@ def wrong_replays(cluster: Cluster) -> Iterator[str]:
     for (kind, id), action in latest.items():
         stored = store.get(kind, id)
         if (None if action.kind is REMOVE else action.new.spec) != (stored and stored.spec):
-            yield f"log and store of {leader} differ about a {kind.__name__.lower()}"
+            template = "the log and the store of {node} differ about a {object}"
+            yield violation("log-differs-from-store", template, node=leader, object=kind.__name__.lower())
     end = raft.raw.log.last_index
     for after, last in ((store.index, end + 1), (end + 1, store.index)):
         try:
             raft.changes_between(after, last)
         except ApiError:
             continue
-        yield f"{leader} tells of changes beyond the end of its log"
+        yield violation("changes-beyond-log", "{node} returns changes beyond the end of its log", node=leader)
 
 
 __all__ = ["wrong_replays"]

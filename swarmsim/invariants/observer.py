@@ -1,25 +1,35 @@
-"""A run that is looked at while it goes on, and ends as soon as anything is wrong that nothing can mend."""
+"""Runs the built-in monitors, which end a run at their first violation, and the user's own invariants."""
 
 from __future__ import annotations
 
-from ..ablation import place_of
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+
+from ..api.objects import Task
+from ..api.values import Micros
 from ..checks import RaftSafety, TaskTransitions
-from ..checks.verdict import listen
-from ..manager.orchestrator.restart import RestartSupervisor
-from ..manager.scheduler import Scheduler
-from ..manager.scheduler.placement import Placement
-from ..manager.scheduler.spread import Spread
+from ..checks.verdict import Verdict, listen
+from ..checks.violation import Violation
+from ..cluster import Cluster
+from ..components.invariant import Invariant
+from ..manager.orchestrator.beside import Orchestrator
 from ..scenario.loader import Scenario
-from ..store.chronicle import Chronicle
+from ..store import MemoryStore
+from ..trace.events import StepSent
 from ..trace.recorder import Recorded
 from .allocation import Allocation
 from .conduct import Conduct
 from .elections import Elections
+from .monitor import Monitor
+from .own import OwnInvariant
 from .placement import Placements
 from .recovery import Recovery
 from .refusals import Refusals
+from .rest import REST
 from .restarts import Restarts
+from .restless import Restless
 from .roles import Roles
+from .scope import Scope
 from .stored import Stored
 from .timers import Timers
 from .troubles import Troubles
@@ -28,38 +38,80 @@ from .volumes import Volumes
 
 
 class Observer:
-    def __init__(self, scenario: Scenario, chronicle: Chronicle) -> None:
-        self.wrong_event = 0  # the seq of the first at which anything was
-        troubles, stored = Troubles(), Stored(chronicle)
-        spreads = not any(issubclass(own, Placement | Spread | Scheduler) for own in scenario.components)
-        counts = spreads and "unlevelled-batches" not in scenario.without
-        moves = any(place_of(own) is None for own in scenario.components)
-        by_policy = not moves and not any(issubclass(own, RestartSupervisor) for own in scenario.components)
-        ranks = not any(issubclass(own, Placement) for own in scenario.components)
-        conduct = Conduct(troubles, stored, moves, ranks)
-        of_swarm = (conduct, Roles(troubles), Timers(troubles), Recovery(stored, troubles))
-        of_services = (*(() if moves else (Updates(stored, troubles),)), Restarts(stored, by_policy))
-        of_objects = (Allocation(stored), Volumes(stored), Refusals(counts))
-        listeners = (
-            *(() if scenario.cluster.only else (*of_swarm, *of_services, *of_objects)),
-            Elections(scenario.cluster),
-        )
-        self._judges = (*listeners, Placements(stored, spreads))
-        self._checks = (RaftSafety(), TaskTransitions())
-        self._hears = listen([stored, *listeners, *self._checks, troubles])
-        self._finds = [*(judge.found for judge in self._judges), *(check.violations for check in self._checks)]
+    """`violations` are those of the first event that had any. `last_pause`: see `rest`."""
+
+    def __init__(self, scenario: Scenario, cluster: Cluster) -> None:
+        self.violations: list[Violation] = []
+        self.last_pause: tuple[Recorded, MemoryStore] | None = None
+        self._cluster = cluster
+        self._last_step = 0
+        self._own = [OwnInvariant(kind, cluster) for kind in scenario.components if issubclass(kind, Invariant)]
+        self._monitors: list[Monitor] = []
+        self._checks: list[RaftSafety | TaskTransitions] = []
+        self._hears: Mapping[type, list[Callable[[Recorded], None]]] = {}
+        self._scope = Scope.of(scenario)
+        if scenario.by_invariants:
+            self._add_monitors(scenario, self._scope)
+        self._found = [*(monitor.found for monitor in self._monitors), *(check.violations for check in self._checks)]
+
+    def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
+        troubles, stored = Troubles(), Stored(self._cluster.chronicle)
+        self._monitors = [Elections(scenario.cluster), Placements(stored, scope.spreads)]
+        if not scenario.cluster.only:
+            self._monitors[:0] = [
+                Conduct(troubles, stored, scope.moves, scope.ranks, scope.limits),
+                Roles(troubles),
+                Timers(troubles),
+                Recovery(stored, troubles, scope.limits),
+                Updates(stored, troubles, self._is_moved),
+                Restarts(stored, scope.by_policy, scope.moves),
+                Restless(stored, troubles),
+                Allocation(stored),
+                Volumes(stored),
+                Refusals(scope.spreads and "unlevelled-batches" not in scenario.without),
+            ]
+        self._checks = [RaftSafety(), TaskTransitions()]
+        self._hears = listen([stored, *self._monitors, *self._checks, troubles])
 
     def hear(self, recorded: Recorded) -> bool:
-        """Was anything wrong so far?"""
+        """Returns whether an invariant has been violated."""
         for handler in self._hears.get(type(recorded.event), ()):
             handler(recorded)
-        if not self.wrong_event and any(self._finds):
-            self.wrong_event = recorded.seq
-        return self.wrong_event > 0
+        for own in self._own:
+            own.hear(recorded)
+        if type(recorded.event) is StepSent:
+            self._step(recorded)
+        if not self.violations and any(self._found):
+            self._collect(recorded)
+        return bool(self.violations)
 
-    def found(self) -> tuple[str, ...]:
-        broken = [f"{check.name}: {check.violations[0].said(check.name)}" for check in self._checks if check.violations]
-        return (*broken, *(text for judge in self._judges for text in judge.found))
+    def finish(self, at: Micros) -> None:
+        for own in self._own:
+            own.finish(at, is_complete=not self.violations)
+
+    def verdicts(self) -> list[Verdict]:
+        """Of the user's own invariants."""
+        return [own.verdict() for own in self._own]
+
+    def _is_moved(self, task: Task) -> bool:
+        """An orchestrator hands each task that it creates to its own restart supervisor, which starts it."""
+        hosts = self._cluster.hosts.values() if self._scope.moves else ()
+        machines = (driver.machine for host in hosts for driver in host.drivers.values())
+        return any(isinstance(machine, Orchestrator) and task.id in machine.restarts.delays for machine in machines)
+
+    def _step(self, recorded: Recorded) -> None:
+        if recorded.at - self._last_step >= REST:
+            store = MemoryStore()
+            store.restore(self._cluster.store().save())
+            self.last_pause = recorded, store
+        self._last_step = recorded.at
+
+    def _collect(self, recorded: Recorded) -> None:
+        self.violations += [check.violations[0].violation(check.name) for check in self._checks if check.violations]
+        for monitor in self._monitors:
+            found = (one for one in monitor.found if one.kind not in self._scope.waived)
+            self.violations += [replace(one, at=recorded.at, cause=recorded.seq) for one in found]
+            monitor.found.clear()
 
 
 __all__ = ["Observer"]

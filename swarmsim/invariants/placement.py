@@ -7,18 +7,22 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator
+from typing import Any, cast
 
 from ..api.constraints import node_matches
 from ..api.objects import Node, Task
 from ..api.specs import Placement, PublishMode
 from ..api.states import Availability, NodeState, TaskState
+from ..checks.violation import Violation, violation
 from ..manager.orchestrator.task import constraints_of
-from ..manager.scheduler.node_info import reservations
-from ..manager.scheduler.placement import Placement as OwnPlacement
+from ..manager.scheduler import generic_resources as generic
+from ..manager.scheduler.filters import check_platforms, check_plugins, platforms, plugins
+from ..manager.scheduler.node_info import NodeInfo, reservations
 from ..manager.scheduler.volumes import cluster_mounts
-from ..trace.events import ServiceChanged, TaskChanged
+from ..store import MemoryStore
+from ..trace.events import ServiceChanged
 from .conduct import FAILURES
-from .known import MOVING
+from .monitor import Monitor
 from .result import Result
 from .stored import Stored
 from .volumes import has_volumes
@@ -26,11 +30,11 @@ from .volumes import has_volumes
 ANYWHERE = Placement()
 
 
-class Placements:
+class Placements(Monitor):
     """`spreads`: the strategy is SwarmKit's."""
 
     def __init__(self, stored: Stored, spreads: bool) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._stored = stored
         self._spreads = spreads
         self._failures: Counter[tuple[str, str]] = Counter()  # of a service on a node
@@ -45,12 +49,13 @@ class Placements:
         if task.state is not TaskState.ASSIGNED or (node := stored.nodes.get(task.node_id)) is None:
             return
         seen = stored.written[task.id]  # up to here the scheduler knew the store, at least
-        why = _no_room(task, node, stored.on_node[node.id].values())
-        why = why or (_unsuited(task, node) if stored.written[node.id] <= seen else "")
-        if not why and self._spreads and not old.node_id and seen == stored.last_index:
-            why = self._crowded(task, node)
-        if why:
-            self.found.append(f"{task.name} went to {node.hostname}, {why}")
+        template = "{name} was placed on {node}, {why}"
+        if why := _no_room(task, node, stored.on_node[node.id].values()):
+            self.report("placed-on-full-node", template, task, node=node.hostname, why=why)
+        elif stored.written[node.id] <= seen and (why := _unsuited(task, node)):
+            self.report("placed-on-unsuitable-node", template, task, node=node.hostname, why=why)
+        elif self._spreads and not old.node_id and seen == stored.last_index and (why := self._crowded(task, node)):
+            self.report("placed-on-crowded-node", template, task, node=node.hostname, why=why)
 
     def _crowded(self, task: Task, chosen: Node) -> str:
         """The first task of a batch goes where its service has the fewest (scheduler.go `nodeLess`)."""
@@ -65,53 +70,60 @@ class Placements:
         return ""
 
 
-def misplaced(result: Result, moving: Collection[str]) -> Iterator[str]:
-    """At the end of a run: tasks that should have left their node, or should have got one."""
+def misplaced(result: Result, moving: Collection[str]) -> Iterator[Violation]:
+    """At the end of a run: tasks that should have left their node, or wait without an explanation."""
     store = result.cluster.store()
     newest: Counter[str] = Counter()  # spec version, by service
     for e in (r.event for r in result.trace.of(ServiceChanged)):
         newest[e.id] = max(newest[e.id], e.spec_version)
-    lately = (r.event for r in result.trace.of(TaskChanged) if r.at >= result.ended_at - MOVING)
-    freed = {e.node for e in lately if max(e.now, e.desired) > TaskState.RUNNING}
     for task in store.tasks.values():
         node, service = store.nodes.get(task.node_id), store.services.get(task.service_id)
         if service is None or task.desired_state is not TaskState.RUNNING or task.id in moving:
             continue
         is_tried = newest[service.id] <= (task.spec_version or 0)  # not one of an older spec (`noSuitableNode`)
-        if task.state is TaskState.PENDING and is_tried and (free := _free_for(task, result, freed)):
-            yield f"{task.name} is PENDING, though it fits {free}"
         if task.state is TaskState.PENDING and is_tried and not (task.node_id or task.status.err):
-            yield f"{task.name} is PENDING, and the scheduler does not say why"
+            yield violation("pending-without-reason", "{name} is PENDING, and the scheduler does not say why", task)
         if node is None or task.state is not TaskState.RUNNING:
             continue
         if node.spec.availability is Availability.DRAIN:
-            yield f"{task.name} still runs on {node.hostname}, which is drained"
+            yield violation("task-on-drained-node", "{name} still runs on {node}, which is drained", task)
         elif node.spec.availability is Availability.ACTIVE:
             # The enforcer looks when a node changes, at the tasks that are there by then.
             looked = node.updated_at > max(task.updated_at, service.updated_at)
             if looked and not node_matches(constraints_of(service.spec.task.placement), node):
-                yield f"{task.name} still runs on {node.hostname}, which its constraints exclude"
+                template = "{name} still runs on {node}, which its constraints exclude"
+                yield violation("constraints-not-enforced", template, task)
 
 
-def _free_for(task: Task, result: Result, freed: Collection[str]) -> str:
-    """A node that has had room for a while. `freed`: those on which a task has just ended."""
-    if not _is_plain(task) or any(issubclass(own, OwnPlacement) for own in result.scenario.components):
-        return ""
-    store = result.cluster.store()
+def nodes_that_fit(task: Task, store: MemoryStore) -> list[Node]:
+    """The nodes that could take the task now, worked out from the store and not from the scheduler's own records."""
+    fitting = []
     for node in (node for node in store.nodes.values() if task.node_id in ("", node.id)):
         there = [one for one in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= one.state <= TaskState.RUNNING]
-        fits = not (node.id in freed or _unsuited(task, node) or _no_room(task, node, there))
-        if fits and has_volumes(task, node, store):
-            return node.hostname
-    return ""
+        if _unsuited(task, node) or _no_room(task, node, there) or not _is_equipped(task, node, there, store):
+            continue
+        if has_volumes(task, node, store):
+            fitting.append(node)
+    return fitting
+
+
+def _is_equipped(task: Task, node: Node, there: Collection[Task], store: MemoryStore) -> bool:
+    """Does the node have the platform, the plugins and the generic resources that the task needs?"""
+    info = NodeInfo(node)
+    for wanted, check in ((platforms(task, store), check_platforms), (plugins(task, store), check_plugins)):
+        if wanted is not None and not check(cast(Any, wanted))(info):
+            return False
+    free = generic.free(node.description.resources.generic if node.description is not None else ())
+    for other in there:
+        generic.consume(free, other.assigned_generic)
+    return all(generic.has_enough(free, kind) for kind in reservations(task).generic)
 
 
 def _is_plain(task: Task) -> bool:
     """Does it ask a node for no more than is looked at here?"""
     spec = task.spec
-    platforms = (spec.placement or ANYWHERE).platforms
     drivers = any(mount.volume_driver for mount in spec.container.mounts) or len(cluster_mounts(task)) > 1
-    return not (platforms or drivers or spec.log_driver or reservations(task).generic)
+    return not ((spec.placement or ANYWHERE).platforms or drivers or spec.log_driver or reservations(task).generic)
 
 
 def _unsuited(task: Task, node: Node) -> str:
@@ -143,4 +155,4 @@ def _replicas(task: Task, there: Collection[Task]) -> int:
     return sum(one.service_id == task.service_id and one.desired_state <= TaskState.COMPLETE for one in there)
 
 
-__all__ = ["Placements", "misplaced"]
+__all__ = ["Placements", "misplaced", "nodes_that_fit"]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ..api.states import NodeState, TaskState
 from ..api.values import Micros
-from ..checks.verdict import Handlers
+from ..checks.limits import Limits
 from ..trace.events import (
     BecameCandidate,
     ClusterChanged,
@@ -25,25 +25,27 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from .conduct import HOLD_UP, QUEUED
+from .monitor import Monitor
 from .stored import Stored
 from .troubles import Troubles
 
-#: A new leader waits six heartbeats for a node, each up to half a second longer (dispatcher/nodes.go).
-BEATS, JITTER = 6, 500_000
+#: A heartbeat period may be up to half a second longer than configured (dispatcher/nodes.go).
+JITTER: Micros = 500_000
 #: By then a leader without a majority has stepped down.
 STEPS_DOWN: Micros = 25_000_000
 
 
-class Recovery:
-    def __init__(self, stored: Stored, troubles: Troubles) -> None:
-        self.found: list[str] = []
+class Recovery(Monitor):
+    def __init__(self, stored: Stored, troubles: Troubles, limits: Limits) -> None:
+        super().__init__()
         self._stored = stored
         self._troubles = troubles
+        self._limits = limits
         self._leader = ""
         self._period: Micros = 0  # of heartbeats, the longest that there was
         self._last: Micros = 0  # when anything happened that may hold a leader up
         self._in_doubt = False  # for good
-        self.handlers: Handlers = {
+        self.handlers = {
             SwarmReady: self._ready,
             ClusterChanged: self._cluster,
             LeadershipGained: self._gained,
@@ -76,7 +78,7 @@ class Recovery:
         self._in_doubt = True
 
     def _fault(self, recorded: Recorded) -> None:
-        due = self._last + max(BEATS * (self._period + JITTER), STEPS_DOWN) + QUEUED
+        due = self._last + max(self._limits.detection(self._period + JITTER, new_leader=True), STEPS_DOWN) + QUEUED
         if self._leader and recorded.at > due and not (self._troubles.cuts or self._in_doubt):
             self._look(recorded.at)
         self._in_doubt = self._in_doubt or recorded.event.kind in (*HOLD_UP, "disk")
@@ -86,11 +88,14 @@ class Recovery:
         for node in self._stored.nodes.values():
             if node.hostname not in self._troubles.off or node.created_at > self._last:
                 continue
-            off = f"{node.hostname} has been off for {(at - self._troubles.off[node.hostname]) / 1e6:.0f} s"
+            off = {"node": node.hostname, "seconds": (at - self._troubles.off[node.hostname]) / 1e6}
             if node.status.state is NodeState.READY or (node.status.state is NodeState.UNKNOWN and node.status.message):
-                self.found.append(f"{off}, and is still {node.status.state.name}")
-            tasks = [t for t in self._stored.on_node[node.id].values() if t.desired_state is TaskState.RUNNING]
-            self.found += [f"{off}, and {task.name} is still wanted there" for task in tasks if task.slot]
+                template = "{node} has been off for {seconds:.0f} s, and is still {state}"
+                self.report("dead-node-not-down", template, state=node.status.state.name, **off)
+            for task in self._stored.on_node[node.id].values():
+                if task.desired_state is TaskState.RUNNING and task.slot:
+                    template = "{node} has been off for {seconds:.0f} s, and {name} has not been replaced"
+                    self.report("task-stays-on-dead-node", template, task, **off)
 
 
 __all__ = ["Recovery"]

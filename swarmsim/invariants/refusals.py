@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 
-from ..checks.verdict import Handlers
 from ..history.traffic import service_of
 from ..manager.scheduler.spread import ONLY
 from ..trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded
+from .monitor import Monitor
 
 #: Programs go by the code. Of SwarmKit manager/controlapi; a plain error has the code Unknown.
 CODES = {
@@ -20,14 +20,14 @@ CODES = {
 }
 
 
-class Refusals:
+class Refusals(Monitor):
     """`counts`: the scheduler asks nodes in SwarmKit's order."""
 
     def __init__(self, counts: bool) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._placed: list[TaskPlaced] = []  # in the latest pass
         self._at = -1
-        self.handlers: Handlers = {StepAnswered: self._answered}
+        self.handlers = {StepAnswered: self._answered}
         if counts:
             self.handlers = {**self.handlers, TaskPlaced: self._task_placed, TaskNotPlaced: self._not_placed}
 
@@ -36,7 +36,8 @@ class Refusals:
         said = re.search(r"code = (\w+) desc = (.*)", e.error)
         for code, texts in CODES.items():
             if said is not None and said[1] != code and re.match(texts, said[2]):
-                self.found.append(f"`{e.verb}` was refused with the code {said[1]}, not {code}: {said[2]}")
+                template = "`{verb}` was refused with the code {got}, not {code}: {error}"
+                self.report("wrong-error-code", template, verb=e.verb, got=said[1], code=code, error=said[2])
 
     def _task_placed(self, recorded: Recorded) -> None:
         if recorded.at != self._at:
@@ -60,7 +61,9 @@ class Refusals:
             alone = len(placed) == 1 and placed[0].why == ONLY and not placed[0].service_tasks
             wrong = alone and counted == 1 and placed[0].node != e.asked_last
         if wrong:
-            self.found.append(f"`no suitable node` of {e.name} counts {counted} of the {refused} that were refused")
+            template = "`no suitable node` of {name} counts {counted} of the {refused} nodes that were refused"
+            about = {"service": service_of(e.name), "task": e.task, "name": e.name}
+            self.report("wrong-node-count", template, counted=counted, refused=refused, **about)
 
 
 __all__ = ["Refusals"]

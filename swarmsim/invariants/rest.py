@@ -1,7 +1,7 @@
-"""What is not in order though nothing has happened for long: the next command may mend it, and hide it.
+"""Problems just before the last command of a run, which comes long after everything else.
 
-A message that was lost is often made good by the one after it, and who sleeps in error is woken by whatever happens.
-So it is looked before the last command of a run, which comes long after all else, and once more at the end.
+That command may hide them: a lost message is often made up for by the next one, and a component that sleeps by mistake
+is woken by any change.
 """
 
 from __future__ import annotations
@@ -10,7 +10,9 @@ from collections.abc import Iterator
 
 from ..api.states import NodeState
 from ..api.values import Micros
-from ..checks import ConvergenceWatch
+from ..checks import slots
+from ..checks.limits import LONGEST_WAIT
+from ..checks.violation import Violation, violation
 from ..trace.events import (
     BecameCandidate,
     EntriesApplied,
@@ -27,69 +29,71 @@ from ..trace.events import (
 )
 from .conduct import HELD_UP, HOLD_UP
 from .result import Result
+from .snapshot import Snapshot
 
-#: So long after the last disturbance all shall be in order.
+#: Everything must be in order this long after the last disturbance.
 REST: Micros = 60_000_000
-#: What shows that packets were held up for longer than a fault lasted.
+#: Events that show that packets were delayed for longer than a fault lasted.
 LATE = (BecameCandidate, LeadershipGained, NodeRegistered)
-#: What *convergence* says of a job that takes long.
-AT_WORK = "its task is RUNNING"
-#: A follower hears with the next heartbeat what is committed: so old a write must be everywhere.
+#: A follower learns what is committed with the next heartbeat, so a write of this age must have reached everyone.
 SPREAD: Micros = 5_000_000
 
+MEMBER_BEHIND = "member-behind"
 
-def rested_until(result: Result) -> Micros | None:
-    """When the last command came, if nothing had happened for long, and no new cluster has begun."""
-    steps = [r for r in result.trace.of(StepSent) if r.event.entry]
-    if not steps or any(result.trace.of(NewClusterForced)):
+
+def at_rest(result: Result) -> Snapshot | None:
+    """The state before the last command, if nothing had happened for a long time and no new cluster was forced."""
+    if result.observer is None or result.observer.last_pause is None or any(result.trace.of(NewClusterForced)):
         return None
-    happened = result.trace.of(FaultStarted, FaultEnded, StepSent, StepAnswered, *LATE)
-    before = max((r.at for r in happened if r.seq < steps[-1].seq), default=0)
-    if any(r.event.kind in HOLD_UP and steps[-1].at < r.at + HELD_UP for r in result.trace.of(FaultEnded)):
+    step, store = result.observer.last_pause
+    if any(r.event.entry and r.at > step.at for r in result.trace.of(StepSent)):
         return None
-    return steps[-1].at if steps[-1].at - before >= REST else None
+    rest = Snapshot(result, step, store)
+    before = max((r.at for r in rest.events(FaultStarted, FaultEnded, StepSent, StepAnswered, *LATE)), default=0)
+    if any(r.event.kind in HOLD_UP and step.at < r.at + HELD_UP for r in result.trace.of(FaultEnded)):
+        return None
+    detection = result.limits.detection(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
+    is_quiet = step.at - before >= max(REST, detection) and all(fault.off for fault in rest.lasting_faults)
+    return rest if is_quiet else None
 
 
-def unrest(result: Result, at: Micros) -> Iterator[str]:
-    """What was not as it should be at that moment, as the checks see it."""
-    watch = ConvergenceWatch()
-    for recorded in result.trace:
-        if recorded.at >= at:
-            break
-        watch.feed(recorded)
-    reasons = watch.reasons()
-    busy = {r.event.service for r in result.trace.of(TaskChanged) if at - REST < r.at < at}
-    again = {r.event.service for r in result.trace.of(ServiceChanged) if at - REST < r.at < at}  # its update began anew
-    rolling = tuple(name + end for name in busy if watch.services[name].updating or name in again for end in ".:")
-    for text in (text for text in reasons if not text.startswith(rolling)):
-        service = text.partition(": ")[0]
-        if not text.endswith(AT_WORK) and not any(
-            other.startswith(f"{service}.") for other in reasons
-        ):  # else its slots say why
-            yield text
+def problems_at_rest(result: Result) -> Iterator[tuple[Violation, Snapshot]]:
+    """Services whose update is still making progress are left out."""
+    rest = at_rest(result)
+    if rest is None:
+        return
+    since = rest.at - REST - (LONGEST_WAIT if result.limits.own_update_delay else 0)
+    busy = {r.event.service for r in rest.events(TaskChanged) if r.at > since}
+    again = {r.event.service for r in rest.events(ServiceChanged) if r.at > since}  # its update started over
+    rolling = {name for name in busy if rest.watch.services[name].updating or name in again}
+    for problem in rest.watch.problems(tolerated=True):
+        if problem.service not in rolling and not (
+            problem.kind == slots.JOB_INCOMPLETE and problem.at > rest.at - REST
+        ):
+            yield problem, rest
     now = result.cluster.store().nodes
-    for node in watch.nodes.values():
+    for node in rest.watch.nodes.values():
         if node.state is not NodeState.READY and node.id in now and now[node.id].status.state is NodeState.READY:
-            yield f"{node.node} was {node.state.name}, and came back only when something else happened"
+            template = "{node} was {state}, and came back only when something else happened"
+            yield violation("node-back-late", template, node=node.node, state=node.state.name, at=rest.at), rest
 
 
-def behind(result: Result, at: Micros) -> Iterator[tuple[str, str]]:
-    """Who has not applied at that moment what others had long before, and what to say of it."""
+def behind(now: Snapshot) -> Iterator[Violation]:
+    """Managers that have not applied what others applied long before."""
     applied: dict[str, int] = {}
     old = 0
-    for recorded in result.trace.of(EntriesApplied, SnapshotInstalled, NewClusterForced):
+    for recorded in now.events(EntriesApplied, SnapshotInstalled, NewClusterForced):
         e = recorded.event
-        if recorded.at >= at:
-            break
         if type(e) is NewClusterForced:
             old = 0  # the log goes on from what this manager had
             continue
         applied[e.node] = e.index if type(e) is SnapshotInstalled else e.first + len(e.terms) - 1
-        if recorded.at < at - SPREAD:
+        if recorded.at < now.at - SPREAD:
             old = max(old, applied[e.node])
+    template = "{node} has applied {index}, and {committed} was committed long ago"
     for name, index in applied.items():
         if index < old:
-            yield name, f"{name} has applied {index}, and {old} was committed long ago"
+            yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=old, at=now.at)
 
 
-__all__ = ["behind", "rested_until", "unrest"]
+__all__ = ["MEMBER_BEHIND", "REST", "at_rest", "behind", "problems_at_rest"]

@@ -7,24 +7,25 @@ from collections import Counter, defaultdict
 from ..api.objects import Task
 from ..api.specs import ReplicatedJob, RestartCondition, RestartPolicy
 from ..api.states import TaskState
-from ..checks.verdict import Handlers
 from ..trace.events import LeadershipEnded, RestartRefused, RestartScheduled
 from ..trace.recorder import Recorded
+from .monitor import Monitor
 from .stored import Stored
 
 
-class Restarts:
-    """`by_policy`: only SwarmKit's restart supervisor replaces tasks."""
+class Restarts(Monitor):
+    """`by_policy`: SwarmKit decides whether a task is restarted. `moves`: a component may also move running tasks."""
 
-    def __init__(self, stored: Stored, by_policy: bool) -> None:
-        self.found: list[str] = []
+    def __init__(self, stored: Stored, by_policy: bool, moves: bool) -> None:
+        super().__init__()
         self._stored = stored
+        self._moves = moves
         self._created: Counter[tuple[str, int]] = Counter()  # in a slot of a service; 0: on any node
         self._shut_down: dict[str, Task] = {}  # as they were then
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
         self._led_before = False  # who leads again has two orchestrators of jobs (moby#53632)
         of_policy = {RestartScheduled: self._restarted, RestartRefused: self._refused} if by_policy else {}
-        self.handlers: Handlers = {LeadershipEnded: self._ended, **of_policy}
+        self.handlers = {LeadershipEnded: self._ended, **of_policy}
         stored.watchers[Task].append(self._task)
 
     def _ended(self, recorded: Recorded) -> None:
@@ -51,21 +52,23 @@ class Restarts:
             return
         most = job.spec.mode.max_concurrent
         if len(run) > job.spec.mode.total_completions:
-            self.found.append(f"{job.name} has started more tasks than it needs")
+            self.report("job-starts-too-many", "{service} has started more tasks than it needs", task)
         elif len(run) > most and sum(one.state < TaskState.COMPLETE for one in run.values()) > most:
-            self.found.append(f"{job.name} has more tasks at once than it allows")
+            self.report("job-too-concurrent", "{service} has more tasks at once than it allows", task)
 
     def _restarted(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
-        if task is not None and not _meets_condition(task):
-            self.found.append(f"{task.name} was restarted against its restart condition")
+        if task is None or (self._moves and task.state <= TaskState.RUNNING):
+            return
+        if not _meets_condition(task):
+            self.report("restart-against-policy", "{name} was restarted against its restart condition", task)
 
     def _refused(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
         if task is None or not _meets_condition(task):
             return
         if not 0 < (task.spec.restart or RestartPolicy()).max_attempts < self._created[task.service_id, task.slot]:
-            self.found.append(f"{task.name} was not restarted, though its restart policy asks for it")
+            self.report("restart-refused", "{name} was not restarted, though its restart policy asks for it", task)
 
 
 def _meets_condition(task: Task) -> bool:

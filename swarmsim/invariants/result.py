@@ -6,28 +6,48 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from ..api.values import Micros
+from ..checks.limits import Limits
+from ..checks.outcome import Judgement
 from ..checks.verdict import Verdict
+from ..checks.violation import Violation
 from ..cluster import Cluster
 from ..history import History
 from ..scenario.loader import Scenario
-from ..trace.recorder import Trace
+from ..store import MemoryStore
+from ..trace.recorder import Recorded, Trace
+
+
+class Observed(Protocol):
+    """What the `Observer` of a run has collected."""
+
+    violations: list[Violation]
+    last_pause: tuple[Recorded, MemoryStore] | None
 
 
 class Result(Protocol):
     """A part of `swarmsim.Result`."""
 
     scenario: Scenario
+    seed: int
     trace: Trace
     cluster: Cluster
     ended_at: Micros
-    misconduct: tuple[str, ...]
-    wrong_event: int
+
+    @property
+    def observer(self) -> Observed | None: ...
 
     @property
     def history(self) -> History: ...
 
     @property
-    def differences(self) -> tuple[str, ...]: ...
+    def limits(self) -> Limits: ...
+
+    @property
+    def judgement(self) -> Judgement: ...
 
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...
+
+    def compared(self) -> Sequence[Violation]: ...
+
+    def without_components(self, seed: int) -> Result: ...

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from ..api.states import NodeRole, NodeState
 from ..api.values import Micros
-from ..checks.verdict import Handlers
 from ..trace.events import (
     BecameCandidate,
     BecameFollower,
@@ -30,6 +29,7 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from .conduct import MOMENT
+from .monitor import Monitor
 from .troubles import Troubles
 
 #: A manager that has been off for so long is reachable to nobody (manager/raft_node: 3 s, and what is on its way).
@@ -38,9 +38,9 @@ UNREACHABLE: Micros = 20_000_000
 PROMOTED: Micros = 40_000_000
 
 
-class Roles:
+class Roles(Monitor):
     def __init__(self, troubles: Troubles) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._troubles = troubles
         self._members: tuple[str, ...] = ()
         self._leader = ""
@@ -49,7 +49,7 @@ class Roles:
         self._let_down: dict[str, None] = {}  # those that may wait for a manager that took their request and died
         self._ceased: dict[str, Micros] = {}  # managers that have ended with an error, and whose nodes go on
         self._last: Micros = 0  # when anything happened that may hold a promotion up
-        self.handlers: Handlers = {
+        self.handlers = {
             SwarmReady: self._ready,
             LeadershipGained: self._gained,
             LeadershipEnded: self._ended,
@@ -97,7 +97,7 @@ class Roles:
     def _runs_manager(self, recorded: Recorded) -> None:
         node = recorded.event.node
         if recorded.at > self._workers.get(node, recorded.at):
-            self.found.append(f"{node} runs a manager, though it is a worker")
+            self.report("worker-runs-manager", "{node} runs a manager, though it is a worker", node=node)
 
     def _changed(self, recorded: Recorded) -> None:
         """raft.go `CanRemoveMember`: who is left must have a majority that the leader can reach."""
@@ -107,8 +107,10 @@ class Roles:
         gone, self._members = {*self._members} - {*e.members}, e.members
         there = [m for m in e.members if recorded.at - self._troubles.off.get(m, recorded.at) < UNREACHABLE]
         if gone and 2 * len(there) <= len(e.members):
-            left = f"only {len(there)} of the other {len(e.members)} managers can be reached"
-            self.found.append(f"{', '.join(sorted(gone))} was taken out of the Raft group, though {left}")
+            template = (
+                "{node} was taken out of the Raft group, though only {up} of the other {all} managers can be reached"
+            )
+            self.report("removal-breaks-quorum", template, node=min(gone), up=len(there), all=len(e.members))
 
     # -- a manager that ends while its node goes on --
     def _ceases(self, recorded: Recorded) -> None:
@@ -123,7 +125,8 @@ class Roles:
         e: SessionFailed = recorded.event
         late = recorded.at - self._ceased.get(e.node, recorded.at)
         if e.node == e.manager and late > MOMENT:
-            self.found.append(f"{e.node}'s agent went on for {late / 1e6:.1f} s with a manager that had ended")
+            template = "{node}'s agent kept its session for {seconds:.1f} s with a manager that had stopped"
+            self.report("session-outlives-manager", template, node=e.node, seconds=late / 1e6)
 
     # -- promotions --
     def _node(self, recorded: Recorded) -> None:
@@ -148,7 +151,8 @@ class Roles:
             waited = (recorded.at - self._last) / 1e6
             for node in self._promoted:
                 if node not in self._troubles.off and node not in self._let_down:
-                    self.found.append(f"{node} was promoted, and is no manager after {waited:.0f} quiet seconds")
+                    template = "{node} was promoted, but is not a manager after {seconds:.0f} s without a disturbance"
+                    self.report("promotion-hangs", template, node=node, seconds=waited)
         self._last = recorded.at
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from ..api.states import NodeState, TaskState
 from ..api.values import Micros
-from ..checks.verdict import Handlers
 from ..trace.events import (
     EntriesApplied,
     FaultEnded,
@@ -16,6 +15,7 @@ from ..trace.events import (
 )
 from ..trace.recorder import Recorded
 from .conduct import CALM, MOMENT
+from .monitor import Monitor
 from .troubles import Troubles
 
 #: scheduler.go `commitDebounceGap`: so long the scheduler waits for more commits.
@@ -24,9 +24,9 @@ DEBOUNCE: Micros = 50_000
 DOWN_PERIOD: Micros = 24 * 3_600_000_000
 
 
-class Timers:
+class Timers(Monitor):
     def __init__(self, troubles: Troubles) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._troubles = troubles
         self._disturbed: Micros = -CALM  # when a fault last began or ended, or a leader came
         self._applied: Micros = 0  # the last commit
@@ -34,7 +34,7 @@ class Timers:
         self._created: dict[str, Micros] = {}
         self._down: dict[str, Micros] = {}  # nodes, and since when
         self._tasks: dict[str, TaskChanged] = {}
-        self.handlers: Handlers = {
+        self.handlers = {
             EntriesApplied: self._commit,
             TaskChanged: self._task,
             TaskPlaced: self._placed,
@@ -60,7 +60,8 @@ class Timers:
         e: TaskPlaced = recorded.event
         calm = not self._troubles.cuts and recorded.at - self._disturbed > CALM
         if calm and self._created.get(e.task, -CALM) >= self._burst > recorded.at - DEBOUNCE:
-            self.found.append(f"{e.name} was placed without waiting for more commits")
+            template = "{name} was placed without waiting for more commits"
+            self.report("placed-without-debounce", template, self._tasks[e.task], node=e.node)
 
     def _node(self, recorded: Recorded) -> None:
         if recorded.event.state is NodeState.DOWN:
@@ -75,9 +76,9 @@ class Timers:
             if due < self._applied:
                 tasks = (task for task in self._tasks.values() if task.node == node and task.action != "REMOVE")
                 alive = [task for task in tasks if TaskState.ASSIGNED <= task.now <= TaskState.RUNNING]
-                self.found += [
-                    f"{t.name} is still {t.now.name} on {node}, which has been DOWN for a day" for t in alive
-                ]
+                for task in alive:
+                    template = "{name} is still {state} on {node}, which has been DOWN for a day"
+                    self.report("task-not-orphaned", template, task, state=task.now.name)
         self._disturb(recorded)
 
 

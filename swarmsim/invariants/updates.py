@@ -6,21 +6,22 @@ One is judged from the write that starts it, as long as its spec and the leader 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from math import inf
 
 from ..api.objects import Node, Service, Task
-from ..api.specs import FailureAction, UpdateConfig, UpdateOrder
+from ..api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
 from ..api.states import Availability, NodeState, TaskState, UpdateState
 from ..api.values import Micros
-from ..checks.verdict import Handlers
-from ..store.chronicle import DEFAULT_MONITOR
+from ..checks.limits import LONGEST_WAIT
+from ..checks.violation import Violation, violation
 from ..store.memory_store import SlotKey, slot_key
 from ..trace.events import LeadershipGained, TaskChanged
 from .conduct import UPDATES, WAITS
-from .known import MOVING
+from .monitor import Monitor
 from .result import Result
+from .snapshot import MOVING
 from .stored import Stored
 from .troubles import Troubles
 
@@ -45,16 +46,20 @@ class Update:
     under_way: int = 0  # so many more may have been decided before that
 
 
-class Updates:
-    def __init__(self, stored: Stored, troubles: Troubles) -> None:
-        self.found: list[str] = []
+class Updates(Monitor):
+    """`is_moved` tells whether an orchestrator of the user's has created a task, as opposed to the updater."""
+
+    def __init__(self, stored: Stored, troubles: Troubles, is_moved: Callable[[Task], bool]) -> None:
+        super().__init__()
+        self._is_moved = is_moved
+        self._moved: dict[SlotKey, int] = {}  # at which index a component last moved the task of a slot
         self._stored = stored
         self._troubles = troubles
         self._updates: dict[str, Update] = {}  # by service
         self._asked: dict[str, int] = {}  # at which index the spec of each service was written
         self._wanted: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # at which index the last task was
-        self.handlers: Handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
+        self.handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
         stored.watchers[Service].append(self._service)
         stored.watchers[Task].append(self._task)
 
@@ -67,7 +72,8 @@ class Updates:
         if status is None:
             return
         if (was := old.update_status) is not None and status.state in WRONG_ENDS.get(was.state, ()):
-            self.found.append(f"the update of {new.name} went from {was.state.name} to {status.state.name}")
+            template = "the update of {service} went from {was} to {now}"
+            self.report("wrong-update-status", template, service=new.name, was=was.state.name, now=status.state.name)
         blamed = status.message.rpartition(" ")[2]
         if ended is not None and status.state in ACTIONS and blamed in ended.started:
             self._gives_up(ended, ACTIONS[status.state], blamed)
@@ -83,20 +89,22 @@ class Updates:
         for new, old in update.replaces.items():
             both = [tasks[id] for id in (new, old) if id in tasks and tasks[id].state is TaskState.RUNNING]
             if [task.desired_state for task in both] == [TaskState.RUNNING] * 2:
-                self.found.append(f"an update is complete, and the old {tasks[old].name} runs beside the new one")
+                template = "an update is complete, and the old {name} runs beside the new one"
+                self.report("old-task-after-update", template, tasks[old])
 
     def _gives_up(self, update: Update, action: FailureAction, blamed: str) -> None:
         task = self._stored.tasks.get(blamed)
         if task is None:
             return
-        did = f"the update of {task.service_name} was {'paused' if action is FailureAction.PAUSE else 'rolled back'}"
+        did = "the update of {service} was " + ("paused" if action is FailureAction.PAUSE else "rolled back")
         is_next = self._stored.written[blamed] == self._stored.index - 1 and task.status.applied_at == task.updated_at
         if task.state <= TaskState.RUNNING:
-            self.found.append(f"{did}, though {task.name} has not failed")
+            self.report("update-stopped-without-failure", did + ", though {name} has not failed", task)
         elif action is not update.config.failure_action:
-            self.found.append(f"{did}, though its failure action is {update.config.failure_action.name.lower()}")
+            wanted = update.config.failure_action.name.lower()
+            self.report("wrong-failure-action", did + ", though its failure action is {action}", task, action=wanted)
         elif is_next and task.slot and task.desired_state is TaskState.RUNNING:
-            self.found.append(f"{did} before {task.name}, which failed, was restarted")
+            self.report("update-stopped-before-restart", did + " before {name}, which failed, was restarted", task)
 
     def _task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
@@ -105,6 +113,8 @@ class Updates:
         if update is not None and new is not None:
             if old is not None:
                 self._changed(update, old, new)
+            elif self._is_moved(new):
+                self._moved[slot] = self._stored.index
             elif self._shut_down.get(slot) != self._stored.index:  # a restart shuts the old task down first
                 self._created(update, new)
         if new is not None and new.desired_state <= TaskState.RUNNING:
@@ -120,10 +130,11 @@ class Updates:
         if config.parallelism:
             update.busy = [id for id in update.busy if update.started[id] + config.delay > self._stored.now]
         if 0 < config.parallelism <= len(update.busy):
-            self.found.append(f"{task.name} was updated sooner than parallelism and delay allow")
+            self.report("update-too-fast", "{name} was updated sooner than parallelism and delay allow", task)
         update.under_way -= 1
         if update.failed and config.parallelism and update.under_way < 0:
-            self.found.append(f"{task.name} was updated, though the new {update.failed} had failed")
+            template = "{name} was updated, though the new {failed} had failed"
+            self.report("update-ignores-failure", template, task, failed=update.failed)
         update.started[task.id] = inf
         update.busy.append(task.id)
         if len(before := self._wanted[slot_key(task)]) == 1:
@@ -137,20 +148,22 @@ class Updates:
             since = update.started[task.id] = min(update.started[task.id], now)
             if task.state > TaskState.RUNNING and not update.failed and self._must_stop(config, now - int(since)):
                 update.failed, update.under_way = task.name, config.parallelism
-        if old.desired_state is task.desired_state:
+        if old.desired_state is task.desired_state or self._moved.get(slot_key(task)) == self._stored.index:
             return
         if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
             before = tasks.get(update.replaces.get(task.id, ""))
             if before is not None and self._runs_well(before, update) and now - task.created_at < WAITS:
-                self.found.append(f"the new {task.name} was started while the old one ran, in spite of stop-first")
+                template = "the new {name} was started while the old one ran, in spite of stop-first"
+                self.report("stop-first-ignored", template, task)
         elif config.order is UpdateOrder.START_FIRST and task.desired_state is TaskState.SHUTDOWN:
             after = tasks.get(update.replaced_by.get(task.id, ""))
             if after is not None and after.state < TaskState.RUNNING and self._runs_well(task, update):
-                self.found.append(f"the old {task.name} was stopped before the new one ran, in spite of start-first")
+                template = "the old {name} was stopped before the new one ran, in spite of start-first"
+                self.report("start-first-ignored", template, task)
 
     def _must_stop(self, config: UpdateConfig, ran: Micros) -> bool:
         tolerant = config.failure_action is FailureAction.CONTINUE or config.max_failure_ratio > 0
-        return ran < _monitor(config) and not (tolerant or self._troubles.cuts)
+        return ran < monitor_period(config) and not (tolerant or self._troubles.cuts)
 
     def _runs_well(self, task: Task, update: Update) -> bool:
         """On a node to which nothing has happened since the update was asked for?"""
@@ -158,7 +171,7 @@ class Updates:
         return runs and self._stored.written[task.node_id] <= update.index
 
 
-def unfinished(result: Result) -> Iterator[str]:
+def unfinished(result: Result) -> Iterator[Violation]:
     """At the end of a run: updates that have had nothing to do for long, and do not say so."""
     store = result.cluster.store()
     for service in store.services.values():
@@ -171,12 +184,10 @@ def unfinished(result: Result) -> Iterator[str]:
         if not any(_is_in_use(store.nodes.get(t.node_id)) for t in wanted) or min(states.values()) < TaskState.RUNNING:
             continue
         last = max(service.updated_at, *(r.at for r in (changes[-1], *result.trace.of(LeadershipGained))))
-        if result.ended_at - last > _monitor(config) + (len(states) + 1) * config.delay + MOVING:
-            yield f"the update of {service.name} waits for no task, and never ends"
-
-
-def _monitor(config: UpdateConfig) -> Micros:
-    return DEFAULT_MONITOR if config.monitor is None else config.monitor
+        delay = LONGEST_WAIT if result.limits.own_update_delay else config.delay
+        if result.ended_at - last > monitor_period(config) + (len(states) + 1) * delay + MOVING:
+            template = "the update of {service} waits for no task, and never ends"
+            yield violation("update-never-ends", template, service=service.name, at=last)
 
 
 def _is_in_use(node: Node | None) -> bool:

@@ -7,21 +7,22 @@ from collections.abc import Collection, Iterable, Iterator
 from ..api.objects import Node, Task, Volume
 from ..api.specs import Mount, VolumeScope, VolumeSharing
 from ..api.states import Availability, PublishState, TaskState
-from ..checks.verdict import Handlers
+from ..checks.violation import Violation, violation
 from ..manager.scheduler.volumes import cluster_mounts
 from ..store import MemoryStore
 from ..trace.events import TaskPlaced
 from ..trace.recorder import Recorded
+from .monitor import Monitor
 from .stored import Stored
 
 
-class Volumes:
+class Volumes(Monitor):
     def __init__(self, stored: Stored) -> None:
-        self.found: list[str] = []
+        super().__init__()
         self._stored = stored
         stored.watchers[Task].append(self._task)
         stored.watchers[Volume].append(self._volume)
-        self.handlers: Handlers = {TaskPlaced: self._placed}
+        self.handlers = {TaskPlaced: self._placed}
 
     def _task(self, old: Task | None, task: Task | None) -> None:
         if old is None or task is None or not task.volumes or old.volumes:
@@ -31,7 +32,8 @@ class Volumes:
         for given, mount in zip(task.volumes, cluster_mounts(task), strict=True):
             volume = stored.volumes[given.id]
             if node is not None and (why := _unusable(volume, mount, node, stored.tasks.values())):
-                self.found.append(f"{task.name} on {node.hostname} was given the volume {volume.name}, {why}")
+                template = "{name} on {node} was given the volume {volume}, {why}"
+                self.report("unusable-volume", template, task, node=node.hostname, volume=volume.name, why=why)
 
     def _placed(self, recorded: Recorded) -> None:
         """Task and volume are written together."""
@@ -40,7 +42,8 @@ class Volumes:
         if task is not None and stored.written[task.id] == stored.index:
             for volume in (stored.volumes.get(given.id) for given in task.volumes):
                 if volume is not None and state_on(volume, task.node_id) is None:
-                    self.found.append(f"{task.name} was placed, and its volume {volume.name} is not to be published")
+                    template = "{name} was placed, but its volume {volume} was not marked to be published"
+                    self.report("volume-not-published", template, task, volume=volume.name)
 
     def _volume(self, old: Volume | None, volume: Volume | None) -> None:
         if old is None or volume is None:
@@ -48,7 +51,9 @@ class Volumes:
         for task in _users(volume, self._stored.tasks.values()):
             change = state_on(old, task.node_id), state_on(volume, task.node_id)
             if change == (PublishState.PUBLISHED, PublishState.PENDING_NODE_UNPUBLISH):
-                self.found.append(f"the volume {volume.name} was taken away from {task.name}")
+                self.report(
+                    "volume-taken-away", "the volume {volume} was taken away from {name}", task, volume=volume.name
+                )
 
 
 def state_on(volume: Volume, node_id: str) -> PublishState | None:
@@ -68,7 +73,7 @@ def has_volumes(task: Task, node: Node, store: MemoryStore) -> bool:
     )
 
 
-def kept_volumes(store: MemoryStore, moving: Collection[str]) -> Iterator[str]:
+def kept_volumes(store: MemoryStore, moving: Collection[str]) -> Iterator[Violation]:
     """At the end of a run: volumes that should have left a node, or lost their tasks."""
     lately = {task.node_id for id in moving if (task := store.tasks.get(id)) is not None and task.volumes}
     for volume in store.volumes.values():
@@ -76,10 +81,12 @@ def kept_volumes(store: MemoryStore, moving: Collection[str]) -> Iterator[str]:
         needed = lately | {task.node_id for task in users}
         for status in volume.publish_status:
             if status.state is PublishState.PUBLISHED and status.node_id not in needed:
-                yield f"the volume {volume.name} stays published on {status.node_id}, where no task uses it"
+                template = "the volume {volume} stays published on {node}, where no task uses it"
+                yield violation("volume-not-released", template, node=status.node_id, volume=volume.name)
         for task in users if volume.spec.availability is Availability.DRAIN else ():
             if task.desired_state is TaskState.RUNNING:
-                yield f"{task.name} still uses the volume {volume.name}, which is drained"
+                template = "{name} still uses the volume {volume}, which is drained"
+                yield violation("drained-volume-in-use", template, task, volume=volume.name)
 
 
 def _users(volume: Volume, tasks: Iterable[Task]) -> list[Task]:

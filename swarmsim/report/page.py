@@ -18,6 +18,7 @@ from typing import Any, Protocol, TextIO
 
 from ..api.objects import LINUX
 from ..api.values import Micros
+from ..checks.outcome import Judgement
 from ..errors import printable
 from ..history import History
 from ..scenario.words import count_of
@@ -26,6 +27,7 @@ from .collect import broken, collect
 from .columns import CUT, UNKNOWN, WIDTH, Grid, Line, wrap
 from .lines import gather
 from .outages import main_part
+from .outcomes import outcome_lines
 from .phrases import both, exact
 from .requests import requests
 from .summary import docker, services
@@ -53,6 +55,9 @@ class Result(Protocol):
     def verdicts(self) -> Sequence[Any]: ...
 
     @property
+    def judgement(self) -> Judgement: ...
+
+    @property
     def digest(self) -> str: ...
 
     @property
@@ -75,7 +80,7 @@ def lines(result: Result, figure: str | None = None) -> list[Line]:
     history = result.history
     blocks = [
         *head_and_timeline(result, history),
-        verdicts(result.verdicts, result.scenario.file),
+        [*verdicts(result.verdicts, result.scenario.file), *outcome(result)],
         services(history, result.scenario.services),
         requests(history),
         docker(history),
@@ -91,7 +96,13 @@ def story(result: Result) -> str:
 
 def quiet_lines(result: Result, figure: str | None = None) -> list[Line]:
     bad = [v for v in result.verdicts if not v.passed]
-    return [*verdicts(bad, result.scenario.file), *closing(result, figure)]
+    unusual = outcome(result) if result.judgement.findings or result.judgement.disabled else []
+    return [*verdicts(bad, result.scenario.file), *unusual, *closing(result, figure)]
+
+
+def outcome(result: Result) -> list[Line]:
+    indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in outcome_lines(result.judgement))
+    return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
 
 
 def _joined(blocks: list[list[Line]]) -> list[Line]:

@@ -5,20 +5,25 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from ..checks.violation import Violation, violation
 from ..cluster import Cluster
 from ..trace.events import ContainerStarted
 
 
-def differences(changed: Cluster, original: Cluster) -> Iterator[str]:
+def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
     """Of two clusters after the same time."""
     ours, theirs = _outcome(changed), _outcome(original)
-    for what in sorted({*ours, *theirs}):
-        if ours[what] != theirs[what]:
-            yield f"{what}: {ours[what]}, and {theirs[what]} with SwarmKit as it is"
+    for key in sorted({*ours, *theirs}, key=lambda key: (key[1] > 0, key)):
+        service, load = key
+        if ours[key] != theirs[key]:
+            what = "nodes that run {load} × {service}" if load else "containers of {service} that started"
+            facts = {"load": load, "ours": ours[key], "theirs": theirs[key], "variant": "spread" if load else "starts"}
+            template = what + ": {ours}, and {theirs} with unmodified SwarmKit"
+            yield violation("differs-from-swarmkit", template, service=service, at=changed.env.now, **facts)
 
 
-def _outcome(cluster: Cluster) -> Counter[str]:
-    """Which of two equal nodes has a container does not count."""
-    started = Counter(f"containers of {r.event.service} that started" for r in cluster.trace.of(ContainerStarted))
+def _outcome(cluster: Cluster) -> Counter[tuple[str, int]]:
+    """By service and load: how many nodes run that many of its containers. Load 0 counts the containers started."""
+    started = Counter((r.event.service, 0) for r in cluster.trace.of(ContainerStarted))
     loads = Counter((container.service, container.node) for container in cluster.containers())
-    return started + Counter(f"nodes that run {load} × {service}" for (service, _), load in loads.items())
+    return started + Counter((service, load) for (service, _), load in loads.items())

@@ -39,6 +39,7 @@ from ..trace.recorder import Recorded, Trace
 from .actions import Actions
 from .collector import collecting_seldom
 from .description import describe, needs_gossip
+from .judging import is_observed, limits_of, observer_of
 from .loops import LoopWatch
 from .result import Result
 from .timeline import ANCHOR, END, Fate, Timeline
@@ -88,7 +89,7 @@ class Simulation:
             scenario = copy(scenario)
             scenario.duration, scenario.stops_early = TEN_YEARS, True
         self.timeline = Timeline(scenario, self.cluster, self.seed)
-        self._watch = Watch(scenario, self.cluster, self.timeline, ConvergenceWatch(), Bound())
+        self._watch = Watch(scenario, self.cluster, self.timeline, ConvergenceWatch(), Bound(limits_of(scenario)))
         if any(entry.when is not None for entry in scenario.timeline):
             self.timeline.triggers = Triggers(scenario, self.cluster)
         self.timeline.start()
@@ -109,18 +110,16 @@ class Simulation:
         assert not self.live, "a live simulation has no end"
         began, scenario = time.perf_counter(), self.scenario
         conditions = [] if until is None else [until]
-        observer = None
-        if scenario.by_invariants:
-            from ..invariants import Observer
-
-            observer = Observer(scenario, self.cluster.chronicle)
+        observer = observer_of(scenario, self.cluster)
+        if observer is not None:
             conditions.append(observer.hear)
         ended_at, why = self._run_until(conditions)
         self.timeline.close(ended_at)
         self.trace.record(RunEnded(why), ended_at, 0)
-        misconduct, wrong = ((), 0) if observer is None else (observer.found(), observer.wrong_event)
+        if observer is not None:
+            observer.finish(ended_at)
         took = self._took + time.perf_counter() - began
-        return Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, misconduct, wrong, _run)
+        return Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, observer, _run)
 
     def _run_until(self, conditions: Sequence[Callable[[Recorded], bool]]) -> tuple[Micros, str]:
         """Returns when the run ended, and why."""
@@ -273,12 +272,12 @@ class Simulation:
     def result(self, file: str = "Scenario") -> Result:
         """The result of a run that ends now. Its trace is a copy, but its `cluster` is the live one."""
         scenario = self.export(file)
-        if scenario.by_invariants:  # they follow a run from its start and end it at the first violation
+        if is_observed(scenario):  # invariants follow a run from its start and end it at the first violation
             return _run(scenario, self.seed)
         trace, why = self.trace.copy(), self.stopped or "duration"
         self.timeline.close(self.now, trace)
         trace.record(RunEnded(why), self.now, 0)
-        return Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took)
+        return Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took, runner=_run)
 
 
 def _run(scenario: Scenario, seed: int, gossip: bool = True) -> Result:

@@ -16,13 +16,18 @@ from ..scenario.loader import Scenario
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
 from .comparison import differences
+from .judging import limits_of
 
 if TYPE_CHECKING:
     from pathlib import Path
 
     import networkx
 
+    from ..checks.limits import Limits
+    from ..checks.outcome import Judgement, Outcome
+    from ..checks.violation import Violation
     from ..history import History
+    from ..invariants import Observer
     from ..web import Page
 
 
@@ -37,9 +42,9 @@ class Result:
     why_ended: str
     cluster: Cluster
     took: float = 0.0  # seconds of real time
-    misconduct: tuple[str, ...] = ()  # the invariants whose violation ended the run
-    wrong_event: int = 0  # and the seq of the event that violated them
+    observer: Observer | None = None  # with `checks: invariants`, or with invariants of the user's
     runner: Callable[..., Result] | None = None  # `run`, for a second run with unmodified SwarmKit
+    strict: bool = False  # a SwarmKit limitation, or a run that was not judged, fails too
 
     @cached_property
     def sim_events(self) -> int:
@@ -57,11 +62,11 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Any]:
         """One for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
-        if not self.scenario.by_invariants:
+        if not (self.scenario.by_invariants or self.scenario.components or self.strict):
             return self.standard_verdicts
-        from ..invariants import verdicts_by_invariants
+        from ..invariants import verdicts_of
 
-        return verdicts_by_invariants(self)
+        return verdicts_of(self, self.strict)
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
@@ -69,18 +74,61 @@ class Result:
         from ..checks import judge
 
         with collecting_seldom():
-            return list(judge(self.scenario, self.trace, self.history))
+            own = [] if self.observer is None else self.observer.verdicts()
+            return [*judge(self.scenario, self.trace, self.history, self.limits), *own]
+
+    @cached_property
+    def judgement(self) -> Judgement:
+        """Everything that was found wrong, each with its explanation, and the invariants that were disabled."""
+        from ..invariants import judge
+
+        with collecting_seldom():
+            return judge(self)
+
+    @property
+    def outcome(self) -> Outcome:
+        """`recovered`, `unsatisfiable`, `limitation`, `not-judged` or `violation` (docs/checks.md#outcomes)."""
+        return self.judgement.outcome
+
+    @property
+    def violations(self) -> tuple[Violation, ...]:
+        return self.judgement.violations
+
+    @property
+    def misconduct(self) -> tuple[str, ...]:
+        """The text of the violations that ended the run early."""
+        return () if self.observer is None else tuple(problem.text for problem in self.observer.violations)
+
+    @property
+    def wrong_event(self) -> int:
+        """The `seq` of the event at which a violation ended the run; 0 if none did."""
+        return self.observer.violations[0].cause if self.observer and self.observer.violations else 0
+
+    @cached_property
+    def limits(self) -> Limits:
+        return limits_of(self.scenario)
 
     @cached_property
     def differences(self) -> tuple[str, ...]:
-        """With `checks: compare`: from a second run, with all rules and none of the user's components."""
+        """The text of what `compared` finds."""
+        return tuple(difference.text for difference in self.compared())
+
+    def compared(self) -> list[Violation]:
+        """With `checks: compare`: the differences from a second run, with all rules and none of the components."""
         if not self.scenario.compares or self.scenario.cluster.only:
-            return ()
+            return []
         assert self.runner is not None, "only `run` compares"
         original = copy(self.scenario)
         original.without, original.components = (), ()
         original.by_invariants, original.duration = False, self.ended_at
-        return tuple(differences(self.cluster, self.runner(original, self.seed, gossip=False).cluster))
+        return list(differences(self.cluster, self.runner(original, self.seed, gossip=False).cluster))
+
+    def without_components(self, seed: int) -> Result:
+        """A run of the same scenario without the user's components."""
+        assert self.runner is not None, "only `run` compares"
+        original = copy(self.scenario)
+        original.components, original.compares = (), False
+        return self.runner(original, seed, gossip=False)
 
     @property
     def state(self) -> str:
@@ -112,6 +160,7 @@ class Result:
             return f"swarmsim.run({'scenario' if file == 'Scenario' else repr(file)}, seed={self.seed}{more})"
 
         options = f" {self.scenario.options}" if self.scenario.options else ""
+        options += " --strict" if self.strict else ""
         return f"swarmsim run {shlex.quote(self.scenario.called or self.scenario.file)}{options} --seed {self.seed}"
 
     def to_dataframe(self) -> Any:

@@ -11,7 +11,6 @@ from typing import Any
 
 from ..api.health import first_verdict, health_check
 from ..api.objects import Cluster, Node, Service, Task
-from ..api.specs import DEFAULT_MONITOR as DEFAULT_MONITOR  # noqa: PLC0414 (for invariants.updates)
 from ..api.specs import (
     ContainerSpec,
     Global,
@@ -200,7 +199,7 @@ class Chronicle:
                 endpoint,
             )
         )
-        fingerprint = hashlib.sha256(text.encode()).hexdigest()[:8]
+        fingerprint = hashlib.sha256((text + spec.unsimulated).encode()).hexdigest()[:8]
         self._templates[key] = ((spec, endpoint), fingerprint)
         return fingerprint
 

@@ -511,7 +511,7 @@ class Obvious:
         self.services: dict[str, ServiceChanged] = {}
         self.tasks: dict[str, TaskChanged] = {}
         self.slots: dict[str, tuple[str, Any]] = {}  # of each task there ever was
-        self.containers: dict[str, str] = {}
+        self.containers: set[tuple[str, str]] = set()
         self.refused: dict[tuple[str, Any], None] = {}
         self.ended: dict[tuple[str, Any], None] = {}
         self.leader = True
@@ -530,9 +530,9 @@ class Obvious:
                 self.ended[slot] = None
             self.tasks.pop(e.task, None) if e.action == "REMOVE" else self.tasks.update({e.task: e})
         elif isinstance(e, ContainerStarted):
-            self.containers[e.task] = e.node
+            self.containers.add((e.task, e.node))
         elif isinstance(e, ContainerExited):
-            self.containers.pop(e.task, None)
+            self.containers.discard((e.task, e.node))
         elif isinstance(e, RestartRefused):
             self.refused[self.slots[e.task]] = None
         else:
@@ -549,9 +549,9 @@ class Obvious:
             keys += [(name, node) for node in self.nodes if (name, node) not in keys]
         for slot in keys:
             wanted = [t for t in self.tasks.values() if self.slots[t.task] == slot and t.desired < S.SHUTDOWN]
-            meant = wanted[0].task if len(wanted) == 1 and service is not None else ""
-            mine = [(task, node) for task, node in self.containers.items() if self.slots[task] == slot]
-            if any(self._ready(node) and task != meant for task, node in mine):
+            meant = (wanted[0].task, wanted[0].node) if len(wanted) == 1 and service is not None else None
+            mine = [(task, node) for task, node in self.containers if self.slots[task] == slot]
+            if any(self._ready(node) and (task, node) != meant for task, node in mine):
                 return False
             if service is None:
                 continue
@@ -568,7 +568,7 @@ class Obvious:
 
     def _right(self, service: ServiceChanged, task: TaskChanged, slot: tuple[str, Any]) -> bool:
         here = service.mode != "global" or self._availability(slot[1]) not in (None, Availability.DRAIN)
-        running = task.now is S.RUNNING and self.containers.get(task.task) == task.node
+        running = task.now is S.RUNNING and (task.task, task.node) in self.containers
         return running and here and task.template == service.template and self._ready(task.node)
 
     def _ready(self, name: str) -> bool:

@@ -125,7 +125,7 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
         ("import not_there", "mine.py:1: ModuleNotFoundError: No module named 'not_there'"),
         ("raise SystemExit('done')", "mine.py:1: SystemExit: done"),
         ("class Mime: pass", "--with-component: `mine` has no class `Mine`; did you mean `Mime`?"),
-        ("class Mine: pass", "mine.py:1: `Mine` is no component; derive it from Placement, RestartSupervisor,"),
+        ("class Mine: pass", "mine.py:1: `Mine` is not a component; derive it from Placement, RestartSupervisor,"),
         (
             IMPORT + "class Mine(Placement): pass",
             "mine.py:2: `Mine` has no method `choose`; write def choose(self, task",

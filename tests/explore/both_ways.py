@@ -3,7 +3,7 @@
     python -m tests.explore.both_ways 1..5000 2
 
 runs the scenarios of these numbers (`draw`) in two processes, with `probes: lazy`, the default, and `probes: exact`.
-Each run must end well by itself (`faults_of`), and both in the same way (`End`). What chance decides may differ: who
+Each run must end well by itself (`wrong_in`), and both in the same way (`End`). What chance decides may differ: who
 leads, which of several equal nodes a replica is on, which of two commands given at once comes first. Where the ends
 differ, the exact way is run under other seeds, too: an end that chance gives there is allowed here.
 """
@@ -11,19 +11,52 @@ differ, the exact way is run under other seeds, too: an end that chance gives th
 from __future__ import annotations
 
 import sys
+from typing import NamedTuple
 
+from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState
 from swarmsim.bugs import bug_said
 from swarmsim.explore.begin import Words
 from swarmsim.explore.draw import draw
 from swarmsim.explore.processes import pool_of
+from swarmsim.explore.search import observed
 from swarmsim.explore.time_limit import limited
-from swarmsim.invariants.ends import End, end_of, faults_of
-from swarmsim.runner.run import run
+from swarmsim.invariants import wrong_in
+from swarmsim.invariants.ends import moving_tasks
+from swarmsim.runner.run import Result, run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.writer import as_file
 
 #: Other seeds under which the exact way may show that an end is chance's.
 CHANCES = 12
+
+
+class End(NamedTuple):
+    """How a swarm is when all has healed, without what chance decides."""
+
+    nodes: tuple[tuple[str, NodeRole, NodeRole, NodeState, Availability], ...]
+    members: tuple[str, ...]  # of the Raft group
+    tasks: tuple[tuple[str, str, str], ...]  # service, slot or node, and where what is wanted there stands, or goes
+    leads: bool
+
+
+def end_of(result: Result) -> End:
+    cluster, leader = result.cluster, result.cluster.leader()
+    if leader is None:
+        return End((), (), (), leads=False)
+    store = cluster.store()
+    nodes = store.nodes.values()
+    names = {node.id: node.hostname for node in nodes}
+    raft = cluster.nodes[leader].raft
+    assert raft is not None, "a leader without a Raft member"
+    moving = moving_tasks(result)
+    wanted = [task for task in store.tasks.values() if task.desired_state <= TaskState.RUNNING]
+    states = {task.id: TaskState.RUNNING if task.id in moving else task.state for task in wanted}
+    return End(
+        tuple(sorted((n.hostname, n.role, n.spec.desired_role, n.status.state, n.spec.availability) for n in nodes)),
+        tuple(sorted(raft.members())),
+        tuple(sorted({(t.service_name, str(t.slot or names.get(t.node_id, "")), states[t.id].name) for t in wanted})),
+        leads=True,
+    )
 
 
 def judge(number: int) -> list[str]:
@@ -34,8 +67,8 @@ def judge(number: int) -> list[str]:
     for scenario in (lazy, exact):
         try:
             with limited():
-                result = run(scenario, number)
-            found += [f"{scenario.cluster.probes}: {text}" for text in faults_of(result)]
+                result = observed(scenario, number)
+            found += [f"{scenario.cluster.probes}: {text}" for text in wrong_in(result)]
             ends.append(end_of(result))
         except Exception as error:
             return [*found, f"{scenario.cluster.probes}: a bug in swarmsim: {bug_said(error)}"]

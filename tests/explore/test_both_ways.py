@@ -12,10 +12,11 @@ from swarmsim.api.states import TaskState
 from swarmsim.explore.draw import draw, verbs
 from swarmsim.explore.objects import Objects
 from swarmsim.faults import FAULTS
-from swarmsim.invariants.ends import end_of, faults_of
+from swarmsim.invariants.ends import end_problems
+from swarmsim.invariants.snapshot import Snapshot
 from swarmsim.scenario.loader import Scenario
 from swarmsim.workload import STEPS
-from tests.explore.both_ways import judge
+from tests.explore.both_ways import end_of, judge
 
 
 @pytest.mark.parametrize("number", range(3, 13))
@@ -43,13 +44,13 @@ def test_a_number_always_gives_the_same_scenario() -> None:
 
 def test_a_node_that_lost_touch_without_a_word_is_found() -> None:
     result = swarmsim.run(Scenario(cluster={"managers": 1, "workers": 1, "probes": "exact"}), seed=1)
-    assert faults_of(result) == []
+    assert end_problems(Snapshot(result)) == []
     before = end_of(result)
 
     result.cluster.hosts["w1"].halt("agent", 0)
     result.cluster.run(result.ended_at + 30_000_000)
 
-    assert faults_of(result) == ["w1 is up, and DOWN: heartbeat failure"]
+    assert [problem.text for problem in end_problems(Snapshot(result))] == ["w1 is up, and DOWN: heartbeat failure"]
     assert end_of(result) != before
 
 
@@ -60,7 +61,7 @@ def test_a_service_that_fails_and_starts_again_for_ever_ends_alike_whenever_the_
     states, ends = set(), set()
     for halves in range(60, 84):
         result = swarmsim.run(Scenario.of_words({**words, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
-        assert faults_of(result) == []
+        assert end_problems(Snapshot(result)) == []
         states |= {task.state for task in result.cluster.store().tasks.values()}
         ends.add(end_of(result))
 

@@ -20,7 +20,7 @@ def test_another_spread_fails_only_where_the_file_asks_to_compare() -> None:
     result = swarmsim.run(LEVELLED.but(checks="compare"))
 
     assert not result.passed
-    assert "nodes that run 2 × web: 2, and 0 with SwarmKit as it is" in result.differences
+    assert "nodes that run 2 × web: 2, and 0 with unmodified SwarmKit" in result.differences
     assert swarmsim.run(LEVELLED.but(checks="invariants")).passed
 
 

@@ -9,6 +9,8 @@ import pytest
 
 import swarmsim
 from swarmsim import cli
+from swarmsim.checks.outcome import Finding, Judgement
+from swarmsim.checks.violation import violation
 from swarmsim.commands.stack_options import StackOptions
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.objects import Objects
@@ -45,11 +47,15 @@ def test_an_interrupted_search_goes_on_and_ends_with_the_same_list(finds: list[F
     assert len(log.read_text().splitlines()) == 1 + len(SEEDS)
 
 
-def test_finds_that_differ_in_task_and_node_only_are_of_one_kind() -> None:
-    texts = ("web.1 went to m1 after 2 s", "shop_db2.w3 went to w12 after 0.5 s", "web.1 left m1 after 2 s")
-    one, alike, other = (Find(1, (text,)).kind for text in texts)
+def test_failures_are_grouped_by_their_kind_and_not_by_their_text() -> None:
+    def find(kind: str, text: str, **where: object) -> Find:
+        return Find.of(1, Judgement.of([Finding.violation(violation(kind, text, **where))]))
 
-    assert one == alike != other
+    one = find("restart-too-soon", "web.1 was restarted", service="web", slot=1, node="w1")
+    alike = find("restart-too-soon", "other words about the database", service="database", slot=2, node="nas")
+    other = find("restart-overlaps", "web.1 was restarted", service="web", slot=1, node="w1")
+
+    assert one.kind == alike.kind != other.kind
 
 
 def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
@@ -116,7 +122,7 @@ def test_unknown_checks_are_refused_with_what_to_write(checks: object) -> None:
 
 def test_a_swarm_that_keeps_the_rules_recovers(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["explore", "--seeds", "1..10"]) == 0
-    assert "PASS: all 10 situations ended well" in capsys.readouterr().out
+    assert "PASS: no violation in 10 generated scenarios" in capsys.readouterr().out
 
 
 def test_a_component_that_is_not_there_is_the_users_mistake(capsys: pytest.CaptureFixture[str]) -> None:

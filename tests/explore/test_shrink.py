@@ -49,7 +49,7 @@ def test_it_fails_in_the_same_way_and_nothing_more_can_be_left_out() -> None:
     found = shrink(scenario, 3)
 
     assert found is not None
-    assert wanted == ("FAIL", "web running 4 within 12s after boom", "only after # s")
+    assert wanted == ("FAIL", "web running 4 within 12s after boom", "expectation/met-at-end")
     assert failure(found.result) == wanted
     for words in cuts(found.words):
         with suppress(ScenarioError):  # something refers to what was left out

@@ -9,25 +9,26 @@ from swarmsim.explore.search import observed
 
 
 @pytest.mark.parametrize(
-    ("rule", "said"),
+    ("rule", "kind"),
     [
-        ("restart-delay", "was started again before its restart delay was over"),
-        ("stop-before-start", "was started again while the task before it ran"),
-        ("max-attempts", "was started again more often than its service allows"),
-        ("dirty-slots", "was replaced, though it ran as it should"),
-        ("fault-penalty", "where it fails, though other nodes are free"),
-        ("heartbeat-grace", "without a heartbeat"),
-        ("unknown-grace", "without a heartbeat"),
-        ("pre-vote", "raised the term without asking whether it could win"),
-        ("random-timeouts", "elections in a row had no winner"),
+        ("restart-delay", "restart-too-soon"),
+        ("stop-before-start", "restart-overlaps"),
+        ("max-attempts", "too-many-restarts"),
+        ("dirty-slots", "healthy-task-replaced"),
+        ("fault-penalty", "placed-on-failing-node"),
+        ("heartbeat-grace", "node-down-too-soon"),
+        ("unknown-grace", "node-down-too-soon"),
+        ("pre-vote", "no-pre-vote"),
+        ("random-timeouts", "split-votes"),
     ],
 )
-def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, said: str) -> None:
+def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, kind: str) -> None:
     scenario = swarmsim.load(f"scenarios/ablation/{rule}.yaml")
 
     without = observed(scenario, 1)
 
-    assert said in without.misconduct[0]
+    assert without.violations[0].kind == kind
+    assert without.trace[without.violations[0].cause].at == without.violations[0].at == without.ended_at
     assert without.why_ended == "enough was seen"
     assert not observed(scenario.but(without=None), 1).misconduct
 

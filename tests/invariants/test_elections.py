@@ -24,7 +24,7 @@ def test_a_leader_that_hears_no_majority_must_step_down(cut: dict[str, Any]) -> 
     """Thesis 6.2. If the others hear it, nobody is elected in its place."""
     cut = {"at": "10s", "partition": "m1", "for": "8s", **cut}
 
-    assert seen(cut, without=("check-quorum",)) == ("m1 led on for 8 s without a majority",)
+    assert seen(cut, without=("check-quorum",)) == ("m1 stayed leader for 8 s without a majority",)
     assert seen(cut) == ()
 
 

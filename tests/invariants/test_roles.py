@@ -46,7 +46,7 @@ def test_a_worker_is_promoted_while_a_manager_is_off(monkeypatch: pytest.MonkeyP
     other = "manager, heard = self._other_than(manager, out), out.now"
     Slip(Supervisor, "_certificate", other, "heard = out.now").plant(monkeypatch)
 
-    assert _seen(*timeline)[0] == "w1 was promoted, and is no manager after 50 quiet seconds"
+    assert _seen(*timeline)[0] == "w1 was promoted, but is not a manager after 50 s without a disturbance"
 
 
 def test_an_agent_hears_at_once_that_the_manager_of_its_node_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -55,4 +55,4 @@ def test_an_agent_hears_at_once_that_the_manager_of_its_node_has_ended(monkeypat
 
     Slip(SwarmNode, "halt_manager", "self.host.lost(self.host.name, out.cause)", "return").plant(monkeypatch)
 
-    assert "m2's agent went on for " in _seen(*timeline)[0]
+    assert "m2's agent kept its session for " in _seen(*timeline)[0]

@@ -16,7 +16,9 @@ from typing import Any
 
 from swarmsim.api.specs import ContainerSpec, Global, Replicated, ServiceSpec, TaskSpec
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState
+from swarmsim.checks.outcome import Finding, Judgement
 from swarmsim.checks.verdict import Verdict
+from swarmsim.checks.violation import violation
 from swarmsim.runner.run import Result
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
@@ -166,4 +168,6 @@ class Story:
         result = Result(scenario, 1, self.trace, us(at), why, cluster)
         result.took = 0.11
         result.__dict__["verdicts"] = self.verdicts
+        failed = [violation("expectation", "{name}", name=v.name) for v in self.verdicts if v.state == "FAIL"]
+        result.__dict__["judgement"] = Judgement.of(map(Finding.violation, failed))
         return result

@@ -24,7 +24,7 @@ from ...api.objects import Node, Service, Task, UpdateStatus
 from ...api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
 from ...api.states import UpdateState
 from ...api.values import Micros
-from ...errors import ApiError, LeadershipLost
+from ...errors import ApiError, ComponentError, LeadershipLost
 from ...machine import SECOND, Outbox
 from ...store import MemoryStore, Transaction
 from ...store.actions import UPDATE, Change
@@ -120,13 +120,28 @@ class Updater:
         self._failed: dict[str, None] = {}
         self._nudge = Signal()  # something happened that `run` may wait for
 
+    # -- what a component may override --
+    def order(self, slots: list[Slot]) -> list[Slot]:
+        """The outdated slots, each a list of tasks, in the order in which to update them."""
+        return slots
+
+    def delay_after(self, slot: Slot) -> Micros:
+        """How long to wait after this slot has been updated, before the next one."""
+        return self.config.delay
+
+    def _ordered(self, slots: list[Slot]) -> list[Slot]:
+        ordered = list(self.order(list(slots)) or ())
+        if sorted(map(id, ordered)) != sorted(map(id, slots)):
+            raise ComponentError.at(self.order, "`order` must return each of the slots that it was given exactly once")
+        return ordered
+
     # -- the run --
     def run(self, slots: list[Slot], out: Outbox) -> Work:
         """updater.go `Run`."""
         status = self.service.update_status
         if status is not None and status.state in PAUSED:
             return
-        self._queue.extend(slot for slot in slots if self._is_slot_dirty(slot))
+        self._queue.extend(self._ordered([slot for slot in slots if self._is_slot_dirty(slot)]))
         self._dirty = len(self._queue)
         if not self._queue:
             if status is not None and status.state in IN_PROGRESS:
@@ -276,8 +291,8 @@ class Updater:
             if not self._queue:
                 self._wake(out)
             yield from self._update_slot(slot, out)
-            if self.config.delay:
-                yield either(self._set_timer(number, self.config.delay, out), self._cancelled)
+            if delay := self.delay_after(slot):
+                yield either(self._set_timer(number, delay, out), self._cancelled)
                 self._cancel_timer(number, out)
         self._workers -= 1
         self._wake(out)

@@ -1,0 +1,139 @@
+"""The outcome of a run: did the swarm recover, and if not, why not (docs/checks.md#outcomes)."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Any, NamedTuple
+
+from .violation import Violation
+
+#: The name of a violation that the scenario asks for with `violates`.
+EXPECTED = "expected"
+
+
+class Outcome(StrEnum):
+    """From best to worst. A run has the worst outcome of its findings."""
+
+    RECOVERED = "recovered"
+    UNSATISFIABLE = "unsatisfiable"
+    LIMITATION = "limitation"
+    NOT_JUDGED = "not-judged"
+    VIOLATION = "violation"
+
+    @property
+    def label(self) -> str:
+        return _LABELS[self]
+
+    @property
+    def fails_if_strict(self) -> bool:
+        return self in (Outcome.LIMITATION, Outcome.NOT_JUDGED)
+
+
+_LABELS = {
+    Outcome.RECOVERED: "recovered",
+    Outcome.UNSATISFIABLE: "cannot be satisfied",
+    Outcome.LIMITATION: "SwarmKit limitation",
+    Outcome.NOT_JUDGED: "not judged",
+    Outcome.VIOLATION: "violation",
+}
+_RANK = {outcome: rank for rank, outcome in enumerate(Outcome)}
+
+
+class Finding(NamedTuple):
+    """Something that is wrong, and how it counts."""
+
+    problem: Violation
+    outcome: Outcome
+    name: str  # of the limitation or reason; for a violation, its kind
+    reason: str = ""  # one sentence that explains the name
+
+    @property
+    def text(self) -> str:
+        return f"{self.problem.text} [{self.name}: {self.reason}]" if self.reason else self.problem.text
+
+    def to_json(self) -> dict[str, Any]:
+        return {"outcome": self.outcome.value, "name": self.name, "reason": self.reason, **self.problem.to_json()}
+
+    @classmethod
+    def from_json(cls, data: Mapping[str, Any]) -> Finding:
+        return cls(Violation.from_json(data), Outcome(data["outcome"]), data["name"], data["reason"])
+
+    @classmethod
+    def violation(cls, problem: Violation) -> Finding:
+        return cls(problem, Outcome.VIOLATION, problem.kind)
+
+
+@dataclass(frozen=True)
+class Judgement:
+    """Everything that was found in a run, worst first, and the invariants that were not checked in it."""
+
+    findings: tuple[Finding, ...] = ()
+    disabled: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, findings: Iterable[Finding], disabled: Iterable[str] = ()) -> Judgement:
+        return cls(tuple(sorted(findings, key=lambda finding: -_RANK[finding.outcome])), tuple(disabled))
+
+    @property
+    def outcome(self) -> Outcome:
+        return self.findings[0].outcome if self.findings else Outcome.RECOVERED
+
+    @property
+    def name(self) -> str:
+        """The name of the first finding; "" if the swarm recovered."""
+        return self.findings[0].name if self.findings else ""
+
+    @property
+    def signature(self) -> str:
+        """Equal for runs that failed in the same way, or did not recover for the same reason."""
+        return self.findings[0].problem.signature if self.outcome is Outcome.VIOLATION else self.name
+
+    @property
+    def violations(self) -> tuple[Violation, ...]:
+        return tuple(finding.problem for finding in self.findings if finding.outcome is Outcome.VIOLATION)
+
+    @property
+    def summary(self) -> str:
+        """`recovered`, or `SwarmKit limitation (update-paused)`."""
+        names = dict.fromkeys(finding.name for finding in self.findings if finding.outcome is self.outcome)
+        return f"{self.outcome.label} ({', '.join(names)})" if names else self.outcome.label
+
+    def to_json(self) -> dict[str, Any]:
+        findings = [finding.to_json() for finding in self.findings]
+        return {"outcome": self.outcome.value, "findings": findings, "disabled": list(self.disabled)}
+
+    @classmethod
+    def from_json(cls, data: Mapping[str, Any]) -> Judgement:
+        return cls(tuple(map(Finding.from_json, data["findings"])), tuple(data["disabled"]))
+
+
+class Tally:
+    """Counts the outcomes of many runs, and remembers the first run of each limitation or reason."""
+
+    def __init__(self) -> None:
+        self.outcomes: Counter[Outcome] = Counter()
+        self.names: Counter[tuple[Outcome, str]] = Counter()
+        self.first_seed: dict[tuple[Outcome, str], int] = {}
+        self.disabled: dict[str, None] = {}
+
+    def add(self, judgement: Judgement, seed: int) -> None:
+        self.outcomes[judgement.outcome] += 1
+        self.disabled |= dict.fromkeys(judgement.disabled)
+        if judgement.findings:
+            self.names[judgement.outcome, judgement.name] += 1
+            self.first_seed.setdefault((judgement.outcome, judgement.name), seed)
+
+    def line(self) -> str:
+        """`recovered 140 · cannot be satisfied 6 · SwarmKit limitation 4 · not judged 0 · violation 0`."""
+        return " · ".join(f"{outcome.label} {self.outcomes[outcome]}" for outcome in Outcome)
+
+    def to_json(self) -> dict[str, Any]:
+        names = [{"outcome": outcome.value, "name": name, "runs": runs} for (outcome, name), runs in self.names.items()]
+        outcomes = {outcome.value: self.outcomes[outcome] for outcome in Outcome}
+        return {"outcomes": outcomes, "reasons": names, "disabled": list(self.disabled)}
+
+
+__all__ = ["Finding", "Judgement", "Outcome", "Tally"]

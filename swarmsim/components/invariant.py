@@ -1,0 +1,58 @@
+"""The base class for invariants that users write (docs/components.md#an-invariant-of-your-own)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from ..api.objects import Node, Service, Task
+from ..api.states import TaskState
+from ..api.values import Micros
+from ..sim.container import Container
+from ..store import MemoryStore
+
+#: What a method of an `Invariant` returns: nothing or True if it holds; False, a message, or several messages if not.
+Answer = bool | str | Iterable[str] | None
+
+
+@dataclass(frozen=True)
+class Swarm:
+    """The swarm at one time. Do not change the objects that it returns; they are the simulation's own."""
+
+    now: Micros
+    leader: str | None
+    store: MemoryStore  # the leader's; while there is none, that of the manager that is furthest ahead
+    containers: Callable[..., list[Container]]  # those that really run: `containers()` or `containers("web")`
+
+    @property
+    def services(self) -> list[Service]:
+        return list(self.store.services.values())
+
+    @property
+    def nodes(self) -> list[Node]:
+        return list(self.store.nodes.values())
+
+    def tasks(self, service: str | None = None) -> list[Task]:
+        """The tasks that are desired to run, of one service or of all."""
+        wanted = (task for task in self.store.tasks.values() if task.desired_state <= TaskState.COMPLETE)
+        return [task for task in wanted if service in (None, task.service_name)]
+
+
+class Invariant:
+    """A rule that every run must satisfy. Override at least one method; each run gets a new instance.
+
+    A method reports a violation by returning or yielding a message, by returning False, or with a failing `assert`.
+    """
+
+    def check(self, swarm: Swarm) -> Answer:
+        """Called after every commit, and whenever a container starts or exits."""
+        return None
+
+    def on_event(self, event: Any, swarm: Swarm) -> Answer:
+        """Called for every event of the trace; `swarmsim list events` describes them."""
+        return None
+
+    def at_end(self, swarm: Swarm) -> Answer:
+        """Called once, when the run is over."""
+        return None

@@ -1,0 +1,141 @@
+"""With a user's component loaded: is a bad end really SwarmKit's, and what did the component last decide about it?"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from ..api.states import Component, TaskState
+from ..api.values import format_duration
+from ..checks.outcome import Finding, Outcome
+from ..checks.violation import Violation
+from ..components.named import name_of
+from ..manager.dispatcher import Dispatcher
+from ..manager.orchestrator.beside import Orchestrator
+from ..manager.orchestrator.restart import RestartSupervisor
+from ..manager.scheduler import Scheduler
+from ..manager.scheduler.node_set import NodeSet
+from ..manager.scheduler.placement import Placement
+from ..manager.scheduler.spread import Spread
+from ..raft.raft import RawNode
+from ..trace import events
+from ..trace.recorder import Recorded
+from .conduct import MOMENT
+from .restless import NEVER_RESTS
+from .result import Result
+from .scope import changes_of
+
+#: A component shifts the timing of a run, and many limitations are races. So unmodified SwarmKit runs the scenario
+#: under the same seed and then under others, this many in all, until it shows the same limitation.
+SEEDS = 8
+
+
+def attributed(findings: Sequence[Finding], result: Result) -> list[Finding]:
+    """Limitations that unmodified SwarmKit does not have become violations, and violations name the component."""
+    own = changes_of(result.scenario)
+    if not own:
+        return list(findings)
+    missing = _not_reproduced({_key(f) for f in findings if f.outcome is Outcome.LIMITATION}, result)
+    judged = [_denied(f) if f.outcome is Outcome.LIMITATION and _key(f) in missing else f for f in findings]
+    return [
+        f._replace(problem=_blamed(f.problem, own, result)) if f.outcome is Outcome.VIOLATION else f for f in judged
+    ]
+
+
+def _key(finding: Finding) -> tuple[str, str]:
+    return finding.name, finding.problem.service
+
+
+def _not_reproduced(wanted: set[tuple[str, str]], result: Result) -> set[tuple[str, str]]:
+    for seed in range(result.seed, result.seed + SEEDS):
+        if not wanted:
+            break
+        wanted = wanted - set(map(_key, result.without_components(seed).judgement.findings))
+    return wanted
+
+
+def _denied(finding: Finding) -> Finding:
+    problem = finding.problem
+    template = problem.template + "; unmodified SwarmKit does not have this problem in this scenario"
+    return Finding.violation(replace(problem, template=template))
+
+
+def _blamed(problem: Violation, own: Sequence[type], result: Result) -> Violation:
+    """The component with the latest decision about the problem's slot or node; all of them if none has made one."""
+    decisions = [(recorded.seq, text, kind) for kind in own for recorded, text in _last_decision(kind, problem, result)]
+    if not decisions:
+        return replace(problem, component=", ".join(map(name_of, own)))
+    # An orchestrator's writes look like an updater's in the trace. Only restlessness is more likely the former's.
+    suspects_moves = problem.kind == NEVER_RESTS
+    _, text, kind = max(decisions, key=lambda one: (one[0], issubclass(one[2], Orchestrator) is suspects_moves))
+    return replace(problem, component=name_of(kind), decision=text)
+
+
+def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[tuple[Recorded, str]]:
+    """At most one: about the same slot if there is one, else about the same service or node."""
+    tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
+    best: tuple[int, Recorded, str] | None = None
+    for recorded in result.trace.of(*_decisions_of(kind)):
+        event = recorded.event
+        if problem.at and recorded.at > problem.at + MOMENT:
+            break
+        task = tasks.get(getattr(event, "task", ""))
+        if task is None:
+            closeness = 2 if event.node == problem.node else int(not problem.node)
+        else:
+            in_slot = problem.slot in (task.slot, task.node)
+            on_node = problem.slot is None and task.node == problem.node != ""
+            closeness = (1 + in_slot + on_node) * (task.service == problem.service) or int(not problem.service)
+        text = _described(event, kind)
+        if text and closeness and (best is None or closeness >= best[0]):
+            best = closeness, recorded, text
+    if best is not None:
+        yield best[1], f"at {best[1].at / 1e6:.3f} s it {best[2]} (event {best[1].seq})"
+
+
+def _decisions_of(kind: type) -> tuple[type, ...]:
+    """The events that record what this kind of component decides."""
+    if issubclass(kind, Placement | Spread | Scheduler | NodeSet):
+        return events.TaskPlaced, events.TaskNotPlaced
+    if issubclass(kind, RestartSupervisor):
+        return events.RestartScheduled, events.RestartRefused
+    if issubclass(kind, Dispatcher):
+        return events.HeartbeatExpired, events.NodeRegistered
+    if issubclass(kind, RawNode):
+        return events.VoteGranted, events.BecameCandidate, events.BecameLeader, events.EntriesApplied
+    return (events.TaskChanged,)
+
+
+def _described(event: object, kind: type) -> str:
+    """Completes "it ..."; "" if the event is not a decision."""
+    match event:
+        case events.TaskPlaced():
+            return f"placed {event.name} on {event.node}"
+        case events.TaskNotPlaced():
+            return f"chose no node for {event.name}"
+        case events.RestartScheduled():
+            return f"delayed the restart of {event.name} by {format_duration(event.delay)}"
+        case events.RestartRefused():
+            return f"refused to restart {event.name}: {event.reason}"
+        case events.HeartbeatExpired():
+            return f"marked {event.node} DOWN after {event.silent / 1e6:.1f} s without a heartbeat"
+        case events.NodeRegistered():
+            return f"accepted a session of {event.node}"
+        case events.VoteGranted():
+            return f"let {event.node} vote for {event.candidate} in term {event.term}"
+        case events.BecameCandidate():
+            return f"let {event.node} start an election in term {event.term}"
+        case events.BecameLeader():
+            return f"made {event.node} the leader of term {event.term}"
+        case events.EntriesApplied():
+            return f"let {event.node} apply the entries up to {event.first + len(event.terms) - 1}"
+        case events.TaskChanged() if event.component in (Component.ORCHESTRATOR, Component.REAPER):
+            who = "or SwarmKit's orchestrator " if issubclass(kind, Orchestrator) else ""
+            return who + _task_change(event)
+    return ""
+
+
+def _task_change(event: events.TaskChanged) -> str:
+    if event.action != "UPDATE":
+        return f"{'created a' if event.action == 'CREATE' else 'deleted a'} task of {event.name}"
+    return f"{'stopped' if event.desired > TaskState.COMPLETE else 'started'} a task of {event.name}"

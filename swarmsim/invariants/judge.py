@@ -1,0 +1,149 @@
+"""Decides the outcome of a finished run: collects everything that is wrong, and explains each problem separately."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from ..api.states import TaskState
+from ..checks import PASS, UNKNOWN, Timeline, Verdict, slots
+from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
+from ..checks.verdict import seconds
+from ..checks.violation import Violation, violation
+from ..trace.events import TaskChanged
+from .blame import attributed
+from .conduct import WAITS
+from .ends import end_problems, is_healed
+from .limitations import LIMITATIONS
+from .rest import problems_at_rest
+from .result import Result
+from .scope import Scope, changes_of
+from .snapshot import MOVING, Snapshot
+from .unsatisfiable import REASONS, free_nodes, scheduled_delay
+
+#: Why a problem was not judged: a name, and a sentence.
+Doubt = tuple[str, str]
+_NOT_REQUIRED = "not-required", "convergence allows it, and only `checks: invariants` looks further"
+
+
+def judge(result: Result) -> Judgement:
+    scope = Scope.of(result.scenario)
+    by_invariants = result.scenario.by_invariants
+    observed = [] if result.observer is None else result.observer.violations
+    known = {(problem.kind, problem.cause) for verdict in result.standard_verdicts for problem in verdict.violations}
+    findings = [Finding.violation(problem) for problem in observed if (problem.kind, problem.cause) not in known]
+    convergence = next(verdict for verdict in result.standard_verdicts if verdict.always)  # the first of `CHECKS`
+    for verdict in result.standard_verdicts:
+        if verdict is not convergence and not (by_invariants and verdict.name == Timeline.name):
+            findings += _of_verdict(verdict, result)
+    if not observed:  # otherwise the run was ended before the swarm could recover
+        findings += _of_the_end(convergence, result)
+    expected = _expected_kinds(convergence, result)
+    findings = [
+        f._replace(name=EXPECTED) if f.outcome is Outcome.VIOLATION and f.name in expected else f for f in findings
+    ]
+    findings = [finding for finding in findings if finding.problem.kind not in scope.waived]
+    if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
+        findings += map(Finding.violation, result.compared())
+    return Judgement.of(attributed(findings, result), scope.disabled if by_invariants else ())
+
+
+def _expected_kinds(convergence: Verdict, result: Result) -> set[str]:
+    """A check that passes in spite of violations is one that the scenario expects to fail, unless it is waived."""
+    is_waived = any(expectation.waived for expectation in result.scenario.expect)
+    passed = [v for v in result.standard_verdicts if v.state is PASS and not (v is convergence and is_waived)]
+    return {problem.kind for verdict in passed for problem in verdict.violations}
+
+
+def _of_verdict(verdict: Verdict, result: Result) -> Iterator[Finding]:
+    if verdict.state is UNKNOWN:
+        problem = violation("undecided", "{check}: {seen}", check=verdict.name, seen=verdict.seen, at=result.ended_at)
+        yield Finding(problem, Outcome.NOT_JUDGED, "undecided", "a check or expectation is UNKNOWN")
+        return
+    # If a scenario expects a violation and there is none, the scenario fails, but nothing is wrong with the swarm.
+    problems = (problem for problem in verdict.violations if problem.kind != "expected-violation-missing")
+    yield from (Finding.violation(_located(problem, result)) for problem in problems)
+
+
+def _located(problem: Violation, result: Result) -> Violation:
+    """A check of single events knows only the event; its service, slot and node are those of that event."""
+    if not problem.cause or problem.service or problem.node:
+        return problem
+    event = result.trace[problem.cause].event
+    if isinstance(event, TaskChanged):
+        return replace(problem, service=event.service, slot=event.slot or event.node, node=event.node, task=event.task)
+    return replace(problem, service=getattr(event, "service", ""), node=getattr(event, "node", ""))
+
+
+def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
+    """Every problem at the end of the run, and with `checks: invariants` those before its last command."""
+    by_invariants = result.scenario.by_invariants
+    if convergence.state is PASS and not (convergence.violations or convergence.tolerated or by_invariants):
+        return
+    end = Snapshot(result)
+    healed = by_invariants and is_healed(end)
+    early = None if healed else _too_early(end)
+    doubt = _doubt(convergence, end, healed)
+    yield from (_explained(problem, end, doubt) for problem in convergence.violations)
+    # Without `checks: invariants`, what convergence tolerates fails the run only if a component may have caused it.
+    is_required = by_invariants or bool(changes_of(result.scenario))
+    for problem in convergence.tolerated:
+        is_final = problem.kind == slots.LEFT_EMPTY
+        yield _explained(problem, end, _NOT_REQUIRED if not is_required else None if is_final else early)
+    if convergence.state is UNKNOWN and not convergence.violations and early is not None:
+        yield Finding(violation("undecided", "{seen}", seen=convergence.seen), Outcome.NOT_JUDGED, *early)
+    if by_invariants and result.cluster.leader() is not None:
+        yield from (_explained(problem, end, early) for problem in end_problems(end))
+        at_rest = (_explained(problem, rest, None) for problem, rest in problems_at_rest(result))
+        yield from (finding for finding in at_rest if finding.outcome in (Outcome.VIOLATION, Outcome.LIMITATION))
+
+
+def _doubt(convergence: Verdict, end: Snapshot, healed: bool) -> Doubt | None:
+    """Why an unexplained problem of convergence does not count as a violation; None if it does."""
+    if convergence.state is PASS and any(expectation.waived for expectation in end.result.scenario.expect):
+        return "waived", "the scenario waives convergence"
+    if convergence.state is UNKNOWN:
+        return "ended-too-early", "the run ended before the bound of convergence"
+    lasting = [fault for fault in end.lasting_faults if not fault.off]
+    return _too_early(end) if end.result.scenario.by_invariants and lasting and not healed else None
+
+
+def _too_early(end: Snapshot) -> Doubt:
+    if end.lasting_faults:
+        return "fault-not-over", f"`{end.lasting_faults[0].entry}` lasts until the end of the run"
+    return "ended-too-early", f"the run ended {seconds(end.at - end.last_disturbance)} after the last disturbance"
+
+
+def _explained(problem: Violation, now: Snapshot, doubt: Doubt | None) -> Finding:
+    for reason in REASONS:
+        if reason.applies(problem, now):
+            return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary)
+    for limitation in LIMITATIONS:
+        if limitation.applies(problem, now):
+            return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary)
+    doubt = _in_progress(problem, now) or doubt
+    if doubt is not None:
+        return Finding(problem, Outcome.NOT_JUDGED, *doubt)
+    if free := free_nodes(problem, now):
+        template, facts = problem.template + ", though it fits {free}", {**problem.facts, "free": free[0]}
+        problem = replace(problem, template=template, facts=facts)
+    return Finding.violation(problem)
+
+
+def _in_progress(problem: Violation, now: Snapshot) -> Doubt | None:
+    """Is the slot doing something that takes longer than the run has lasted?"""
+    task, spec = now.task(problem), now.spec(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or spec is None:
+        return None
+    age = now.at - problem.at
+    if task.job_iteration is not None and task.state is TaskState.RUNNING and age <= spec.run_time + MOVING:
+        return "job-running", "the job was still running when the run ended"
+    if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, now)):
+        return "restart-delay", "the restart delay was not over when the run ended"
+    old = (e for e in now.watch.services[problem.service].unheard.values() if e.name == task.name)
+    if task.desired_state is TaskState.READY and now.at - task.created_at <= WAITS and any(old):
+        return "old-task-timeout", "the task was still waiting for its predecessor, which takes up to a minute"
+    return None
+
+
+__all__ = ["judge"]

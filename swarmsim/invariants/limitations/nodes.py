@@ -1,0 +1,300 @@
+"""Limitations that cut a node off from the swarm, or leave the swarm without a working leader.
+
+One that affects a node explains only problems of that node. One that takes the leader away explains the problems that
+arose too late for the last leader to fix them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import pairwise
+
+from ...api.states import NodeRole, NodeState
+from ...api.values import Micros
+from ...checks import roles, slots
+from ...checks.violation import Violation
+from ...cluster import Cluster
+from ...node.body import SwarmNode
+from ...raft.quorum import VoteResult, joint_vote
+from ...trace.events import (
+    FaultStarted,
+    LeaderUnknown,
+    MembershipChanged,
+    NewClusterForced,
+    RoleTaken,
+    SessionFailed,
+    TaskAccepted,
+)
+from ..ends import NODE_DOWN
+from ..rest import MEMBER_BEHIND
+from ..snapshot import MOVING, Snapshot
+from .base import Condition, Limitation, derived
+
+#: A manager may have asked to join this long before it becomes a member.
+ON_ITS_WAY: Micros = 1_000_000
+
+_ROLES = (roles.MEMBER_NOT_MANAGER, roles.WRONG_ROLE, roles.MANAGER_NOT_MEMBER)
+
+NodeTest = Callable[[SwarmNode, Snapshot], bool]
+
+
+def _cuts_off(test: NodeTest) -> Condition:
+    """A node that is cut off is DOWN, keeps its role and falls behind. Its replicas must still be replaced."""
+
+    def applies(problem: Violation, now: Snapshot) -> bool:
+        host = now.host(problem)
+        if host is None:
+            return False
+        known = now.store.nodes.get(problem.node)
+        is_unknown = known is not None and known.status.state is NodeState.UNKNOWN
+        is_task = problem.kind in (slots.NOT_RUNNING, slots.NODE_NOT_READY) and is_unknown
+        return (is_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLES)) and test(host, now)
+
+    return applies
+
+
+def _without_leader(problem: Violation, now: Snapshot) -> bool:
+    """Is there no leader, and did the problem arise too late for the last one to fix it?"""
+    if now.cluster.leader() is not None or can_elect(now.cluster):
+        return False
+    return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, now.at)
+
+
+def can_elect(cluster: Cluster) -> bool:
+    """Could a running manager win an election, with the votes of the members that know it and are not ahead of it?"""
+    rafts = {name: node.raft for name, node in _running(cluster).items() if node.raft is not None}
+    ends = {name: (raft.raw.log.last_term(), raft.raw.log.last_index) for name, raft in rafts.items()}
+    for name, raft in rafts.items():
+        voters = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
+        voters = [m for m in voters if ends[m] <= ends[name]]
+        conf = raft.raw.conf
+        votes = {id: raft.group.host(id) in voters for id in (*conf.voters, *conf.voters_outgoing)}
+        if name in voters and joint_vote(conf.voters, conf.voters_outgoing, votes) is VoteResult.WON:
+            return True
+    return False
+
+
+def _running(cluster: Cluster) -> dict[str, SwarmNode]:
+    """The hosts that run a manager of this swarm."""
+    nodes = {name: node for name, node in cluster.nodes.items() if cluster.hosts[name].up and node.raft is not None}
+    return {name: node for name, node in nodes.items() if name not in cluster.chronicle.former}
+
+
+def _members(cluster: Cluster) -> tuple[str, ...]:
+    """The Raft group according to the manager with the most recent log."""
+    rafts = [node.raft for node in _running(cluster).values() if node.raft is not None]
+    newest = max(rafts, key=lambda raft: (raft.raw.log.last_term(), raft.raw.log.last_index), default=None)
+    return () if newest is None else newest.members()
+
+
+# -- the swarm has no leader --
+def _quorum_is_lost(problem: Violation, now: Snapshot) -> bool:
+    """A host that left and joined again is listed twice, and only its new self runs."""
+    members = _members(now.cluster)
+    return 2 * len({*members} & {*_running(now.cluster)}) <= len(members) and _without_leader(problem, now)
+
+
+def _has_no_log(node: SwarmNode, now: Snapshot) -> bool:
+    return node.raft is not None and not node.raft.group.members and not node.is_joining
+
+
+def _manager_has_no_log(problem: Violation, now: Snapshot) -> bool:
+    is_needed = any(_has_no_log(now.cluster.nodes[name], now) for name in _members(now.cluster))
+    return _cuts_off(_has_no_log)(problem, now) or (is_needed and _without_leader(problem, now))
+
+
+def _members_disagree(problem: Violation, now: Snapshot) -> bool:
+    rafts = [node.raft for node in _running(now.cluster).values() if node.raft is not None]
+    views = {(frozenset(raft.raw.conf.voters), frozenset(raft.raw.conf.voters_outgoing)) for raft in rafts}
+    return len(views) > 1 and _without_leader(problem, now)
+
+
+# -- a node cannot reach the swarm --
+def _managers(now: Snapshot) -> set[str]:
+    return {node.hostname for node in now.store.nodes.values() if node.role is NodeRole.MANAGER}
+
+
+def _knows_no_manager(node: SwarmNode, now: Snapshot) -> bool:
+    name = node.host.name
+    if now.result.scenario.cluster.only or name == now.cluster.leader():
+        return False
+    return not (_managers(now) & {*_running(now.cluster)} & {*node.remotes.weights}) - {name}
+
+
+def _was_demoted_too_early(node: SwarmNode, now: Snapshot) -> bool:
+    return node.raft is not None and node.host.name not in _managers(now) and not node.raft.raw.promotable()
+
+
+def _does_not_know_the_leader(node: SwarmNode, now: Snapshot) -> bool:
+    leader = now.cluster.leader()
+    if node.raft is None or leader is None or not node.raft.group.members or leader in node.raft.members():
+        return False
+    return any(r.event.node == node.host.name for r in now.events(LeaderUnknown))
+
+
+def _join_failed(problem: Violation, now: Snapshot) -> bool:
+    """The problem's node object has no engine behind it: its host gave up, or asked again and got another ID."""
+
+    def is_left_behind(node: SwarmNode, now: Snapshot) -> bool:
+        if node.identity is None or node.error is not None:
+            return problem.kind != NODE_DOWN
+        return problem.kind not in (*_ROLES, NODE_DOWN, MEMBER_BEHIND) and problem.node != node.identity.node_id
+
+    return _cuts_off(is_left_behind)(problem, now)
+
+
+def _has_early_certificate(node: SwarmNode, now: Snapshot) -> bool:
+    return node.identity is not None and node.identity.valid[0] > now.at - 3 * MOVING
+
+
+def _certificate_is_early(problem: Violation, now: Snapshot) -> bool:
+    """If a manager has one, the other nodes do not accept that manager either."""
+    skewed = [r.at for r in now.events(FaultStarted) if r.event.kind == "clock"]
+    if not skewed:
+        return False
+    members = _members(now.cluster)
+    early = {name for name in members if _has_early_certificate(now.cluster.nodes[name], now)}
+    if now.cluster.leader() in early or (
+        early and 2 * len({*members} & {*_running(now.cluster)} - early) <= len(members)
+    ):
+        return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, skewed[0])
+    return _cuts_off(_has_early_certificate)(problem, now)
+
+
+def _is_disowned(problem: Violation, now: Snapshot) -> bool:
+    """The node keeps reporting a task that the new cluster has assigned elsewhere, so its sessions keep failing."""
+    host, forced = now.host(problem), any(now.events(NewClusterForced))
+    if host is None or host.identity is None or not forced:
+        return False
+    name, node_id = host.host.name, host.identity.node_id
+    had = {r.event.task for r in now.events(TaskAccepted) if r.event.node == name}
+    moved = any(id in now.store.tasks and now.store.tasks[id].node_id != node_id for id in had)
+    return moved and any(r.event.node == name and r.at >= now.at - MOVING for r in now.events(SessionFailed))
+
+
+# -- a change of role does not finish --
+def _joined_again(host: str, now: Snapshot) -> bool:
+    changes: dict[int, tuple[Micros, bool]] = {}  # by index, because a restarted manager applies them again
+    for r in now.events(MembershipChanged):
+        if r.event.node != host:
+            changes.setdefault(r.event.index, (r.at, host in r.event.members))
+    joined = [at for (_, was), (at, is_member) in pairwise(changes.values()) if is_member and not was]
+    asked = joined[-1] - ON_ITS_WAY if joined else 0
+    taken = [r.event.role for r in now.events(RoleTaken) if r.event.node == host and r.at <= asked]
+    return bool(joined) and taken[-1:] in ([], [NodeRole.MANAGER])  # an empty list: it began as a manager
+
+
+def _demoted_manager_rejoined(problem: Violation, now: Snapshot) -> bool:
+    """Such members do not vote, so enough of them keep the leader from committing anything."""
+    if problem.kind == roles.MEMBER_NOT_MANAGER:
+        return _joined_again(problem.node, now)
+    cluster, members = now.cluster, _members(now.cluster)
+    workers = [name for name in members if cluster.hosts[name].up and cluster.nodes[name].raft is None]
+    is_stuck = bool(workers) and 2 * len(workers) >= len(members) and all(_joined_again(name, now) for name in workers)
+    last_change = max((r.at for r in now.events(MembershipChanged)), default=0)
+    return is_stuck and cluster.leader() is not None and not now.was_left_unfixed(problem, last_change)
+
+
+def _demotion_is_blocked(problem: Violation, now: Snapshot) -> bool:
+    if problem.signature != f"{roles.WRONG_ROLE}/MANAGER" or now.cluster.leader() is None:
+        return False
+    others = [name for name in _members(now.cluster) if name != problem.node]
+    voting = {name for name, node in _running(now.cluster).items() if not _has_no_log(node, now)}
+    return 2 * len({*others} & voting) <= len(others)
+
+
+_RECOVER = "run `docker swarm init --force-new-cluster` on the manager with the newest state"
+_REJOIN = "Run `docker swarm leave --force` on the node, remove it with `docker node rm`, and join it again."
+
+LIMITATIONS = (
+    Limitation(
+        "no-quorum",
+        "managers that are permanently gone still count, so no leader can be elected",
+        "There is no leader, and at most half of the members of the Raft group run a manager.",
+        f"Bring managers back. If that is impossible, {_RECOVER}. Demote a manager before it leaves.",
+        derived("a Raft election needs a majority of all members; Docker documents the recovery"),
+        _quorum_is_lost,
+    ),
+    Limitation(
+        "manager-without-log",
+        "a new manager that is restarted before it receives the log never catches up, but counts for the quorum",
+        "The node runs a manager with an empty log and is not joining. Without its vote there may be no leader.",
+        f"{_REJOIN} If there is no leader, first {_RECOVER}.",
+        derived("`JoinAndStart` in manager/state/raft/raft.go does not join again once a log exists"),
+        _manager_has_no_log,
+    ),
+    Limitation(
+        "members-disagree",
+        "managers that missed membership changes cannot elect a leader together",
+        "There is no leader, the running managers have different member lists, and none of them can win an election.",
+        f"Bring the missing managers back, or {_RECOVER}.",
+        derived("manager/state/raft/transport can only answer members that it knows"),
+        _members_disagree,
+    ),
+    Limitation(
+        "leader-unknown",
+        "a manager cannot answer a leader that joined while it was away",
+        "The leader is not in the node's member list, and the node knows no other member that it could ask.",
+        _REJOIN,
+        derived("`sendUnknownMessage` in manager/state/raft/transport/transport.go"),
+        _cuts_off(_does_not_know_the_leader),
+    ),
+    Limitation(
+        "demoted-before-joining",
+        "a node that is demoted before its log made it a member never learns of its demotion",
+        "The node runs a manager that is not a member of its own Raft group, and the swarm lists it as a worker.",
+        _REJOIN,
+        derived("a server that is not a voter asks for no votes, so no member tells it that it was removed"),
+        _cuts_off(_was_demoted_too_early),
+    ),
+    Limitation(
+        "known-managers-gone",
+        "a node cannot reconnect when none of the managers that it knows is still a manager",
+        "None of the addresses that the node remembers belongs to a running manager.",
+        f"{_REJOIN} Replace managers only while all nodes are up.",
+        derived("node/node.go learns of managers only through an open session"),
+        _cuts_off(_knows_no_manager),
+    ),
+    Limitation(
+        "join-left-unfinished",
+        "a join or promotion that failed leaves a node object behind that no engine uses",
+        "The node's host has given up, or has joined under another node ID.",
+        "Remove the node with `docker node demote` and `docker node rm`, and join the host again.",
+        derived("`IssueNodeCertificate` in ca/server.go creates the node before the host has its certificate"),
+        _join_failed,
+    ),
+    Limitation(
+        "certificate-not-yet-valid",
+        "a leader whose clock is ahead issues certificates that no other node accepts yet",
+        "A clock was wrong, and the node's certificate is not valid yet. If that node is the leader or is needed "
+        "for the quorum, the whole swarm is affected.",
+        f"Correct the clock and wait until the certificate is valid. Otherwise: {_REJOIN}",
+        derived("ca/certificates.go dates a certificate by the leader's clock"),
+        _certificate_is_early,
+    ),
+    Limitation(
+        "task-disowned",
+        "after a forced new cluster, a node that reports a task now assigned elsewhere loses every session",
+        "A new cluster was forced, it assigned one of the node's tasks to another node, and the node's sessions fail.",
+        _REJOIN,
+        derived("`UpdateTaskStatus` in manager/dispatcher/dispatcher.go refuses the whole report"),
+        _is_disowned,
+    ),
+    Limitation(
+        "demoted-manager-rejoins",
+        "a demoted manager joins the Raft group again before it has a worker's certificate",
+        "The node is a worker and a member of the Raft group, which it joined again with its manager's certificate. "
+        "If such members are half of the group, the whole swarm is affected.",
+        f"Promote the node and demote it again. If there is no quorum, {_RECOVER}.",
+        derived("`superviseManager` in node/node.go starts the manager again after 32 s"),
+        _demoted_manager_rejoined,
+    ),
+    Limitation(
+        "demotion-blocked",
+        "a manager is not demoted while the others would have no quorum without it",
+        "The node should be a worker, and at most half of the other members can vote.",
+        "Bring the other managers back, or demote and remove them first.",
+        derived("`CanRemoveMember` in manager/state/raft/raft.go"),
+        _demotion_is_blocked,
+    ),
+)

@@ -1,0 +1,225 @@
+"""Limitations that leave one slot, or one job, without a running task."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from ...api.objects import Task
+from ...api.states import TaskState
+from ...checks import slots
+from ...checks.violation import SlotKey, Violation
+from ...manager.allocator.allocator import RETRY_INTERVAL
+from ...store import MemoryStore
+from ...trace.events import (
+    HostCrashed,
+    LeadershipEnded,
+    LeadershipGained,
+    NodeChanged,
+    ObjectChanged,
+    RestartScheduled,
+    ServiceChanged,
+    TaskChanged,
+    TaskNotAllocated,
+    TaskNotPlaced,
+)
+from ..snapshot import Snapshot
+from ..volumes import state_on
+from .base import Limitation, derived
+
+
+def _waiting(problem: Violation, now: Snapshot, state: TaskState) -> Task | None:
+    """The problem's task, if it is stuck in that state."""
+    task = now.task(problem)
+    return task if problem.kind == slots.NOT_RUNNING and task is not None and task.state is state else None
+
+
+def _is_not_retried(problem: Violation, now: Snapshot) -> bool:
+    task = _waiting(problem, now, TaskState.PENDING)
+    if task is None or task.node_id:
+        return False
+    newer = (r.seq for r in now.service_changes(problem) if r.event.spec_version > (task.spec_version or 0))
+    has_failed_once = any(r.event.task == task.id for r in now.events(TaskNotPlaced))
+    return any(newer) and (has_failed_once or not task.status.err)
+
+
+def _job_waits(problem: Violation, now: Snapshot) -> bool:
+    task = now.task(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or task.job_iteration is None:
+        return False
+    is_unplaced = task.state is TaskState.PENDING and not now.takes_tasks(task.node_id)
+    return bool(task.node_id) and (is_unplaced or not now.is_ready(task.node_id))
+
+
+def _global_task_waits(problem: Violation, now: Snapshot) -> bool:
+    task = _waiting(problem, now, TaskState.PENDING)
+    if task is None or not isinstance(problem.slot, str) or now.takes_tasks(task.node_id):
+        return False
+    return any(r.event.update is not None and r.at <= task.created_at for r in now.service_changes(problem))
+
+
+def _attempts_are_used(problem: Violation, now: Snapshot) -> bool:
+    """Every missing task needs an empty slot that has used up its own attempts."""
+    if problem.kind != slots.NO_TASK and problem.signature != f"{slots.REPLICA_COUNT}/too-few":
+        return False
+    limits = [r.event.max_attempts for r in now.service_changes(problem) if r.event.max_attempts]
+    used = {slot for slot, count in _restarts(problem, now).items() if limits and count >= min(limits)}
+    if problem.kind == slots.NO_TASK:
+        return problem.slot in used
+    empty = {key for key, slot in now.watch.services[problem.service].slots.items() if slot.state == slots.NOTHING}
+    return bool(problem.facts["count"] + problem.facts["left_empty"] + len(used & empty) >= problem.facts["desired"])
+
+
+def _restarts(problem: Violation, now: Snapshot) -> Counter[SlotKey]:
+    """By slot. A new leader counts all tasks of a spec but the first as restarts (init.go `CheckTasks`)."""
+    restarts: Counter[SlotKey] = Counter()
+    created: Counter[tuple[SlotKey, int | None]] = Counter()
+    slot_of: dict[str, SlotKey] = {}
+    for e in (r.event for r in now.events(TaskChanged, RestartScheduled, LeadershipGained)):
+        if isinstance(e, LeadershipGained):
+            restarts |= Counter({slot: count - 1 for (slot, _), count in created.items()})
+        elif isinstance(e, RestartScheduled):
+            restarts.update([slot_of[e.task]] if e.task in slot_of else [])
+        elif e.action == "CREATE" and e.service == problem.service:
+            slot_of[e.task] = e.slot or e.node
+            created[slot_of[e.task], e.spec_version] += 1
+    return restarts
+
+
+def _was_reaped(problem: Violation, now: Snapshot) -> bool:
+    changes = [r.event for r in now.task_changes(problem)]
+    if problem.kind != slots.NO_TASK or not changes:
+        return False
+    newest = max(e.generation for e in changes)
+    return any(
+        e.generation == newest and e.action == "REMOVE" and e.desired <= TaskState.RUNNING < e.now for e in changes
+    )
+
+
+def _waits_for_allocation(problem: Violation, now: Snapshot) -> bool:
+    """It lasts until the first commit that comes five minutes or more after the allocator's last retry."""
+    task, service = _waiting(problem, now, TaskState.NEW), now.service(problem)
+    if task is None or service is None or service.previous_spec is None or service.endpoint is None:
+        return False
+    refused = [r.at for r in now.events(TaskNotAllocated) if r.event.task == task.id]
+    last_commit = max(r.at for r in now.events(TaskChanged, ServiceChanged, NodeChanged, ObjectChanged))
+    return bool(refused) and last_commit <= refused[0] + RETRY_INTERVAL and not _lacks_network(problem, now)
+
+
+def _lacks_network(problem: Violation, now: Snapshot) -> bool:
+    task = _waiting(problem, now, TaskState.NEW)
+    if task is None or now.service(problem) is None:
+        return False
+    written = min(r.seq for r in now.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
+    earlier = (r.event for r in now.events(ObjectChanged) if r.seq < written)
+    last = {e.name: e.action for e in earlier if e.kind == "network"}
+    return any(last.get(one.target) == "REMOVE" for one in task.spec.networks)
+
+
+def _lacks_volume(problem: Violation, now: Snapshot) -> bool:
+    task = _waiting(problem, now, TaskState.PREPARING)
+    return task is not None and not all(_can_mount(task, given.id, now.store) for given in task.volumes)
+
+
+def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
+    node, volume = store.nodes.get(task.node_id), store.volumes.get(volume_id)
+    if node is None or node.description is None or volume is None or volume.spec.driver is None:
+        return False
+    has_plugin = any(about.plugin == volume.spec.driver.name for about in node.description.csi)
+    return has_plugin and state_on(volume, node.id) is not None
+
+
+def _job_runs_twice(problem: Violation, now: Snapshot) -> bool:
+    """Was a task of the slot created by a manager that was leading for the second time since it started?"""
+    spec = now.spec(problem)
+    if spec is None or not spec.mode.endswith("job") or "jobs-outlive-leadership" in now.result.scenario.without:
+        return False
+    created = {r.seq for r in now.task_changes(problem) if r.event.action == "CREATE"}
+    led_before: set[str] = set()
+    is_doubled = False
+    for recorded in now.events(LeadershipGained, LeadershipEnded, HostCrashed, TaskChanged):
+        event = recorded.event
+        if isinstance(event, LeadershipGained):
+            is_doubled = event.node in led_before
+        elif isinstance(event, LeadershipEnded):
+            led_before.add(event.node)
+        elif isinstance(event, HostCrashed):
+            led_before.discard(event.node)
+        elif is_doubled and recorded.seq in created:
+            return True
+    return False
+
+
+LIMITATIONS = (
+    Limitation(
+        "pending-task-not-retried",
+        "a pending task is never scheduled again once its service has changed",
+        "The task is PENDING without a node, and its service has had a newer spec version.",
+        "Run `docker service update --force`. A change of leader also makes the scheduler try again.",
+        derived("`noSuitableNode` in manager/scheduler/scheduler.go does not queue a task of an older spec again"),
+        _is_not_retried,
+    ),
+    Limitation(
+        "job-waits-for-node",
+        "a job's task is not moved when its node becomes unavailable",
+        "The task belongs to a job, and its node is not READY, or takes no new tasks while the task is PENDING.",
+        "Bring the node back, or start the job again with `docker service update --force`.",
+        derived("`handleEvent` in manager/orchestrator/jobs/orchestrator.go ignores node events"),
+        _job_waits,
+    ),
+    Limitation(
+        "global-task-waits-for-node",
+        "an update of a global service creates a task for a node that was drained or removed meanwhile",
+        "The task is PENDING, was created after an update began, and its node takes no new tasks.",
+        "Make the node available again, or run `docker service update --force`.",
+        derived("manager/orchestrator/update/updater.go keeps the slots that the update began with"),
+        _global_task_waits,
+    ),
+    Limitation(
+        "attempts-used-up",
+        "a slot that has used its restart attempts stays empty, even if its last task did not fail",
+        "The slot is empty and has been restarted `max_attempts` times.",
+        "Run `docker service update --force`. Set a `window`, or leave `max_attempts` out.",
+        derived("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
+        _attempts_are_used,
+    ),
+    Limitation(
+        "task-reaped-before-restart",
+        "a global service's rejected task is deleted before it is restarted",
+        "The newest task of the slot ended and was deleted while it was still desired to run.",
+        "Run `docker service update --force`, and keep `--task-history-limit` above 1.",
+        derived("manager/orchestrator/global/global.go does not notice that the task reaper deleted the task"),
+        _was_reaped,
+    ),
+    Limitation(
+        "allocation-not-retried",
+        "a task created during an update of its service's ports or networks stays NEW",
+        "The allocator skipped the task, and nothing has been committed later than five minutes after that.",
+        "Wait five minutes and change anything in the swarm; the allocator only retries on a commit.",
+        derived("`retryInterval` in manager/allocator/network.go"),
+        _waits_for_allocation,
+    ),
+    Limitation(
+        "network-removed-after-lookup",
+        "a service is accepted although its network was removed at the same time",
+        "The task is NEW, and one of its networks was removed before its service was written.",
+        "Create the network again and update the service, or remove the network from the service.",
+        derived("the engine looks networks up before manager/controlapi/service.go stores the service"),
+        _lacks_network,
+    ),
+    Limitation(
+        "volume-never-published",
+        "a task waits forever for a cluster volume that will not reach its node",
+        "The task is PREPARING, and its node lacks the volume's plugin or the volume is not to be published there.",
+        "Install the CSI plugin on every node, or constrain the service; then run `docker service update --force`.",
+        derived("manager/scheduler/volumes.go does not check that the node has the plugin"),
+        _lacks_volume,
+    ),
+    Limitation(
+        "job-runs-twice",
+        "a manager that leads for the second time runs two job orchestrators, which undo each other's work",
+        "A task of the job's slot was created by a manager that had already been the leader since its engine started.",
+        "Restart the engine of the leader.",
+        "Reported on a real swarm (moby#53632); `becomeFollower` in manager/manager.go does not stop the orchestrator.",
+        _job_runs_twice,
+    ),
+)

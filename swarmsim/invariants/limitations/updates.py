@@ -1,0 +1,116 @@
+"""Limitations that leave a rolling update unfinished. They explain only outdated tasks of the service being updated."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from ...api.specs import UpdateOrder
+from ...api.states import TaskState, UpdateState
+from ...checks import slots
+from ...checks.convergence import UNDER_WAY
+from ...checks.violation import Violation
+from ...manager.orchestrator.task import placement_alone_differs
+from ..snapshot import MOVING, Snapshot
+from .base import Limitation, derived
+
+#: An outdated task, alone or beside its replacement.
+UNFINISHED = (slots.OUTDATED, slots.TOO_MANY)
+
+
+def _is_paused(problem: Violation, now: Snapshot) -> bool:
+    spec = now.spec(problem)
+    paused = spec is not None and spec.update in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+    return problem.kind in UNFINISHED and paused
+
+
+def _waits(problem: Violation, now: Snapshot) -> bool:
+    """The task that the update waits for is judged by itself, so a task that hangs by mistake is still reported."""
+    watched, spec = now.watch.services.get(problem.service), now.spec(problem)
+    if (
+        problem.kind not in UNFINISHED
+        or watched is None
+        or spec is None
+        or (spec.update is None and not watched.updating)
+    ):
+        return False
+    wanted = (task for slot in watched.slots.values() for task in slot.tasks.values())
+    unreachable = (
+        task for task in watched.unheard.values() if task.now < TaskState.ASSIGNED or not now.is_ready(task.node)
+    )
+    waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in (*wanted, *unreachable))
+    return waiting or (watched.updating and bool(watched.lost))
+
+
+def _is_retried(problem: Violation, now: Snapshot) -> bool:
+    service, spec = now.service(problem), now.spec(problem)
+    if problem.kind not in UNFINISHED or service is None or spec is None:
+        return False
+    starts_first = any(
+        c is not None and c.order is UpdateOrder.START_FIRST for c in (service.spec.update, service.spec.rollback)
+    )
+    since = now.at - spec.update_delay - spec.monitor - spec.start_time - 2 * MOVING
+    lately = (r.event for r in now.slot_changes(problem.service, None) if r.at >= since)
+    return starts_first and any(e.template == spec.template and e.now >= TaskState.FAILED for e in lately)
+
+
+def _was_repeated(problem: Violation, now: Snapshot) -> bool:
+    changes = [r.event for r in now.service_changes(problem)]
+    if problem.kind not in UNFINISHED or changes[-1].update is not None:
+        return False
+    current = changes[-1].template
+    return any(
+        a.update in UNDER_WAY and b.update is None and a.template == b.template == current for a, b in pairwise(changes)
+    )
+
+
+def _keeps_old_ports(problem: Violation, now: Snapshot) -> bool:
+    service, task = now.service(problem), now.task(problem)
+    if problem.kind != slots.OUTDATED or service is None or task is None:
+        return False
+    return task.endpoint_spec != service.spec.endpoint and placement_alone_differs(service.spec.task, task.spec)
+
+
+LIMITATIONS = (
+    Limitation(
+        "update-paused",
+        "a failed update stays paused, and the remaining tasks keep the old version",
+        "The service's update status is `paused` or `rollback_paused`.",
+        "Fix the spec and update again, or run `docker service rollback`. "
+        "With `failure_action: rollback` the swarm rolls back by itself.",
+        derived("`Run` in manager/orchestrator/update/updater.go returns at once for a paused update"),
+        _is_paused,
+    ),
+    Limitation(
+        "update-waits-forever",
+        "an update waits without a time limit for a new task that cannot start",
+        "The service has been updated, and one of its new tasks has not started or was deleted before it started. "
+        "That task is judged separately.",
+        "Make room for the task, bring its node back, or run `docker service rollback`.",
+        derived("`updateTask` in manager/orchestrator/update/updater.go has no timeout"),
+        _waits,
+    ),
+    Limitation(
+        "start-first-retries-forever",
+        "a start-first update whose new tasks fail starts over again and again",
+        "The order is `start-first`, and a task with the new spec failed within the last round of the update.",
+        "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
+        derived("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
+        _is_retried,
+    ),
+    Limitation(
+        "update-repeated",
+        "sending the same update twice loses its status, and tasks stay outdated",
+        "An update to the current spec was under way when a second update with the same spec cleared its status.",
+        "Run `docker service update --force`.",
+        derived("`completeUpdate` in manager/orchestrator/update/updater.go writes nothing once the status is gone"),
+        _was_repeated,
+    ),
+    Limitation(
+        "ports-not-updated",
+        "new ports do not reach a task whose spec differs only in its placement",
+        "The task has other ports than its service, and otherwise differs only in its placement.",
+        "Run `docker service update --force`.",
+        derived("`IsTaskDirty` in manager/orchestrator/task.go returns before it compares the endpoints"),
+        _keeps_old_ports,
+    ),
+)

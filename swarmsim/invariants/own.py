@@ -1,0 +1,92 @@
+"""Runs an invariant that a user has written, and turns its first violation into a verdict."""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from ..api.values import Micros
+from ..checks.verdict import FAIL, PASS, UNKNOWN, Broken, Verdict
+from ..checks.violation import Violation, violation
+from ..cluster import Cluster
+from ..components.invariant import Answer, Invariant, Swarm
+from ..errors import ComponentError
+from ..trace.events import (
+    ClusterChanged,
+    ContainerExited,
+    ContainerStarted,
+    NodeChanged,
+    ObjectChanged,
+    ServiceChanged,
+    TaskChanged,
+)
+from ..trace.recorder import Recorded
+
+_WRITES = (TaskChanged, ServiceChanged, NodeChanged, ObjectChanged, ClusterChanged)
+
+
+class OwnInvariant:
+    def __init__(self, kind: type[Invariant], cluster: Cluster) -> None:
+        self._name = kind.__name__
+        self._invariant = kind()
+        self._cluster = cluster
+        self._hears_all = kind.on_event is not Invariant.on_event
+        self._checks = kind.check is not Invariant.check
+        self._skipped_end = False
+        self._index = -1  # of the last commit that was checked
+        self._found: Violation | None = None
+
+    def hear(self, recorded: Recorded) -> None:
+        event = recorded.event
+        if self._hears_all:
+            self._ask(self._invariant.on_event, recorded.at, recorded.seq, event)
+        if isinstance(event, _WRITES):
+            is_due, self._index = event.index != self._index, event.index
+        else:
+            is_due = isinstance(event, ContainerStarted | ContainerExited)
+        if is_due and self._checks:
+            self._ask(self._invariant.check, recorded.at, recorded.seq)
+
+    def finish(self, at: Micros, is_complete: bool) -> None:
+        """`is_complete`: False if another violation ended the run early, so that its end says nothing."""
+        if is_complete:
+            self._ask(self._invariant.at_end, at, 0)
+        else:
+            self._skipped_end = type(self._invariant).at_end is not Invariant.at_end
+
+    def verdict(self) -> Verdict:
+        found = self._found
+        if found is None and self._skipped_end:
+            return Verdict(self._name, UNKNOWN, "another violation ended the run before `at_end` could be called")
+        if found is None:
+            return Verdict(self._name, PASS, "held throughout")
+        broken = (Broken(found.at, found.cause, self._name, found.facts["text"]),) if found.cause else ()
+        seen = broken[0].said(self._name) if broken else f"{found.facts['text']} at the end of the run"
+        return Verdict(self._name, FAIL, seen, broken=broken, at=found.at, violations=(found,))
+
+    def _ask(self, method: Callable[..., Answer], at: Micros, cause: int, *arguments: Any) -> None:
+        if self._found is not None:
+            return
+        cluster = self._cluster
+        try:
+            text = _message(
+                method, method(*arguments, Swarm(at, cluster.leader(), cluster.store(), cluster.containers))
+            )
+        except AssertionError as error:
+            text = (
+                str(error).partition("\n")[0] or traceback.extract_tb(error.__traceback__)[-1].line or "assert failed"
+            )
+        if text:
+            self._found = violation(self._name, "{name}: {text}", name=self._name, text=text, at=at, cause=cause)
+
+
+def _message(method: Callable[..., Answer], answer: object) -> str:
+    """The first message of an answer; "" if the invariant holds."""
+    if answer is None or isinstance(answer, bool):
+        return f"`{method.__name__}` returned False" if answer is False else ""
+    if isinstance(answer, str):
+        return answer
+    if isinstance(answer, Iterable):
+        return next(filter(None, (_message(method, item) for item in answer)), "")
+    raise ComponentError.at(method, f"`{method.__name__}` returned {answer!r}; return None, True, False or a message")

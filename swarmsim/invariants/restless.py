@@ -1,0 +1,60 @@
+"""A swarm that nothing disturbs must come to rest: it may not keep stopping tasks that it has only just started."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from ..api.states import TaskState
+from ..trace.events import FaultEnded, FaultStarted, LeadershipGained, NodeChanged, StepAnswered, StepSent, TaskChanged
+from ..trace.recorder import Recorded
+from .monitor import Monitor
+from .stored import Stored
+from .troubles import Troubles
+
+NEVER_RESTS = "never-rests"
+
+
+class Restless(Monitor):
+    """Counts, for each service, the tasks that were both created and stopped while running since the last disturbance.
+
+    An update or a rebalancing replaces each slot once, so it does not count. A failing task is a disturbance.
+    """
+
+    def __init__(self, stored: Stored, troubles: Troubles) -> None:
+        super().__init__()
+        self._stored = stored
+        self._troubles = troubles
+        self._created: set[str] = set()
+        self._stopped: Counter[str] = Counter()
+        self._nodes: dict[str, object] = {}
+        disturbances = (FaultStarted, FaultEnded, StepSent, StepAnswered, LeadershipGained)
+        self.handlers = {TaskChanged: self._task, NodeChanged: self._node, **dict.fromkeys(disturbances, self._reset)}
+
+    def _reset(self, recorded: Recorded) -> None:
+        self._created.clear()
+        self._stopped.clear()
+
+    def _node(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        if self._nodes.get(e.id) != e.state:
+            self._nodes[e.id] = e.state
+            self._reset(recorded)
+
+    def _task(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        if e.action == "CREATE":
+            self._created.add(e.task)
+        elif e.now is not e.was and e.now in (TaskState.FAILED, TaskState.REJECTED) and e.desired <= TaskState.COMPLETE:
+            del self._stopped[e.service]
+        elif e.task in self._created and e.now is TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
+            self._created.remove(e.task)
+            self._stopped[e.service] += e.iteration is None and not self._troubles.cuts
+            if self._stopped[e.service] > 2 + self._slots(e.service):
+                template = (
+                    "{service} never comes to rest: {count} running tasks were replaced again without a disturbance"
+                )
+                self.report(NEVER_RESTS, template, e, count=self._stopped[e.service])
+
+    def _slots(self, service: str) -> int:
+        tasks = (task for task in self._stored.tasks.values() if task.service_name == service)
+        return len({task.slot or task.node_id for task in tasks})

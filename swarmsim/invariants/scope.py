@@ -1,0 +1,73 @@
+"""Which invariants and time limits apply to a run, given what the user's components override."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from ..api.values import Micros
+from ..checks.limits import Limits
+from ..components.invariant import Invariant
+from ..components.named import name_of
+from ..manager.dispatcher import Dispatcher
+from ..manager.orchestrator.beside import Orchestrator
+from ..manager.orchestrator.restart import RestartSupervisor
+from ..manager.orchestrator.update import Updater
+from ..manager.scheduler import Scheduler
+from ..manager.scheduler.placement import Placement
+from ..manager.scheduler.spread import Spread
+from ..scenario.loader import Scenario
+from ..store import MemoryStore
+
+
+class Scope(NamedTuple):
+    spreads: bool  # tasks are spread as SwarmKit spreads them
+    ranks: bool  # SwarmKit ranks the nodes, so it avoids those on which a service fails
+    moves: bool  # an orchestrator may move running tasks
+    by_policy: bool  # SwarmKit decides whether a task is restarted
+    waived: frozenset[str]  # kinds of violation that a component declares to be intended
+    limits: Limits
+    disabled: tuple[str, ...]  # all of the above in words, for reports
+
+    @classmethod
+    def of(cls, scenario: Scenario) -> Scope:
+        own = changes_of(scenario)
+        spreading = [kind for kind in own if issubclass(kind, Placement | Spread | Scheduler)]
+        ranking = [kind for kind in own if issubclass(kind, Placement)]
+        moving = [kind for kind in own if issubclass(kind, Orchestrator)]
+        refusing = _overriding(own, RestartSupervisor, "refusal")
+        waived = [(kind, name) for kind in own for name in getattr(kind, "waives", ())]
+        disabled = (
+            *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
+            *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
+            *(f"healthy-task-replaced ({name_of(kind)} may move tasks)" for kind in moving),
+            *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
+            *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
+        )
+        kinds = frozenset(name for _, name in waived)
+        return cls(not spreading, not ranking, bool(moving), not refusing, kinds, limits_of(scenario), disabled)
+
+
+def changes_of(scenario: Scenario) -> list[type]:
+    """The components that change the swarm, as opposed to those that only check it."""
+    return [kind for kind in scenario.components if not issubclass(kind, Invariant)]
+
+
+def limits_of(scenario: Scenario) -> Limits:
+    own = changes_of(scenario)
+    dispatchers = _overriding(own, Dispatcher, "grace") + _overriding(own, Dispatcher, "unknown_period")
+    return Limits(
+        _grace_of(dispatchers) if dispatchers else None,
+        bool(_overriding(own, RestartSupervisor, "delay_of")),
+        bool(_overriding(own, Updater, "delay_after")),
+    )
+
+
+def _overriding(own: list[type], base: type, method: str) -> list[type]:
+    return [kind for kind in own if issubclass(kind, base) and getattr(kind, method) is not getattr(base, method)]
+
+
+def _grace_of(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
+    """Asks a dispatcher that takes no part in the run, so that the questions cannot change the run."""
+    spare: Dispatcher = type("Spare", tuple(dict.fromkeys(dispatchers)), {})("", MemoryStore(), tuple)
+    return lambda period: (spare.grace(period), spare.grace(spare.unknown_period(period)))

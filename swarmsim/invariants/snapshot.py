@@ -1,0 +1,132 @@
+"""The state of a run at one time, with the questions that explanations of a problem ask about it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cached_property
+from itertools import pairwise, takewhile
+
+from ..api.objects import Service, Task
+from ..api.states import Availability, NodeState, TaskState
+from ..api.values import Micros
+from ..checks import ConvergenceWatch
+from ..checks.violation import SlotKey, Violation
+from ..node.body import SwarmNode
+from ..store import MemoryStore
+from ..trace.events import (
+    BecameLeader,
+    FaultEnded,
+    FaultStarted,
+    LeadershipEnded,
+    ServiceChanged,
+    StepAnswered,
+    StepSent,
+    TaskChanged,
+)
+from ..trace.recorder import Recorded
+from .result import Result
+
+#: A task that changed within this time is still on its way: a restart delay, a pull and a start usually take less.
+MOVING: Micros = 10_000_000
+#: A swarm that has a leader and is left alone for this long has had time to fix whatever it can.
+UNDISTURBED: Micros = 90_000_000
+
+
+class Snapshot:
+    """The end of a run, or the time just before the event `before`, when the store was `store`."""
+
+    def __init__(self, result: Result, before: Recorded | None = None, store: MemoryStore | None = None) -> None:
+        self.result = result
+        self.cluster = result.cluster
+        self.at = result.ended_at if before is None else before.at
+        self.store = result.cluster.store() if store is None else store
+        self._end = len(result.trace) + 1 if before is None else before.seq
+
+    def events(self, *kinds: type) -> Iterator[Recorded]:
+        return takewhile(lambda recorded: recorded.seq < self._end, self.result.trace.of(*kinds))
+
+    @cached_property
+    def watch(self) -> ConvergenceWatch:
+        watch = ConvergenceWatch()
+        for recorded in self.events(*watch.heeds):
+            watch.feed(recorded)
+        return watch
+
+    # -- the subject of a problem --
+    def service(self, problem: Violation) -> Service | None:
+        service: Service | None = self.store.by_name(Service, problem.service)
+        return service
+
+    def task(self, problem: Violation) -> Task | None:
+        return self.store.tasks.get(problem.task)
+
+    def spec(self, problem: Violation) -> ServiceChanged | None:
+        """The latest event about the problem's service, unless it has been removed."""
+        watched = self.watch.services.get(problem.service)
+        return watched.event if watched is not None else None
+
+    def wanted_tasks(self, service: Service) -> list[Task]:
+        return [task for task in self.store.tasks_of_service(service.id) if task.desired_state <= TaskState.COMPLETE]
+
+    def service_changes(self, problem: Violation) -> list[Recorded]:
+        return [r for r in self.events(ServiceChanged) if r.event.service == problem.service]
+
+    def task_changes(self, problem: Violation) -> list[Recorded]:
+        """Of the tasks in the problem's slot; if it has none, of all tasks of its service."""
+        return self.slot_changes(problem.service, problem.slot)
+
+    def slot_changes(self, service: str, slot: SlotKey | None) -> list[Recorded]:
+        changes = self._task_changes.get(service, [])
+        if slot is None:
+            return changes
+        return [r for r in changes if (r.event.node if isinstance(slot, str) else r.event.slot) == slot]
+
+    @cached_property
+    def _task_changes(self) -> dict[str, list[Recorded]]:
+        by_service: dict[str, list[Recorded]] = {}
+        for recorded in self.events(TaskChanged):
+            by_service.setdefault(recorded.event.service, []).append(recorded)
+        return by_service
+
+    def host(self, problem: Violation) -> SwarmNode | None:
+        """The host of the problem's node. A host that joins again gets a node ID such as `w1~2`."""
+        return self.cluster.nodes.get(problem.node.partition("~")[0])
+
+    def is_ready(self, node_id: str) -> bool:
+        node = self.store.nodes.get(node_id)
+        return node is not None and node.status.state is NodeState.READY
+
+    def takes_tasks(self, node_id: str) -> bool:
+        return self.is_ready(node_id) and self.store.nodes[node_id].spec.availability is Availability.ACTIVE
+
+    # -- disturbances --
+    @cached_property
+    def lasting_faults(self) -> list[FaultStarted]:
+        """Faults that have not been undone, including those that cannot be, such as a wiped disk."""
+        lasting: dict[str, FaultStarted] = {}
+        for event in (r.event for r in self.events(FaultStarted, FaultEnded)):
+            if isinstance(event, FaultEnded):
+                lasting.pop(event.entry, None)
+            elif not event.tasks:
+                lasting[event.entry] = event
+        return list(lasting.values())
+
+    @cached_property
+    def last_disturbance(self) -> Micros:
+        return max((r.at for r in self.events(FaultStarted, FaultEnded, StepSent)), default=0)
+
+    def was_left_unfixed(self, problem: Violation, until: Micros) -> bool:
+        """Was the problem already there at the end of an undisturbed period, with a leader, before `until`?"""
+        kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
+        marks = [r for r in self.events(*kinds) if r.at <= until]
+        leader, faults, last = self.result.history.nodes.leader, 0, None
+        for start, stop in pairwise(marks):
+            event = start.event
+            faults += (isinstance(event, FaultStarted) and not event.at_once) - isinstance(event, FaultEnded)
+            if not faults and stop.at - start.at >= UNDISTURBED and leader.at(stop.at - 1):
+                last = stop
+        earlier = [] if last is None else Snapshot(self.result, last).watch.problems()
+        return any(
+            (p.kind, p.service, p.slot, p.node) == (problem.kind, problem.service, problem.slot, problem.node)
+            for p in earlier
+        )

@@ -1,0 +1,183 @@
+"""Problems that no orchestrator could fix, because the service asks for something that is impossible.
+
+Each reason is checked against the specs and the nodes. What the scheduler or a restart supervisor says is not trusted,
+because it may be the user's component, or wrong.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from ipaddress import ip_network
+from typing import NamedTuple
+
+from ..agent import mounts
+from ..api.health import Health, first_verdict, health_check
+from ..api.objects import Network, Task
+from ..api.specs import ContainerSpec
+from ..api.states import TaskState
+from ..api.values import Micros
+from ..checks import slots
+from ..checks.limits import LONGEST_WAIT
+from ..checks.violation import Violation
+from ..manager.orchestrator.restart import RestartSupervisor
+from ..manager.scheduler.placement import Placement
+from ..store import MemoryStore
+from ..trace.events import ContainerFailing, OutOfMemory, PullDenied, RestartRefused, RestartScheduled, TaskChanged
+from .placement import nodes_that_fit
+from .snapshot import MOVING, Snapshot
+
+
+class Reason(NamedTuple):
+    name: str
+    summary: str
+    applies: Callable[[Violation, Snapshot], bool]
+
+
+def free_nodes(problem: Violation, now: Snapshot) -> list[str] | None:
+    """The nodes that have had room for the problem's task for a while; None unless the task is waiting for a node."""
+    task = now.task(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
+        return None
+    lately = (r.event for r in now.events(TaskChanged) if r.at >= now.at - MOVING)
+    just_freed = {e.node for e in lately if max(e.now, e.desired) > TaskState.RUNNING}
+    return [node.hostname for node in nodes_that_fit(task, now.store) if node.id not in just_freed]
+
+
+def _no_suitable_node(problem: Violation, now: Snapshot) -> bool:
+    """A task that is bound to an unavailable node is not the user's request: that is left to the limitations."""
+    task = now.task(problem)
+    if task is None or free_nodes(problem, now) != []:
+        return False
+    return not task.node_id or now.takes_tasks(task.node_id)
+
+
+def _no_address_left(problem: Violation, now: Snapshot) -> bool:
+    task = now.task(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.NEW:
+        return False
+    targets = {one.target for one in task.spec.networks}
+    published = task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
+    networks = [n for n in now.store.networks.values() if targets & {n.id, n.name} or (published and n.spec.ingress)]
+    return any(network.subnet and _is_full(network, now.store) for network in networks)
+
+
+def _is_full(network: Network, store: MemoryStore) -> bool:
+    """Each subnet loses three addresses: the first, the last and the gateway's."""
+    subnets = (network.subnet, *(more.subnet for more in network.more_subnets))
+    attachments = [one for task in store.tasks.values() if task.state <= TaskState.RUNNING for one in task.networks]
+    attachments += [one for node in store.nodes.values() for one in node.attachments]
+    used = {address for one in attachments if one.network_id == network.id for address in one.addresses}
+    virtual = (pair for service in store.services.values() if service.endpoint for pair in service.endpoint.virtual_ips)
+    used |= {address for id, address in virtual if id == network.id and address}
+    return len(used) >= sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
+
+
+def _cannot_start(problem: Violation, now: Snapshot) -> bool:
+    return _is_retried(problem, now, lambda task: _fails_to_start(task, now))
+
+
+def _keeps_exiting(problem: Violation, now: Snapshot) -> bool:
+    """By their `x-sim: run`, for lack of memory, or because a service that they need is down."""
+    failed = {r.event.task for r in now.events(OutOfMemory, ContainerFailing)}
+
+    def exits(task: Task) -> bool:
+        behaviour = task.spec.container.behaviour
+        return task.id in failed or (behaviour.run is not None and (task.job_iteration is None or behaviour.exit != 0))
+
+    return _is_retried(problem, now, exits)
+
+
+def _fails_to_start(task: Task, now: Snapshot) -> bool:
+    container = task.spec.container
+    sources = (mount.source for mount in container.mounts if mount.type == "bind")
+    return (
+        container.behaviour.fail != "none"
+        or not now.cluster.image_registry.has(container.image)
+        or any((r.event.node, r.event.image) == (task.node_id, container.image) for r in now.events(PullDenied))
+        or bool(mounts.refused(container.mounts))
+        or any(container.behaviour.lacks(task.node_id.partition("~")[0], source) for source in sources)
+        or _unhealthy_after(container) is not None
+    )
+
+
+def _unhealthy_after(container: ContainerSpec) -> Micros | None:
+    check = health_check(container)
+    if check is None:
+        return None
+    verdict = first_verdict(check, (container.behaviour.health or container.behaviour.listen)[1])
+    return verdict.after if verdict.health is Health.UNHEALTHY else None
+
+
+def _is_retried(problem: Violation, now: Snapshot, must_fail: Callable[[Task], bool]) -> bool:
+    """Must the slot's task, or the one before it, fail? And is the slot still being retried on time?"""
+    task, spec = now.task(problem), now.spec(problem)
+    if problem.kind not in (slots.NOT_RUNNING, slots.NO_CONTAINER) or task is None or spec is None:
+        return False
+    ended = [r.event.task for r in now.task_changes(problem) if r.event.now > TaskState.RUNNING][-1:]
+    tasks = [
+        task,
+        *(now.store.tasks[id] for id in ended if id in now.store.tasks and now.store.tasks[id].spec == task.spec),
+    ]
+    cycle = max(spec.restart_delay, scheduled_delay(problem, now)) + spec.start_time + spec.stop_grace
+    cycle += _unhealthy_after(task.spec.container) or (spec.run_time if task.job_iteration is not None else 0)
+    return any(map(must_fail, tasks)) and now.at - problem.at <= cycle + MOVING
+
+
+def scheduled_delay(problem: Violation, now: Snapshot) -> Micros:
+    """The restart delay that a component chose for the problem's task, if the checks allow for it; otherwise 0."""
+    if not now.result.limits.own_restart_delay:
+        return 0
+    delays = (r.event.delay for r in now.events(RestartScheduled) if r.event.replacement == problem.task)
+    return max((delay for delay in delays if delay <= LONGEST_WAIT), default=0)
+
+
+def _restart_policy(problem: Violation, now: Snapshot) -> bool:
+    """The policy that counts is that of the task that ended, which may be older than the service's."""
+    changes = [r.event for r in now.task_changes(problem)]
+    if problem.kind != slots.LEFT_EMPTY or not changes:
+        return False
+    tasks = {e.task: e for e in changes}
+    refused = [r.event.task for r in now.events(RestartRefused) if r.event.task in tasks]
+    last = tasks[refused[-1]] if refused else changes[-1]
+    specs = [r.event for r in now.service_changes(problem)]
+    spec = next((spec for spec in reversed(specs) if spec.template == last.template), specs[-1])
+    if spec.condition == "none" or (spec.condition == "on-failure" and last.now is TaskState.COMPLETE):
+        return True
+    return bool(0 < spec.max_attempts < sum(task.template == last.template for task in tasks.values()))
+
+
+def _job_never_ends(problem: Violation, now: Snapshot) -> bool:
+    spec, task = now.spec(problem), now.task(problem)
+    if problem.kind == slots.JOB_INCOMPLETE:
+        return spec is not None and not spec.replicas
+    is_running = task is not None and any(container.task == task.id for container in now.cluster.containers())
+    is_endless = task is not None and task.job_iteration is not None and task.spec.container.behaviour.run is None
+    return problem.kind == slots.NOT_RUNNING and is_endless and (is_running or now.at < now.result.ended_at)
+
+
+def _is_declared(problem: Violation, now: Snapshot) -> bool:
+    """A declaration covers only what that kind of component decides."""
+    declaring = [own for own in now.result.scenario.components if getattr(own, "leaves_slots_empty", False)]
+    task = now.task(problem)
+    is_unplaced = problem.kind == slots.NOT_RUNNING and task is not None and task.state is TaskState.PENDING
+    is_held = problem.kind == slots.NOT_RUNNING and task is not None and task.desired_state is TaskState.READY
+    is_empty = (
+        problem.kind in (slots.LEFT_EMPTY, slots.NO_TASK) or problem.signature == f"{slots.REPLICA_COUNT}/too-few"
+    )
+    return any(
+        is_unplaced
+        if issubclass(own, Placement)
+        else is_empty or is_held or (is_unplaced and not issubclass(own, RestartSupervisor))
+        for own in declaring
+    )
+
+
+REASONS = (
+    Reason("no-suitable-node", "no node meets the task's constraints and has room for it", _no_suitable_node),
+    Reason("no-address-left", "a network of the service has no free address", _no_address_left),
+    Reason("cannot-start", "the task's image, command, mounts or health check keep it from starting", _cannot_start),
+    Reason("keeps-exiting", "the service's containers keep exiting and are restarted", _keeps_exiting),
+    Reason("restart-policy", "the service's restart policy does not allow another task", _restart_policy),
+    Reason("job-never-ends", "the job's containers never exit, or its max-concurrent is 0", _job_never_ends),
+    Reason("declared-by-component", "a component declares that it leaves slots empty", _is_declared),
+)

@@ -1,0 +1,43 @@
+"""The outcome of a run, and the outcomes of many runs, as text (docs/checks.md#outcomes)."""
+
+from __future__ import annotations
+
+from ..checks.outcome import Finding, Judgement, Outcome, Tally
+
+#: How many problems of one limitation or reason a report lists.
+EXAMPLES = 3
+
+
+def outcome_lines(judgement: Judgement) -> list[str]:
+    """The outcome, then each reason with the problems that it explains. Violations appear in the verdicts instead."""
+    explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
+    for finding in judgement.findings:
+        if finding.outcome is not Outcome.VIOLATION:
+            explained.setdefault((finding.outcome, finding.name, finding.reason), []).append(finding)
+    lines = [f"outcome: {judgement.summary}"]
+    for (outcome, name, reason), findings in explained.items():
+        more = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""
+        texts = list(dict.fromkeys(finding.problem.text for finding in findings))
+        lines += [f"  {name}: {reason}{more}", *(f"    {text}" for text in texts[:EXAMPLES])]
+        lines += [f"    and {len(texts) - EXAMPLES} more"] if len(texts) > EXAMPLES else []
+    blamed = [problem for problem in judgement.violations[:1] if problem.component]
+    return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
+
+
+def tally_lines(tally: Tally, search: str = "") -> list[str]:
+    """`search`: the `explore` command without seeds. With it, each limitation and reason gets a line of its own."""
+    if not tally.outcomes:
+        return []
+    lines = _disabled(tuple(tally.disabled))
+    for outcome in (Outcome.UNSATISFIABLE, Outcome.LIMITATION, Outcome.NOT_JUDGED) if search else ():
+        counts = [(name, runs) for (of, name), runs in tally.names.most_common() if of is outcome]
+        lines += [f"{outcome.label}:"] if counts else []
+        lines += [f"{runs:>6}  {name}, first with seed {tally.first_seed[outcome, name]}" for name, runs in counts]
+    seeds = [seed for (outcome, _), seed in tally.first_seed.items() if outcome.fails_if_strict]
+    if search and seeds:
+        lines.append(f"to get the scenario of a limitation or an unjudged run: {search} --strict --seeds {seeds[0]}")
+    return [*lines, f"outcomes: {tally.line()}"]
+
+
+def _disabled(invariants: tuple[str, ...]) -> list[str]:
+    return [f"not checked: {text}" for text in invariants]

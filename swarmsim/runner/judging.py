@@ -1,0 +1,34 @@
+"""What a run needs from the invariants before it starts. Most runs need nothing, and then they are not imported."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..checks.limits import SWARMKIT, Limits
+from ..components.invariant import Invariant
+from ..scenario.loader import Scenario
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+    from ..invariants import Observer
+
+
+def is_observed(scenario: Scenario) -> bool:
+    """Must invariants follow the run from its start?"""
+    return scenario.by_invariants or any(issubclass(kind, Invariant) for kind in scenario.components)
+
+
+def observer_of(scenario: Scenario, cluster: Cluster) -> Observer | None:
+    if not is_observed(scenario):
+        return None
+    from ..invariants import Observer
+
+    return Observer(scenario, cluster)
+
+
+def limits_of(scenario: Scenario) -> Limits:
+    if not scenario.components:
+        return SWARMKIT
+    from ..invariants import scope
+
+    return scope.limits_of(scenario)

@@ -1,0 +1,121 @@
+"""Each SwarmKit limitation has a scenario that shows it, and explains nothing beyond its own slot or node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.api.values import format_duration, parse_duration
+from swarmsim.checks.outcome import Outcome
+from swarmsim.cli import main
+from swarmsim.invariants.limitations import LIMITATIONS, Limitation
+from swarmsim.manager.orchestrator.global_service import GlobalOrchestrator
+from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
+
+ROOT = Path(__file__).parents[2]
+each_limitation = pytest.mark.parametrize("limitation", LIMITATIONS, ids=lambda limitation: limitation.name)
+
+
+def names(result: swarmsim.Result) -> set[str]:
+    return {finding.name for finding in result.judgement.findings}
+
+
+@each_limitation
+def test_a_limitation_is_named_and_fails_only_with_strict(limitation: Limitation) -> None:
+    result = swarmsim.run(ROOT / limitation.scenario)
+    result.strict = True
+
+    assert result.outcome is Outcome.LIMITATION
+    assert limitation.name in names(result)
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == ["strict"]
+
+
+@pytest.mark.slow
+@each_limitation
+def test_an_unrelated_bug_in_the_same_run_is_still_reported(
+    limitation: Limitation, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The orchestrator forgets one service. Nothing but the state at the end of the run shows that."""
+    reconcile = ReplicatedOrchestrator._reconcile
+
+    def forgetful(self: ReplicatedOrchestrator, service: Any, *more: Any) -> Iterator[Any]:
+        if service.name != "bystander":
+            yield from reconcile(self, service, *more)
+
+    monkeypatch.setattr(ReplicatedOrchestrator, "_reconcile", forgetful)
+    scenario = swarmsim.load(ROOT / limitation.scenario)
+    timeline = scenario.words["timeline"]
+    if limitation.name != "allocation-not-retried":  # that one is a race with the first deployment
+        timeline = [{**entry, "at": format_duration(parse_duration(entry["at"]) + 120_000_000)} for entry in timeline]
+    timeline = [*timeline, {"at": "10s", "create": "bystander"}]
+    scenario = scenario.but(services={"bystander": {"image": "bystander:1"}}, timeline=timeline, duration=None)
+
+    runs = (swarmsim.run(scenario, seed) for seed in range(1, 21))
+    result = next(result for result in runs if limitation.name in names(result))
+
+    assert not result.passed
+    assert ("wrong-replica-count", "bystander") in {(found.kind, found.service) for found in result.violations}
+
+
+def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch: pytest.MonkeyPatch) -> None:
+    handle = GlobalOrchestrator.handle
+
+    def ignores_the_newcomer(self: GlobalOrchestrator, changes: Any, out: Any) -> Any:
+        return handle(self, tuple(change for change in changes if change.new.id != "w9"), out)
+
+    monkeypatch.setattr(GlobalOrchestrator, "handle", ignores_the_newcomer)
+    scenario = swarmsim.load(ROOT / "scenarios/limitations/attempts-used-up.yaml")
+
+    result = swarmsim.run(scenario.but(timeline=[*scenario.words["timeline"], {"at": "90s", "join": "w9"}]))
+
+    found = {(finding.problem.slot, finding.outcome) for finding in result.judgement.findings}
+    assert found == {("w1", Outcome.LIMITATION), ("w9", Outcome.VIOLATION)}
+
+
+def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
+    scenario = swarmsim.load(ROOT / "scenarios/limitations/known-managers-gone.yaml")
+    result = swarmsim.run(
+        scenario.but(cluster={"probes": "exact", "workers": 3}, expect=[{"leader": "any", "until": "200s"}])
+    )
+
+    result.cluster.hosts["w3"].halt("agent", 0)
+    result.cluster.run(result.ended_at + 30_000_000)
+
+    found = {(finding.problem.node, finding.outcome) for finding in result.judgement.findings}
+    assert found == {("w2", Outcome.LIMITATION), ("w3", Outcome.VIOLATION)}
+
+
+def test_every_scenario_in_the_folder_belongs_to_a_limitation() -> None:
+    files = {path.stem for path in (ROOT / "scenarios/limitations").iterdir()}
+
+    assert files == {limitation.name for limitation in LIMITATIONS}
+
+
+def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["list", "limitations"]) == 0
+    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == [one.name for one in LIMITATIONS]
+
+    assert main(["list", "limitations", "no-quorum"]) == 0
+    assert "--force-new-cluster" in capsys.readouterr().out
+
+    assert main(["list", "limitations", "no-quorom"]) == 2
+    assert "did you mean `no-quorum`?" in capsys.readouterr().err
+
+
+def test_the_page_shows_the_catalogue(request: pytest.FixtureRequest) -> None:
+    """`pytest --rewrite` generates everything after the introduction."""
+    page = ROOT / "docs/limitations.md"
+    introduction = page.read_text(encoding="utf-8").partition("\n## ")[0]
+    sections = [
+        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. [Scenario](../{one.scenario})\n\n"
+        f"- **Condition:** {one.condition}\n- **What to do:** {one.advice}\n- **Evidence:** {one.evidence}\n"
+        for one in LIMITATIONS
+    ]
+    if request.config.getoption("--rewrite"):
+        page.write_text(introduction + "".join(sections), encoding="utf-8")
+
+    assert page.read_text(encoding="utf-8") == introduction + "".join(sections)
