@@ -26,6 +26,7 @@ from ..trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from .collect import broken, collect
 from .columns import CUT, UNKNOWN, WIDTH, Grid, Line, wrap
 from .lines import gather
+from .memory_limits import overcommitted
 from .outages import main_part
 from .outcomes import outcome_lines
 from .phrases import both, exact
@@ -82,11 +83,17 @@ def lines(result: Result, figure: str | None = None) -> list[Line]:
         *head_and_timeline(result, history),
         [*verdicts(result.verdicts, result.scenario.file), *outcome(result)],
         services(history, result.scenario.services),
+        _memory_warning(result),
         requests(history),
         docker(history),
         closing(result, figure),
     ]
     return _joined([block for block in blocks if block])
+
+
+def _memory_warning(result: Result) -> list[Line]:
+    found = overcommitted(result.scenario, result.history.trace)
+    return [Line(line) for text in found for line in wrap(f"warning: {text}", WIDTH, then="  ")]
 
 
 def story(result: Result) -> str:

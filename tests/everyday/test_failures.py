@@ -12,7 +12,6 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.api.health import Health, Probes, first_verdict
 from swarmsim.api.specs import HealthConfig
-from swarmsim.report.memory_limits import overcommitted
 from swarmsim.trace.events import ContainerHealthChanged, OutOfMemory, PullDenied
 
 from .world import SHIPPED, on, page, run, service, serving, times, verdict
@@ -108,19 +107,15 @@ def test_the_size_of_the_node_counts() -> None:
     assert killed(run(services, cluster={"managers": 1, "defaults": {"memory": "4GiB"}}))
 
 
-def warning(result: swarmsim.Result) -> str:
-    return "".join(overcommitted(result.scenario, result.trace))
-
-
 def test_limits_that_exceed_a_node_get_a_warning() -> None:
     services, cluster = {"jvm": service(limited("3G", replicas=4))}, {"managers": 1, "workers": 1}
     larger = {"at": "10s", "update": "jvm", "deploy": limited("5G")}
 
-    assert "memory limits" not in warning(run(services, cluster=cluster))
-    assert "on m1 add up to 12GiB, and it has 8GiB" in warning(
+    assert "memory limits" not in page(run(services, cluster=cluster))
+    assert "on m1 add up to 12GiB, and it has 8GiB" in page(
         run(services, {"at": "10s", "crash": "w1"}, cluster=cluster)
     )
-    assert "add up to 10GiB" in warning(run(services, larger, cluster=cluster))
+    assert "add up to 10GiB" in page(run(services, larger, cluster=cluster))
 
 
 # ---- registry ----
