@@ -1,7 +1,7 @@
 """Writes specs as Compose keys: the opposite of `convert`, for `swarmsim import`.
 
-Values that equal Docker's defaults are left out. So are the values of environment variables, the options of log
-drivers and most options of volume drivers, because they often hold credentials.
+Values that equal Docker's defaults are left out. So are the values of environment variables and most options of
+log drivers and volume drivers, because they often hold credentials.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from ..api.specs import (
     DEFAULT_MONITOR,
     DEFAULT_RESTART_DELAY,
     ContainerSpec,
+    Driver,
     FileReference,
     Global,
     HealthConfig,
@@ -39,6 +40,7 @@ from ..api.values import Micros, format_duration
 Keys = dict[str, Any]
 
 _DEFAULT_GRACE_PERIOD = 10_000_000
+_LOG_OPTIONS = ("max-size", "max-file", "compress", "mode", "max-buffer-size", "tag")
 
 
 def service_keys(spec: ServiceSpec) -> Keys:
@@ -63,7 +65,7 @@ def service_keys(spec: ServiceSpec) -> Keys:
             deploy={**_mode(spec.mode), **deploy},
             ports=[_port(port) for port in spec.endpoint.ports] if spec.endpoint else None,
             networks=networks if any(networks.values()) else list(networks),
-            logging=task.log_driver and given(driver=task.log_driver.name),
+            logging=task.log_driver and _logging(task.log_driver),
         ),
         **_container(container),
     }
@@ -139,6 +141,10 @@ def _container(spec: ContainerSpec) -> Keys:
         ),
         **options,
     }
+
+
+def _logging(driver: Driver) -> Keys:
+    return given(driver=driver.name, options={key: text for key, text in driver.options.items() if key in _LOG_OPTIONS})
 
 
 def _health(check: HealthConfig) -> Keys:

@@ -61,6 +61,8 @@ class Placements(Monitor):
         """The first task of a batch goes where its service has the fewest (scheduler.go `nodeLess`)."""
         if not _is_plain(task) or task.volumes or (task.spec.placement or ANYWHERE).preferences:
             return ""
+        if task.spec.container.behaviour.starts_on[task.slot - 1 : task.slot] == (chosen.id,):
+            return ""  # the scenario chose this node
         has = _replicas(task, self._stored.on_node[chosen.id].values())
         for node in self._stored.nodes.values() if has else ():
             there = self._stored.on_node[node.id].values()
