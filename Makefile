@@ -8,12 +8,13 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test lowest bench notebooks docs/page.png clean
+.PHONY: help demo test frontend lowest bench notebooks docs/page.png clean
 .DELETE_ON_ERROR:
 
 help:
 	@echo 'make demo       run a scenario; its report is in out/'
 	@echo 'make test       lint, types, architecture, tests'
+	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
@@ -30,6 +31,13 @@ test: $(VENV)/.installed-test
 	$(BIN)/mypy
 	$(BIN)/lint-imports --no-logo
 	$(BIN)/python -m pytest $(PYTEST_ARGS)
+
+frontend: node_modules/.package-lock.json
+	node_modules/.bin/biome ci --error-on-warnings
+	node_modules/.bin/tsc
+
+node_modules/.package-lock.json: package-lock.json
+	npm ci --no-audit --no-fund
 
 define LOWEST
 import tomllib
@@ -76,7 +84,7 @@ docs/page.png: $(VENV)/.installed
 	rm build/page.html README.md.old
 
 clean:
-	rm -rf $(VENV) out build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
+	rm -rf $(VENV) node_modules out build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
 $(BIN)/python:

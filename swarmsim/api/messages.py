@@ -77,6 +77,7 @@ class ProposeEntries(NamedTuple):
     """Of experiments: so many entries for the log. Answered when the leader's log has them, committed or not."""
 
     entries: int
+    value: str = "entry"
 
 
 class ChangeMembers(NamedTuple):

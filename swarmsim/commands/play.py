@@ -18,18 +18,19 @@ def play(
     changes: RunOptions,
     given: StackOptions,
     file: Annotated[str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file.")] = None,
+    raft: Annotated[bool, typer.Option("--raft", help="Start five Raft servers, slowed down to be watched.")] = False,
     seed: Seed = None,
     port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0: any that is free.")] = 0,
     browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
 ) -> None:
-    """Break a swarm by hand: crash, cut, drain, scale, go back, and save it as a scenario. Ctrl-C ends it."""
+    """Watch a live swarm in your browser: crash, partition, scale, rewind, and save it as a scenario."""
     import webbrowser
 
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
         raise SwarmsimError(f"`swarmsim play` needs {error.name}; run pip install 'swarmsim-docker[play]'") from None
-    from ..play.session import EXAMPLE, Session
+    from ..play.session import EXAMPLE, RAFT, SAVED_AS, Session, with_heartbeats
     from ..scenario.loader import Scenario
 
     def told(address: str) -> None:
@@ -39,5 +40,11 @@ def play(
 
     if file is None and (changes != RunOptions() or given != StackOptions()):
         raise SwarmsimError("these options change a scenario or a stack file, but no file is named")
-    scenario = changes.load(file, given) if file is not None else Scenario.of_words(EXAMPLE, "played.yaml")
-    serve(Session(scenario, seed), port, told)
+    if file is not None and raft:
+        raise SwarmsimError("--raft starts a cluster of its own; leave out either --raft or the file")
+    if file is not None:
+        scenario = changes.load(file, given)
+    else:
+        scenario = Scenario.of_words(RAFT if raft else EXAMPLE, SAVED_AS)
+        scenario.question = "how do five Raft servers agree?" if raft else "how does a swarm keep a service running?"
+    serve(Session(with_heartbeats(scenario), seed), port, told)

@@ -10,6 +10,7 @@ from .corrupt import Corrupt
 from .crash import Crash
 from .delay import Delay
 from .disk import Disk
+from .drop_message import DropMessage
 from .duplicate import Duplicate
 from .eavesdrop import Eavesdrop
 from .freeze import Freeze
@@ -47,6 +48,7 @@ FAULTS: tuple[type[Fault], ...] = (
     Wipe,
     Clock,
     Eavesdrop,
+    DropMessage,
 )
 
 BY_VERB: dict[str, type[Fault]] = {fault.verb: fault for fault in FAULTS}

@@ -14,7 +14,6 @@
     pipeline        each task's way through the stages
     elections       which candidacies began with an election timeout
     reachability    who can reach whom on which port, as a networkx graph; who is cut off by a partition
-    gossip          which nodes gossip suspects or has declared dead
     entries         faults and steps: when, and whom they hit
     short           when fewer tasks of a service served than it owes: the only definition
     downtime        how long each service was down or degraded: the figures that reports and sweeps show

@@ -252,7 +252,7 @@ class Nodes:
     # -- links and containers --
     def _fault_started(self, recorded: Recorded) -> None:
         e: FaultStarted = recorded.event
-        if e.disturbs_links:
+        if e.disturbs_links and not e.at_once:
             hit = self._link_faults[e.entry] = tuple(self.get(name, recorded.at) for name in e.nodes)
             for node in hit:
                 node.disturbed.put(recorded.at, node.disturbed.now + 1)

@@ -7,6 +7,7 @@ other evidence is credited to the store.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from enum import IntEnum, StrEnum, auto
 from typing import Any, NamedTuple
 
@@ -82,6 +83,7 @@ _FIXED: dict[type, Action] = {
     ev.ImagePulled: Action(Stage.AGENT),
     ev.ContainerStarted: Action(Stage.AGENT),
 }
+_OBJECTS = (ev.ServiceChanged, ev.NodeChanged, ev.ObjectChanged, ev.ClusterChanged)
 _LIFE = {"CREATE": Change.CREATED, "REMOVE": Change.DELETED}
 #: SwarmKit's status message for `docker service rollback` (controlapi/service.go).
 _MANUAL_ROLLBACK = "manually requested rollback"
@@ -89,17 +91,33 @@ _MANUAL_ROLLBACK = "manually requested rollback"
 
 def read_actions(trace: Trace) -> dict[int, Action]:
     """The action behind each event that a stage caused, by seq."""
-    found = {recorded.seq: action for kind, action in _FIXED.items() for recorded in trace.of(kind)}
-    desired: dict[str, TaskState] = {}
-    for recorded in trace.of(ev.TaskChanged):
-        task: ev.TaskChanged = recorded.event
-        found[recorded.seq] = Action(_WRITERS[task.component], _task_change(task, desired.get(task.task)))
-        desired[task.task] = task.desired
-    latest: dict[str, Any] = {}
-    for recorded in trace.of(ev.ServiceChanged, ev.NodeChanged, ev.ObjectChanged, ev.ClusterChanged):
-        found[recorded.seq] = _object_action(trace, recorded, latest.get(recorded.event.id))
-        latest[recorded.event.id] = recorded.event
-    return found
+    reader = ActionReader(trace)
+    reader.read(trace)
+    return reader.found
+
+
+class ActionReader:
+    """Does what `read_actions` does, for a trace that is still growing."""
+
+    def __init__(self, trace: Trace) -> None:
+        self.found: dict[int, Action] = {}
+        self._trace = trace
+        self._desired: dict[str, TaskState] = {}
+        self._latest: dict[str, Any] = {}
+
+    def read(self, events: Iterable[Recorded]) -> None:
+        """The next events of the trace."""
+        found, desired, latest = self.found, self._desired, self._latest
+        for recorded in events:
+            e = recorded.event
+            if type(e) is ev.TaskChanged:
+                found[recorded.seq] = Action(_WRITERS[e.component], _task_change(e, desired.get(e.task)))
+                desired[e.task] = e.desired
+            elif type(e) in _FIXED:
+                found[recorded.seq] = _FIXED[type(e)]
+            elif type(e) in _OBJECTS:
+                found[recorded.seq] = _object_action(self._trace, recorded, latest.get(e.id))
+                latest[e.id] = e
 
 
 def _task_change(e: ev.TaskChanged, desired_before: TaskState | None) -> Change:

@@ -44,6 +44,10 @@ class ClockedRaftNode(RaftNode):
             self._doze(out)
         return None
 
+    def election_deadline(self, next_tick: Micros | None) -> Micros | None:
+        """The timer rings only for ticks that do something, so the next tick follows from what was counted."""
+        return super().election_deadline(self._counted + self.tick)
+
     # -- counting --
     def _idle(self) -> int:
         """How many ticks the core would only count, from where it stands."""

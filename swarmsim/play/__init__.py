@@ -1,9 +1,10 @@
-"""A swarm to break by hand, in a browser: `swarmsim play [FILE]` (docs/viewer.md#play).
+"""A live simulation in the browser: `swarmsim play` (docs/viewer.md#play).
 
-The run is a `runner.live.Simulation`. An action at an earlier time replays the run up to that time, and drops the
-actions that came later. What was played can be saved as a scenario file at any time, and `swarmsim run` repeats it
-byte for byte.
+The page (`web/`) sends JSON requests and draws the answers. Nothing here but `server` does I/O or uses threads, so the
+same session also runs in a web worker.
 
-    session    what was done so far, and the run that it gives
-    server     the page of that run, with a form to act: on this machine only
+    viewer     requests and answers, for a simulation that something else drives; read this first
+    session    adds advancing, rewinding, branches and saving
+    forms      the fields of each verb's form, and reading what was typed into them
+    server     the transport on this machine: HTTP on the loopback address
 """

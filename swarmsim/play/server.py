@@ -1,143 +1,142 @@
-"""The page of a played run, served to the browser of whoever started it, and to nobody else.
+"""The local transport of the live page: it serves the page and passes its JSON requests to a session.
 
-It listens on the loopback address only, its address has a secret part, and it takes no request that another site's page
-sent (`Host` and `Origin` must be its own).
+It listens on the loopback address only, its address has a secret part, and it refuses requests that another site's
+page sent (`Host` and `Origin` must be its own).
 """
 
 from __future__ import annotations
 
 import asyncio
 import secrets
+import socket
 from collections.abc import Awaitable, Callable
 from typing import Any
 from urllib.parse import parse_qsl
 
-from ruamel.yaml import YAML
-from ruamel.yaml.error import YAMLError
 from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, PlainTextResponse, RedirectResponse, Response
 from starlette.routing import Route
 
-from ..errors import SwarmsimError, said
-from ..web import page
-from .panel import panel
-from .session import Session
+from ..errors import SwarmsimError
+from ..scenario.writer import as_flow
+from ..web.html import LOCAL, Extension, live_page
+from .forms import read_settings, read_value
+from .session import SAVED_AS, Session
+from .viewer import Viewer, error_text
 
 HOST = "127.0.0.1"
-MAX_BODY = 10_000  # bytes of a form
+MAX_FORM, MAX_REQUEST = 10_000, 1_000_000  # bytes
+_HEADERS = {"Cache-Control": "no-store", "Referrer-Policy": "same-origin"}
 
-Act = Callable[[Session, int, dict[str, str]], None]
-
-
-def app(session: Session, port: int, secret: str) -> Starlette:
-    """`port`: where it listens; requests for another host, or from another page, are refused."""
-    return Played(session, port, secret).app
+#: Runs a function where it may touch the simulation, and returns its result.
+Call = Callable[[Callable[[], Any]], Awaitable[Any]]
+Endpoint = Callable[[bytes], Response]
 
 
-class Played:
-    """One session, and whoever plays it: one thing is done after the other."""
+def app(session: Viewer, port: int, secret: str, extension: Extension = LOCAL) -> Starlette:
+    """`port` is where it listens."""
+    return Starlette(routes=routes(session, f"/{secret}", port, extension=extension))
 
-    def __init__(self, session: Session, port: int, secret: str) -> None:
-        self.session = session
-        self.hosts = {f"{name}:{port}" for name in (HOST, "localhost")}
-        self.error = ""
-        self.lock = asyncio.Lock()
-        acts: dict[str, Act] = {"act": act, "end": end, "undo": undo, "go-on": go_on}
-        posts = [Route(f"/{secret}/{name}", self._doing(done), methods=["POST"]) for name, done in acts.items()]
-        shows = [Route(f"/{secret}/", self.show), Route(f"/{secret}/scenario.yaml", self.save)]
-        self.app = Starlette(routes=[*shows, *posts])
 
-    def _is_own(self, request: Request) -> bool:
-        origin = request.headers.get("origin")
-        ours = {f"http://{host}" for host in self.hosts}
-        return request.headers.get("host") in self.hosts and (origin is None or origin in ours)
+def routes(
+    viewer: Viewer, prefix: str, port: int, call: Call | None = None, extension: Extension = LOCAL
+) -> list[Route]:
+    """The page at `prefix/` and its requests at `prefix/api`. By default they run in a thread, one at a time."""
+    hosts = {f"{name}:{port}" for name in (HOST, "localhost")}
+    origins = {None, *(f"http://{host}" for host in hosts)}
+    lock = asyncio.Lock()
+    forms = Forms(viewer) if isinstance(viewer, Session) else None
 
-    async def show(self, request: Request) -> Response:
-        if not self._is_own(request):
-            return REFUSED
-        async with self.lock:
-            error, self.error = self.error, ""
-            shown = await asyncio.to_thread(lambda: page(self.session.result, panel(self.session, error)))
-        return HTMLResponse(shown, headers={"Cache-Control": "no-store", "Referrer-Policy": "same-origin"})
+    async def in_thread(function: Callable[[], Any]) -> Any:
+        async with lock:
+            return await asyncio.to_thread(function)
 
-    async def save(self, request: Request) -> Response:
-        if not self._is_own(request):
-            return REFUSED
-        return PlainTextResponse(self.session.as_file(), media_type="application/yaml")
-
-    def _doing(self, done: Act) -> Callable[[Request], Awaitable[Response]]:
+    def route(method: str, name: str, endpoint: Endpoint, limit: int = MAX_FORM) -> Route:
         async def answer(request: Request) -> Response:
-            if not self._is_own(request):
-                return REFUSED
+            if request.headers.get("host") not in hosts or request.headers.get("origin") not in origins:
+                return PlainTextResponse("this page belongs to whoever started swarmsim", 403)
             body = b""
             async for part in request.stream():
                 body += part
-                if len(body) > MAX_BODY:
+                if len(body) > limit:
                     return PlainTextResponse("too long", 413)
-            fields = dict(parse_qsl(body.decode("utf-8", "replace")))
-            at = int(fields["at"]) if fields.get("at", "").isdigit() else 0
-            async with self.lock:
-                try:
-                    await asyncio.to_thread(done, self.session, at, fields)
-                except SwarmsimError as error:
-                    self.error = str(error)
-            return RedirectResponse(f"./#t={at / 1e6}", 303)
+            response: Response = await (call or in_thread)(lambda: endpoint(body))
+            response.headers.update(_HEADERS)
+            return response
 
-        return answer
+        return Route(f"{prefix}/{name}", answer, methods=[method])
 
-
-REFUSED = PlainTextResponse("this page belongs to whoever started `swarmsim play`", 403)
-
-
-# ---- what the forms do -----------------------------------------------------------------------------------
-
-
-def act(session: Session, at: int, fields: dict[str, str]) -> None:
-    settings = read(fields.get("more", ""))
-    (target,) = read(f"target: {fields.get('target', '')}").values()
-    session.act(at, {fields.get("verb", ""): target, **settings})
-
-
-def end(session: Session, at: int, fields: dict[str, str]) -> None:
-    session.end(_index(fields), at)
-
-
-def undo(session: Session, at: int, fields: dict[str, str]) -> None:
-    session.undo(_index(fields))
-
-
-def go_on(session: Session, at: int, fields: dict[str, str]) -> None:
-    session.go_on()
-
-
-def _index(fields: dict[str, str]) -> int:
-    text = fields.get("index", "")
-    return int(text) if text.isdigit() else -1
-
-
-def read(text: str) -> dict[str, Any]:
-    """`for: 30s, how: process`, as it stands between the braces of an entry."""
-    try:
-        found = YAML(typ="safe", pure=True).load("{" + text + "}")
-    except YAMLError:
-        found = None
-    if not isinstance(found, dict):
-        raise SwarmsimError(f"settings: {said(text)} is no YAML; write for: 30s, how: process")
+    found = [
+        route("GET", "", lambda _: HTMLResponse(live_page(extension, *(forms.outcome() if forms else ())))),
+        route("POST", "api", lambda body: Response(viewer.handle_json(body), 200, {}, "application/json"), MAX_REQUEST),
+    ]
+    if forms is not None:
+        found.append(route("GET", SAVED_AS, forms.save))
+        found += [route("POST", name, forms.endpoint(name)) for name in ("act", "end", "undo", "go-on")]
     return found
 
 
-def serve(session: Session, port: int, told: Callable[[str], None]) -> None:
-    """Until Ctrl-C. `told` gets the address once the page can be opened."""
-    import socket
+class Forms:
+    """The routes for scripts that post form fields. Each redirects to the page, which shows any error once."""
 
+    def __init__(self, session: Session) -> None:
+        self.session = session
+        self._error = ""
+
+    def outcome(self) -> tuple[str, list[str]]:
+        error, self._error = self._error, ""
+        return error, [as_flow(one.entry) for one in self.session.done]
+
+    def save(self, body: bytes) -> Response:
+        return PlainTextResponse(self.session.as_file(), media_type="application/yaml")
+
+    def endpoint(self, name: str) -> Endpoint:
+        def post(body: bytes) -> Response:
+            fields = dict(parse_qsl(body.decode("utf-8", "replace")))
+            at = _number(fields.get("at", ""), 0)
+            try:
+                self._do(name, at, fields)
+            except SwarmsimError as error:
+                self._error = error_text(error)
+            return RedirectResponse(f"./#t={at / 1e6}", 303)
+
+        return post
+
+    def _do(self, name: str, at: int, fields: dict[str, str]) -> None:
+        session, index = self.session, _number(fields.get("index", ""), -1)
+        if name == "act":
+            target = read_value("target", fields.get("target", ""))
+            session.act(at, {fields.get("verb", ""): target, **read_settings(fields.get("more", ""))})
+        elif name == "end":
+            session.end(index, at)
+        elif name == "undo":
+            session.undo(index)
+        else:
+            session.go_on()
+
+
+def _number(text: str, default: int) -> int:
+    return int(text) if text.isdecimal() and len(text) < 20 else default
+
+
+def serve(session: Viewer, port: int, told: Callable[[str], None], extension: Extension = LOCAL) -> None:
+    """Serve until Ctrl-C. `told` gets the address once the page can be opened."""
     import uvicorn
 
     with socket.socket() as listening:
         listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        listening.bind((HOST, port))
+        listening.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # or each answer waits 40 ms for an ACK
+        try:
+            listening.bind((HOST, port))
+            listening.listen()
+        except OSError as error:
+            reason = (error.strerror or str(error)).lower()
+            raise SwarmsimError(
+                f"cannot listen on port {port}: {reason}; name another with --port, or leave --port out for a free one"
+            ) from None
         port = listening.getsockname()[1]
         secret = secrets.token_urlsafe(16)
         told(f"http://{HOST}:{port}/{secret}/")
-        config = uvicorn.Config(app(session, port, secret), log_level="error", lifespan="off")
+        config = uvicorn.Config(app(session, port, secret, extension), log_level="error", lifespan="off")
         uvicorn.Server(config).run(sockets=[listening])

@@ -280,9 +280,19 @@ class Simulation:
         return Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took, runner=_run)
 
 
-def _run(scenario: Scenario, seed: int, gossip: bool = True) -> Result:
+def _run(
+    scenario: Scenario,
+    seed: int,
+    gossip: bool = True,
+    observe: Callable[[Cluster], None] | None = None,
+    until: Callable[[Recorded], bool] | None = None,
+) -> Result:
+    """`observe` gets the cluster before any time has passed."""
     with collecting_seldom(), blaming(scenario.components):
-        return Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario)).run_to_end()
+        simulation = Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario))
+        if observe is not None:
+            observe(simulation.cluster)
+        return simulation.run_to_end(until)
 
 
 __all__ = ["ENOUGH", "Simulation"]

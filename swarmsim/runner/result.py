@@ -29,6 +29,10 @@ if TYPE_CHECKING:
     from ..history import History
     from ..invariants import Observer
     from ..web import Page
+    from ..web.recording import Recording
+
+#: A run with more SimPy events than this takes seconds, so its page does without messages and timers.
+MAX_REPEATED_EVENTS = 300_000
 
 
 @dataclass
@@ -43,7 +47,7 @@ class Result:
     cluster: Cluster
     took: float = 0.0  # seconds of real time
     observer: Observer | None = None  # with `checks: invariants`, or with invariants of the user's
-    runner: Callable[..., Result] | None = None  # `run`, for a second run with unmodified SwarmKit
+    runner: Callable[..., Result] | None = None  # `run`, to repeat it with unmodified SwarmKit or an observer
     strict: bool = False  # a SwarmKit limitation, or a run that was not judged, fails too
 
     @cached_property
@@ -201,7 +205,23 @@ class Result:
         from ..web import page
 
         with collecting_seldom():
-            return page(self)
+            return page(self, self.cluster.spec, self._recording())
+
+    def _recording(self) -> Recording | None:
+        """The run's messages and timers, for which it is repeated. None if that takes too long or gives another run."""
+        from ..web.recording import MAX_REPORT_ROWS, Recording
+
+        if self.runner is None or self.sim_events > MAX_REPEATED_EVENTS:
+            return None
+        made: list[Recording] = []
+        again = self.runner(
+            self.scenario,
+            self.seed,
+            gossip=self.cluster.spec.gossip,
+            observe=lambda cluster: made.append(Recording(cluster, MAX_REPORT_ROWS)),
+            until=lambda recorded: recorded.seq > len(self.trace),
+        )
+        return made[0] if again.digest == self.digest else None
 
     def __repr__(self) -> str:
         return f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]})"

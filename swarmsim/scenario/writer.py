@@ -50,13 +50,19 @@ def as_flow(value: Any) -> str:
     return _ESCAPED.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))
 
 
-def moved(words: Words, source: str, target: str, same_digest: bool = False) -> Words:
+def moved(words: Words, source: str, target: str | None, same_digest: bool = False) -> Words:
     """The words of the file `source` for saving as `target`: their relative paths lead to the same files from there.
 
     The trace, and so the digest, has the paths of stack files as they are written. With `same_digest`, they become
-    `FOLDER/./PATH`, of which the trace has only `PATH`.
+    `FOLDER/./PATH`, of which the trace has only `PATH`. Without a `target` the paths become absolute, for a file that
+    may be saved anywhere.
     """
-    folder, new_folder = os.path.dirname(source), os.path.realpath(Path(target).parent)
+    folder = os.path.dirname(source)
+
+    def from_target(path: str) -> str:
+        if target is None:
+            return Path(os.path.abspath(path)).as_posix()
+        return relative(path, os.path.realpath(Path(target).parent))
 
     def paths(value: Any, in_trace: bool) -> Any:
         if isinstance(value, list):
@@ -64,9 +70,9 @@ def moved(words: Words, source: str, target: str, same_digest: bool = False) -> 
         if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
             return value
         if not in_trace:
-            return relative(os.path.join(folder, value), new_folder)
+            return from_target(os.path.join(folder, value))
         before, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
-        way = relative(os.path.realpath(os.path.join(folder, before)), new_folder)
+        way = from_target(os.path.realpath(os.path.join(folder, before)))
         return written if way == "." and FOLDER_END not in written else f"{way}{FOLDER_END}{written}"
 
     def under(key: str, body: Any, in_trace: bool = False) -> Any:

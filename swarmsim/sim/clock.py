@@ -45,6 +45,21 @@ class Clock(simpy.Environment):
         """As `schedule`, which takes a SimPy event."""
         heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), happening))  # type: ignore[misc]
 
+    def pending(self) -> list[tuple[Micros, Any]]:
+        """Everything that is scheduled, with its time, in the order in which it will happen."""
+        return [(int(at), event) for at, _, _, event in sorted(self._queue, key=lambda item: item[:3])]
+
+    def after_each_microsecond(self, observe: Callable[[], None]) -> None:
+        """Call `observe` whenever the last event of a microsecond has run. A clock without observers pays nothing."""
+        step, queue = self.step, self._queue
+
+        def observed_step() -> None:
+            step()
+            if not queue or queue[0][0] > self._now:
+                observe()
+
+        self.step = observed_step  # type: ignore[method-assign]
+
     def scheduled(self) -> int:
         """How many events have been scheduled so far: what a run costs, exactly."""
         number = next(self._eid) - self._asked  # asking takes a number, too

@@ -214,6 +214,11 @@ class Driver:
             self._schedule(when, name)
             self._arm(when)
 
+    def deadline(self, name: Any) -> Micros | None:
+        """When that timer rings; None if it is not set."""
+        timer = self._timers.get(name)
+        return None if timer is None else timer[0]
+
     def cancel_timer(self, name: Any) -> None:
         self._timers.pop(name, None)
         self._rung.pop(name, None)

@@ -92,6 +92,16 @@ class Ciphers(Protocol):
         """With whom it cannot talk."""
 
 
+class Observer(Protocol):
+    """Is told of packets, and changes nothing."""
+
+    def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
+        """A packet leaves now. If it `arrives`, it does so after `delay`."""
+
+    def discarded(self, packet: Packet, due: Micros) -> None:
+        """A packet that would have arrived at `due` is destroyed on its way."""
+
+
 class Packet(Happening):
     """Its arrival is an event of the simulation."""
 
@@ -152,6 +162,7 @@ class Network:
         self.rules: list[Rule] = []
         self._arrival: list[Callable[[Any], None]] = [self._arrive]  # the callbacks of all packets
         self.guard: Guard | None = None
+        self.observer: Observer | None = None
         self.ciphers: Ciphers | None = None  # only while some cannot read others' gossip
         self.apart: dict[tuple[str, str], Any] = {}  # managers that cannot connect -> the error
         self.sleepers: dict[Address, None] = {}  # machines to wake when the network changes
@@ -210,6 +221,8 @@ class Network:
                 return
             extra = self._judge(link, packet, REPLY if packet.kind in (ANSWER, REFUSED) else transport, delay)
             if extra is None:
+                if self.observer is not None:
+                    self.observer.sent(packet, delay, arrives=False)
                 return
             delay += extra
         if stream and not gossip:  # there each exchange is a connection of its own
@@ -233,6 +246,19 @@ class Network:
     def _bring(self, packet: Packet, delay: Micros) -> None:
         packet.callbacks = self._arrival
         self.env.post(packet, delay)
+        if self.observer is not None:
+            self.observer.sent(packet, delay, arrives=True)
+
+    def in_flight(self, src: Address, dst: Address) -> list[tuple[Micros, Packet]]:
+        """The packets on their way from one machine to another, with their times of arrival, in that order."""
+        packets = ((due, event) for due, event in self.env.pending() if type(event) is Packet and event.callbacks)
+        return [(due, packet) for due, packet in packets if packet.src == src and packet.dst == dst]
+
+    def discard(self, packet: Packet, due: Micros) -> None:
+        """Destroy one of the packets that are `in_flight`."""
+        packet.callbacks = []
+        if self.observer is not None:
+            self.observer.discarded(packet, due)
 
     def _waits_for_handshake(self, link: Link, packet: Packet) -> bool:
         """Hold back a call that opens a connection while loss and delay, in either direction, slow its handshake.

@@ -6,7 +6,9 @@ stand once, in `strings`, and are named by their number.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import json
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import IntEnum
 from functools import lru_cache
 from operator import sub
@@ -17,10 +19,11 @@ from ..checks.verdict import Verdict
 from ..errors import NO_DAEMON
 from ..history import History, StepFunction
 from ..history.entries import Act, asked
-from ..history.gossip import Belief, Observers, read_beliefs
 from ..history.nodes import Node, Nodes
+from ..history.reachability import Block, Reachability
 from ..history.requests import Client
 from ..history.services import Service
+from ..history.short import Outage
 from ..history.stages import Action
 from ..history.tasks import Task
 from ..history.traffic import SERVED
@@ -34,6 +37,7 @@ from ..report.sentences import fields, predicate
 from ..report.tables import NO_LEADER, STALL
 from ..report.wording import mark, words_of
 from ..report.words_run import whom
+from ..trace import events as ev
 from ..trace.events import (
     FaultStarted,
     HostCrashed,
@@ -43,10 +47,24 @@ from ..trace.events import (
     StepSent,
     SwarmReady,
 )
-from ..trace.recorder import Trace
+from ..trace.recorder import Recorded, Trace
 
 T = TypeVar("T")
 Plain = dict[str, Any]
+
+#: Fields that the picture needs besides those in an event's sentence.
+_PICTURED: Mapping[type, tuple[str, ...]] = {
+    ev.TaskChanged: ("template",),
+    ev.ServiceChanged: ("template", "image", "service"),
+    ev.TaskPlaced: ("task", "refusals", "tied"),
+    ev.TaskNotPlaced: ("task", "refusals"),
+    ev.TaskNotAllocated: ("task",),
+    ev.TaskAccepted: ("task",),
+    ev.ContainerStarted: ("task",),
+    ev.ContainerExited: ("task",),
+    ev.EndpointLearned: ("task",),
+    ev.EndpointDropped: ("task",),
+}
 
 
 class Strings(dict[str, int]):
@@ -63,13 +81,13 @@ def named(value: IntEnum) -> str:
 
 
 def said(value: Any) -> str:
-    """A field's value in words: `RUNNING`, `w1, w2`; nothing for None."""
+    """A field's value in words: `RUNNING`, `w1, w2`; nothing for None. A table becomes JSON."""
     if value is None:
         return ""
     if isinstance(value, IntEnum):
         return named(value)
     if isinstance(value, tuple):
-        return ", ".join(map(said, value))
+        return json.dumps(value) if value and isinstance(value[0], tuple) else ", ".join(map(said, value))
     return str(value)
 
 
@@ -84,31 +102,34 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         "end": history.end,
         "raft": alone,
         "leader": steps(history.nodes.leader),
-        "nodes": [_node(history, node) for node in nodes],
+        "nodes": [node_data(node) | _node_details(history, node) for node in nodes],
         "listed": {
             name: steps(listed[name]) for name in dict.fromkeys([*history.nodes.by_name, *listed]) if name in listed
         },
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.marks],
-        "services": [_service(history, service) for service in history.services.by_name.values()],
+        "services": [service_data(one, history.outages[name]) for name, one in history.services.by_name.items()],
         "clients": [_client(client) for client in history.clients],
-        "tasks": [_task(history, task, strings) for task in history.tasks.by_id.values()],
-        "acts": [_act(act, history) for act in history.entries.acts],
-        "story": _story(history, verdicts),
+        "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
+        "acts": [act_data(act, history) for act in history.entries.acts],
+        "story": sorted([*_story(history, verdicts), *_joins(history.trace)], key=lambda line: line[0]),
         "verdicts": _verdicts(verdicts),
-        "events": _events(history, strings),
+        "events": events_data(history.trace.events, history.actions, strings),
         "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
         "timeouts": {seq: strings[timeout_text(one)] for seq, one in history.election_timeouts.items()},
         "effects": {act.seq: texts for act in history.entries.acts if (texts := partition_effects(history, act.seq))},
         "network": _network(history),
+        **links_data(history.reachability),
         "stall": STALL,
-        "gossip": {name: steps(beliefs, _belief) for name, beliefs in read_beliefs(history.trace).items()},
         "strings": list(strings),
     }
 
 
-def steps(function: StepFunction[T], plain: Callable[[T], Any] | None = None) -> list[Any]:
-    return [deltas(function.times), function.values if plain is None else list(map(plain, function.values))]
+def steps(function: StepFunction[T], plain: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
+    """With `since`, it begins with the last value before that time."""
+    first = max(0, bisect_left(function.times, since) - 1)
+    values = function.values[first:]
+    return [deltas(function.times[first:]), values if plain is None else list(map(plain, values))]
 
 
 def deltas(numbers: Sequence[int]) -> list[int]:
@@ -119,21 +140,23 @@ def deltas(numbers: Sequence[int]) -> list[int]:
 # ---- nodes ------------------------------------------------------------------------------------------------
 
 
-def _node(history: History, node: Node) -> Plain:
-    doing = history.tasks_by_node.get(node.name)
-    log = history.logs.logs.get(node.name)
+def node_data(node: Node, since: int = 0) -> Plain:
     return {
         "name": node.name,
         "since": node.since,
         "manager": node.is_manager or any(node.member.values),
-        "on": steps(node.on, int),
-        "role": steps(node.role, lambda role: role[:1].upper()),
-        "term": steps(node.term),
-        "state": steps(node.state, said),
-        "availability": steps(node.availability, said),
-        "disturbed": steps(node.disturbed),
-        "running": steps(node.running),
-        "doing": steps(doing.counts, list) if doing is not None else None,
+        "on": steps(node.on, int, since),
+        "role": steps(node.role, lambda role: role[:1].upper(), since),
+        "term": steps(node.term, None, since),
+        "state": steps(node.state, said, since),
+        "availability": steps(node.availability, said, since),
+        "running": steps(node.running, None, since),
+    }
+
+
+def _node_details(history: History, node: Node) -> Plain:
+    log = history.logs.logs.get(node.name)
+    return {
         "log": [
             [life.first, life.last, life.term, life.start, life.until, life.applied, int(life.snapshot)]
             for life in sorted(log.lives)
@@ -178,31 +201,30 @@ def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
 
 
 def _network(history: History) -> list[Any]:
-    """Over time: what the partitions mean, and the pairs [from, to] of managers that cannot connect on port 2377."""
-    reachability = history.reachability
-    managers = [node.name for node in history.nodes.by_name.values() if node.is_manager or any(node.member.values)]
-    found = StepFunction[Any]([[], []])
-    for at in reachability.changes():
-        blocked = [[a, b] for a in managers for b in managers if a != b and reachability.is_blocked(a, b, at)]
-        found.put(at, [explain_partitions(history, at), blocked])
+    """Over time: what the partitions mean, in sentences."""
+    found = StepFunction[Any]([])
+    for at in history.reachability.changes():
+        found.put(at, explain_partitions(history, at))
     return steps(found)
 
 
-def _belief(belief: Belief) -> str:
-    """`declared dead by m1, m2, w1 and 3 more`; empty if no node has doubts."""
-    parts = {"declared dead by": belief.dead, "suspected by": belief.suspected}
-    return "; ".join(f"{verb} {_observers(who)}" for verb, who in parts.items() if who.number)
+def links_data(reachability: Reachability, since: int = 0) -> Plain:
+    """Over time: the active partitions, and the members of the Raft group."""
 
+    def block(one: Block) -> Plain:
+        sides = {"nodes": sorted(one.nodes), "peers": sorted(one.peers)}
+        return {"seq": one.seq, **sides, "inward": one.inward, "outward": one.outward, "port": one.port}
 
-def _observers(who: Observers) -> str:
-    more = who.number - len(who.names)
-    return ", ".join(who.names) + (f" and {more} more" if more else "")
+    return {
+        "blocks": steps(reachability.blocks, lambda blocks: list(map(block, blocks)), since),
+        "members": steps(reachability.membership, lambda one: sorted({*one.members, *one.outgoing}), since),
+    }
 
 
 # ---- services and tasks -----------------------------------------------------------------------------------
 
 
-def _service(history: History, service: Service) -> Plain:
+def service_data(service: Service, outages: Iterable[Outage], since: int = 0) -> Plain:
     held = StepFunction[Any](None)
     for recorded in service.events:
         e = recorded.event
@@ -210,11 +232,11 @@ def _service(history: History, service: Service) -> Plain:
         held.put(recorded.at, None if e.action == "REMOVE" else row)
     return {
         "name": service.name,
-        "held": steps(held),
-        "serving": steps(service.serving),
-        "wanted": steps(service.wanted),
-        "listed": steps(service.listed),
-        "short": [[outage.since, outage.until] for outage in history.outages[service.name]],
+        "held": steps(held, None, since),
+        "serving": steps(service.serving, None, since),
+        "wanted": steps(service.wanted, None, since),
+        "listed": steps(service.listed, None, since),
+        "short": [[outage.since, outage.until] for outage in outages],
     }
 
 
@@ -230,7 +252,7 @@ def _client(client: Client) -> Plain:
     }
 
 
-def _task(history: History, task: Task, strings: Strings) -> list[Any]:
+def task_data(task: Task, strings: Strings, pipeline: Iterable[int] = ()) -> list[Any]:
     """What does not change, and the events that changed the rest: the number of a removal is negative.
 
     The last item lists the task's other steps in the pipeline, those that are not its own writes.
@@ -239,14 +261,14 @@ def _task(history: History, task: Task, strings: Strings) -> list[Any]:
     changes = [-recorded.seq if recorded.event.action == "REMOVE" else recorded.seq for recorded in task.events]
     fixed = [strings[last.task], strings[last.service], last.generation, last.iteration, strings[last.image]]
     writes = {recorded.seq for recorded in task.events}
-    others = [seq for seq in history.pipeline.steps[last.task] if seq not in writes]
+    others = [seq for seq in pipeline if seq not in writes]
     return [*fixed, changes, steps(task.container, strings.__getitem__), deltas(others)]
 
 
 # ---- entries, what is worth a line, verdicts ------------------------------------------------------------------
 
 
-def _act(act: Act, history: History) -> Plain:
+def act_data(act: Act, history: History) -> Plain:
     e = act.event
     plain = {"at": act.at, "until": act.over_at, "seq": act.seq, "error": act.error}
     if isinstance(e, StepSent):
@@ -254,14 +276,13 @@ def _act(act: Act, history: History) -> Plain:
     if isinstance(e, HostCrashed):
         return plain | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
     text = f"{e.kind} {whom(e, history)}{f': {e.detail}' if e.detail else ''}"
-    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _wall(e)
+    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault(e)
 
 
-def _wall(e: FaultStarted) -> Plain:
-    """A fault of links. Which links a partition blocks is in `network`."""
-    if not e.disturbs_links:
-        return {}
-    return {"peers": list(e.peers), "detail": e.detail, "partition": int(e.kind == "partition")}
+def _fault(e: FaultStarted) -> Plain:
+    """`peers` only for a lasting fault of links. Which links a partition blocks is in `blocks`."""
+    peers = {"peers": list(e.peers)} if e.disturbs_links and not e.at_once else {}
+    return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
 
 
 def _story(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
@@ -271,6 +292,17 @@ def _story(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
     wrong = [one for verdict in verdicts for one in verdict.broken]
     groups = gather([*collect(history), *broken(wrong)])
     return [[g.at, g.notes[0].seq, mark(g), words_of(g, history)] for g in groups]
+
+
+def _joins(trace: Trace) -> Iterable[list[Any]]:
+    """Lines on tokens and certificates, which the printed timeline leaves out."""
+    for recorded in trace.of(NodeChanged, ev.RoleTaken):
+        e, role = recorded.event, recorded.event.role.name.lower()
+        cause = trace[recorded.cause].event if recorded.cause else None
+        if type(e) is ev.RoleTaken:
+            yield [recorded.at, recorded.seq, "", [f"{e.node} receives a {role} certificate, signed by the swarm's CA"]]
+        elif e.action == "CREATE" and isinstance(cause, StepSent) and cause.verb == "join":
+            yield [recorded.at, recorded.seq, "", [f"the CA accepts the {role} join token of {e.node}"]]
 
 
 def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
@@ -302,12 +334,16 @@ class _Numbers(dict[Any, int]):
         return number
 
 
-def _events(history: History, strings: Strings) -> Plain:
+def _fields(kind: Any) -> list[tuple[int, bool]]:
+    more = [(kind._fields.index(name), False) for name in _PICTURED.get(kind, ())]
+    return list(dict.fromkeys([*fields(kind), *more]))
+
+
+def events_data(trace: Sequence[Recorded], actions: Mapping[int, Action], strings: Strings) -> Plain:
     """Columns. `cause` counts back from the event; `values` has, for each kind, its fields over all events of it.
 
     A kind is a class of events together with the stage's action, because each action has its own sentence.
     """
-    trace, actions = history.trace, history.actions
     keys = [(type(recorded.event), actions.get(recorded.seq)) for recorded in trace]
     kinds: dict[tuple[Any, Action | None], list[Any]] = {}
     for key, recorded in zip(keys, trace, strict=True):
@@ -316,12 +352,12 @@ def _events(history: History, strings: Strings) -> Plain:
     values: list[list[Sequence[Any]]] = []
     for (kind, _), events in kinds.items():
         columns = list(zip(*events, strict=True))
-        shown = ((columns[place], is_number) for place, is_number in fields(kind))
+        shown = ((columns[place], is_number) for place, is_number in _fields(kind))
         values.append(
             [column if is_number else [*map(_Numbers(strings).__getitem__, column)] for column, is_number in shown]
         )
     names = [
-        [kind.__name__, predicate(kind, action), *([kind._fields[i], int(is_number)] for i, is_number in fields(kind))]
+        [kind.__name__, predicate(kind, action), *([kind._fields[i], int(is_number)] for i, is_number in _fields(kind))]
         for kind, action in kinds
     ]
     return {

@@ -18,6 +18,7 @@ from string import Template
 from typing import Any, NamedTuple
 
 from ..checks.verdict import NOTHING_SEEN, Verdict
+from ..cluster import ClusterDescription
 from ..history import History
 from ..report.columns import cell as cell_of
 from ..report.columns import short_names
@@ -26,20 +27,36 @@ from ..report.requests import table
 from ..report.saved import saved_result
 from ..trace.recorder import Trace
 from .data import Plain, run_data
+from .pace import pace
+from .recording import Recording
 
-#: The browser's code, each module after those that it imports.
-MODULES = ("model.js", "docker.js", "state.js", "lanes.js", "main.js")
+#: The browser's code that every page has, each module after those that it imports.
+SHARED = (
+    "dom.js", "model.js", "docker.js", "state.js", "recording.js", "lanes.js", "ring.js", "view_raft.js",
+    "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js", "inspector.js", "details.js", "page.js",
+)  # fmt: skip
+MODULES = (*SHARED, "main.js")
+LIVE_MODULES = (*SHARED, "actions.js", "live.js")
 #: Nodes with a column in the table of what happened.
 MAX_COLUMNS = 8
 #: As high as a notebook shows it, in pixels.
-HEIGHT = 900
+HEIGHT = 760
 
 
-class Panel(NamedTuple):
-    """More for the page, above the lanes, with its own code: for who lets a run be played."""
+class Extension(NamedTuple):
+    """What a live page gets besides its own modules.
 
-    body: str
+    `code` shares their scope and must start the page, with `openLive(transport)`. `policy` has the directives of the
+    content security policy that its transport needs.
+    """
+
     code: str
+    style: str = ""
+    policy: str = "connect-src 'self'"
+
+
+#: The page of `swarmsim play`, which sends its requests to `api` beside it.
+LOCAL = Extension("openLocal();")
 
 
 class Page(str):
@@ -57,19 +74,52 @@ class Page(str):
         return f"Page({len(self):,} characters)"
 
 
-def page(result: Result, panel: Panel | None = None) -> Page:
-    """The page of a run."""
+def page(result: Result, cluster: ClusterDescription | None = None, recording: Recording | None = None) -> Page:
+    """The page of a run. Without a `recording` of it, the picture has no messages and no timers."""
     scenario = result.scenario
     data = run_data(result.history, result.verdicts, scenario)
+    data["picture"] = _picture(result.history, result.state, cluster, recording)
     off = scenario.words.get("without") if scenario.without else None
     again = {"Again": result.again}
     if off and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         again["With the rule enabled"] = f"{result.again} --with {off[0]}"
     question = scenario.question[:1].upper() + scenario.question[1:]
     said = [result.state, *worst_said(result.history), *facts(result), f"digest {result.digest[:12]}"]
-    return _written(
-        data, result.history, question or scenario.name, said, result.verdicts, rules_off(result), again, panel
+    return _written(data, result.history, question or scenario.name, said, result.verdicts, rules_off(result), again)
+
+
+def _picture(history: History, state: str, cluster: ClusterDescription | None, recording: Recording | None) -> Plain:
+    """How the picture opens. A run without services is about Raft."""
+    return {
+        "recording": None if recording is None else recording.since(),
+        "pace": {"speed": history.end / 60e6 or 1} if cluster is None else pace(cluster),
+        "view": "cluster" if history.services.by_name else "raft",
+        "heartbeats": cluster is not None and cluster.probes == "exact",
+        "failed": state != "PASS",
+    }
+
+
+def live_page(extension: Extension = LOCAL, error: str = "", entries: Sequence[str] = ()) -> Page:
+    """The page for a live simulation. Its data comes from a session; `entries` are for readers without scripts."""
+    listed = "".join(f"<li><code>{escape(entry)}</code></li>" for entry in entries)
+    return _filled(
+        script(LIVE_MODULES, extension.code),
+        extension,
+        kind="live",
+        title="swarmsim",
+        outcome=f'<span class="bad" role="alert">{escape(error)}</span>' if error else "",
+        result=f"<p>This page needs JavaScript.</p><ol>{listed}</ol>",
+        heads="<th>seconds</th><th>event</th>",
     )
+
+
+def _filled(code: str, extension: Extension | None = None, **parts: str) -> Page:
+    style = source("style.css") + source("picture.css") + (extension.style if extension else "")
+    policy = f"default-src 'none'; script-src {hashed(code)}; style-src {hashed(style)}; base-uri 'none'; "
+    policy += "form-action 'none'" + (f"; {extension.policy}" if extension else "")
+    template = Template(source("page.html"))
+    empty = dict.fromkeys(template.get_identifiers(), "")
+    return Page(template.substitute(empty | parts, policy=policy, style=style, script=code))
 
 
 def page_of_trace(trace: Trace, name: str) -> Page:
@@ -82,7 +132,8 @@ def page_of_trace(trace: Trace, name: str) -> Page:
     remarks = [*(f"Warning: {text}." for text in saved.warnings), *saved.remarks]
     question = saved.question[:1].upper() + saved.question[1:]
     again = {"Again": saved.again} if saved.again else {}
-    return _written(run_data(history, saved.verdicts), history, question or name, said, saved.verdicts, remarks, again)
+    data = run_data(history, saved.verdicts) | {"picture": _picture(history, saved.state, None, None)}
+    return _written(data, history, question or name, said, saved.verdicts, remarks, again, bool(saved.warnings))
 
 
 def _written(
@@ -93,38 +144,48 @@ def _written(
     verdicts: Sequence[Verdict],
     remarks: Sequence[str],
     commands: Mapping[str, str],
-    panel: Panel | None = None,
+    warns: bool = False,
 ) -> Page:
-    style, code = source("style.css"), script()
     names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
     heads = ["seconds", *short_names(names), "event"]
-    sent = "'self'" if panel else "'none'"
-    codes = [hashed(code), *([hashed(panel.code)] if panel else [])]
-    policy = (
-        f"default-src 'none'; script-src {' '.join(codes)}; style-src {hashed(style)}; base-uri 'none'; "
-        f"form-action {sent}"
+    badges = [*_headline(said[0], verdicts), *([("UNKNOWN", "Read the warning")] if warns else [])]
+    result = [
+        f'<h2>Result</h2><p class="facts">{escape(" · ".join(said))}</p>',
+        *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
+        f'<ul class="verdicts" aria-label="Verdicts">{"".join(map(_verdict, _gathered(data["verdicts"])))}</ul>',
+        *(f"<p>{what}: <code>{escape(command)}</code></p>" for what, command in commands.items()),
+    ]
+    return _filled(
+        script(),
+        title=escape(f"{question} · swarmsim"),
+        kind="raft" if data["raft"] else "",
+        question=escape(question),
+        outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
+        result="\n".join(result),
+        heads="".join(f"<th>{escape(head)}</th>" for head in heads),
+        story="".join(_line(history, names, *line) for line in data["story"]),
+        requests=_table(table(history)),
+        legend=escape(_legend(data["raft"])),
+        data=embedded(data),
     )
-    return Page(
-        Template(source("page.html")).substitute(
-            policy=policy,
-            title=escape(f"{question} · swarmsim"),
-            style=style,
-            kind="raft" if data["raft"] else "",
-            question=escape(question),
-            facts=escape(" · ".join(said)),
-            remarks="".join(f'<p class="remark">{escape(text)}</p>' for text in remarks),
-            verdicts="".join(map(_verdict, _gathered(data["verdicts"]))),
-            commands="".join(f"<p>{what}: <code>{escape(command)}</code></p>" for what, command in commands.items()),
-            heads="".join(f"<th>{escape(head)}</th>" for head in heads),
-            story="".join(_line(history, names, *line) for line in data["story"]),
-            requests=_table(table(history)),
-            legend=escape(_legend(data["raft"])),
-            data=embedded(data),
-            script=code,
-            panel=panel.body if panel else "",
-            more=f"<script>{panel.code}</script>\n" if panel else "",
-        )
-    )
+
+
+def _headline(state: str, verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
+    """The badges beside the question, as (colour, text).
+
+    A scenario that expects a violation passes when a check is violated. Its page says what happened to that check, and
+    has the run's state too if something else is wrong.
+    """
+    expected = [one for one in verdicts if one.name.startswith("violates ") and one.state != "UNKNOWN"]
+    badges = []
+    for one in expected:
+        check = one.name.removeprefix("violates ")
+        if one.state == "PASS":
+            badges.append(("FAIL", f"VIOLATED: {check}, as expected"))
+        else:
+            badges.append(("PASS", f"SAFE: {check} is not violated"))
+    rest = {str(one.state) for one in verdicts if one not in expected} - {"PASS"}
+    return badges if expected and not rest else [*badges, (state, state)]
 
 
 def _table(rows: Sequence[Sequence[str]]) -> str:
@@ -143,8 +204,8 @@ def _legend(raft: bool) -> str:
     marks = "! a fault, > a command, ✗ a violated property"
     roles = "L leader, F follower, C candidate"
     if raft:
-        return f"{roles}, each with its term; × off; {marks}"
-    return f"L·2: the leader, with 2 containers; {roles}; × off; D marked DOWN; ? UNKNOWN; {marks}"
+        return f"{roles}; T2 in term 2; × off; {marks}"
+    return f"{roles}; ▪2 two running containers; × off; D marked DOWN; ? UNKNOWN; {marks}"
 
 
 def _gathered(verdicts: Sequence[Plain]) -> list[Plain]:
@@ -175,9 +236,8 @@ def _line(history: History, names: Sequence[str], at: int, seq: int, mark: str, 
 
 
 def _cell(history: History, name: str, at: int) -> str:
-    """A dot before the number of containers: in the lanes a role is followed by its term."""
-    text = cell_of(history, name, at)
-    return text if history.only_raft else re.sub(r"(?<=[LFC])(?=\d)", "·", text)
+    """The number is a term in a Raft-only cluster, and a count of containers in a swarm, so each gets its own sign."""
+    return re.sub(r"(?=\d)", " T" if history.only_raft else " ▪", cell_of(history, name, at), count=1).strip()
 
 
 def embedded(data: Any) -> str:
@@ -196,8 +256,8 @@ def source(name: str) -> str:
 
 
 @cache
-def script(modules: Sequence[str] = MODULES) -> str:
+def script(modules: Sequence[str] = MODULES, more: str = "") -> str:
     """The modules as one: their names are different, so what they import from each other is there."""
-    joined = "\n".join(map(source, modules))
-    joined = re.sub(r"^import .*\n", "", joined, flags=re.MULTILINE)
+    joined = "\n".join([*map(source, modules), more, ""])
+    joined = re.sub(r"^import [^;]*;\n", "", joined, flags=re.MULTILINE)
     return '"use strict";\n{\n' + re.sub(r"^export ", "", joined, flags=re.MULTILINE) + "}\n"

@@ -13,7 +13,7 @@ from ..api.messages import AskToRead, ProposeEntries, StartElection
 from ..api.messages import ChangeMembers as Change
 from ..errors import ApiError
 from ..trace.events import ClientSaid
-from .base import CLIENT_TIMEOUT, Aim, Asking, DirectStep, Order
+from .base import CLIENT_TIMEOUT, Aim, Asking, DirectStep, Order, Text
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -52,12 +52,13 @@ class Propose(RaftStep):
 
     propose: Aim
     entries: Annotated[StrictInt, Field(ge=1, le=1000)] = 1
+    value: Annotated[Text, Field(max_length=100)] | None = None
 
     def detail(self, order: Order) -> str:
-        return "" if self.entries == 1 else f"{self.entries} entries"
+        return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
 
     def request(self, cluster: Cluster, order: Order) -> Any:
-        return ProposeEntries(self.entries)
+        return ProposeEntries(self.entries) if self.value is None else ProposeEntries(self.entries, self.value)
 
     def said(self, answer: Any) -> str:
         return f"has it at index {answer}" if self.entries == 1 else f"has them up to index {answer}"

@@ -31,7 +31,7 @@ def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
     drawn = {key for words in scenarios for entry in words["timeline"] for key in entry}
 
     raft_only = {"propose", "change_members", "read", "campaign"}
-    harmless = {"eavesdrop", "push", "ca"}
+    harmless = {"eavesdrop", "push", "ca", "drop_message"}
     assert (
         left_out == {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory"} | harmless | raft_only
     )

@@ -8,26 +8,14 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
-from pathlib import Path
 from urllib.parse import urlencode
 
 import pytest
 import uvicorn
 
 import swarmsim
-from swarmsim.play import panel
 from swarmsim.play.server import HOST, app
 from swarmsim.play.session import EXAMPLE, Session
-from tests.web.browser import opened
-
-#: Clicks on a manager, then on "crash", once.
-CLICKS = """
-if (!window.sessionStorage.getItem("clicked")) {
-  window.sessionStorage.setItem("clicked", "yes");
-  document.querySelector("#nodes th button").click();
-  document.querySelector("#hand button[value=crash]").click();
-}
-"""
 
 
 class Browser:
@@ -67,7 +55,6 @@ def test_an_act_changes_the_run_and_the_page_says_so(browser: Browser) -> None:
     status, page = browser.ask("secret/act", at=10_000_000, verb="crash", target="[w1, w2]", more="for: 20s")
 
     assert status == 200
-    assert "crash w1 and w2 for 20 s" in page or "crash w1, w2 for 20 s" in page
     assert "{at: 10s, crash: [w1, w2], for: 20s}" in page
     assert "crash: [w1, w2]" in browser.ask("secret/scenario.yaml")[1]
 
@@ -98,15 +85,3 @@ def test_another_sites_page_is_refused(browser: Browser, headers: dict[str, str]
 
 def test_without_the_secret_there_is_nothing(browser: Browser) -> None:
     assert browser.ask("")[0] == browser.ask("other/")[0] == 404
-
-
-def test_a_click_on_a_node_and_one_on_crash_suffice(
-    browser: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    code = panel._code() + CLICKS
-    monkeypatch.setattr(panel, "_code", lambda: code)
-
-    shown = opened(f"http://{HOST}:{browser.port}/secret/", tmp_path, "#t=12")
-
-    assert [one.entry for one in browser.session.done] == [{"at": "12s", "crash": "m1"}]
-    assert "{at: 12s, crash: m1}" in shown

@@ -44,6 +44,11 @@ class Elements(HTMLParser):
             self.text += data
 
 
+def event_links(page: str) -> list[str | None]:
+    links = [attributes["href"] for tag, attributes in Elements(page).found if tag == "a"]
+    return [link for link in links if link != "#details"]
+
+
 def test_the_same_run_gives_the_same_bytes() -> None:
     assert swarmsim.run(WORKER_CRASH).html() == swarmsim.run(WORKER_CRASH).html()
 
@@ -122,7 +127,7 @@ def test_the_page_allows_its_own_code_alone_and_loads_nothing() -> None:
 def test_a_check_that_failed_is_a_link_to_its_event() -> None:
     result = swarmsim.run(str(ROOT / "scenarios" / "ablation" / "commit-own-term.yaml"))
 
-    links = [attributes["href"] for tag, attributes in Elements(result.html()).found if tag == "a"]
+    links = event_links(result.html())
 
     seq = int(re.search(r"\(event (\d+)\)", result.verdicts[0].seen)[1])  # type: ignore[index]
     assert links[0] == f"#e={seq}"
@@ -142,7 +147,7 @@ def test_an_expectation_that_failed_is_a_link_to_the_moment_that_decided_it() ->
     result = swarmsim.run(scenario)
     crash = result.history.entries.began["crash"]
 
-    links = [attributes["href"] for tag, attributes in Elements(result.html()).found if tag == "a"]
+    links = event_links(result.html())
 
     assert [v.state for v in result.verdicts[:2]] == ["FAIL", "FAIL"]
     assert links[:2] == [f"#t={(crash + 3_000_000) / 1e6:.6f}", f"#t={crash / 1e6:.6f}"]

@@ -13,7 +13,7 @@ from swarmsim.trace.events import BecameLeader, ContainerStarted, FaultStarted
 from swarmsim.trace.reader import read_trace
 from swarmsim.web import page_of_trace
 from swarmsim.web.data import run_data
-from swarmsim.web.html import MODULES
+from swarmsim.web.html import SHARED
 
 from .browser import driven, evaluated, opened
 
@@ -55,7 +55,7 @@ def drawn(code: str, folder: Path) -> Any:
     """What `code` says of the lanes of a run in which a node joins late."""
     file = folder / "late.yaml"
     file.write_text(LATE, encoding="utf-8")
-    return json.loads(evaluated(LANES + code, MODULES[:-1], folder, run_data(swarmsim.run(file).history)))
+    return json.loads(evaluated(LANES + code, SHARED, folder, run_data(swarmsim.run(file).history)))
 
 
 def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(tmp_path: Path) -> None:
@@ -66,7 +66,7 @@ def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(t
 
     shown = opened(page, tmp_path, f"#e={last.seq}")
 
-    causes = re.search(r'<ol id="why">(.*?)</ol>', shown, re.DOTALL)
+    causes = re.search(r'<ol id="why" class="events">(.*?)</ol>', shown, re.DOTALL)
     assert causes
     chain = [int(seq) for seq in re.findall(r'href="#e=(\d+)"', causes[1])]
     assert [seq for seq in chain if seq not in result.history.pipeline.via.values()] == [
@@ -96,7 +96,8 @@ press("End");
 [...document.querySelectorAll(".chip")].find((chip) => chip.textContent === "web.2").click();
 say(texts("#pipeline h3")[0].split(" ")[0]); say([...new Set(texts("#pipeline td:nth-child(2)"))]);
 document.querySelectorAll("#pipeline a")[3].click();
-say(texts("#pipeline .reached")); say(why()[0]);
+say(why()[0]);
+press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
 """
 
     said = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
@@ -104,28 +105,32 @@ say(texts("#pipeline .reached")); say(why()[0]);
     assert said == [
         "web.2",
         "API,orchestrator,allocator,scheduler,dispatcher,agent",
-        "API,orchestrator,allocator",
         "the allocator moves web.2 from NEW to PENDING",
+        "3",
+        "allocator",
     ]
 
 
 def test_a_closed_gossip_port_leaves_the_links_of_raft_whole(tmp_path: Path) -> None:
     code = """
-const model = new Model(data);
-say(JSON.stringify([250e6, 400e6].map((time) => [
-  ring(model, time, () => {}).querySelectorAll(".cross").length,
-  [...[...detectors(model, time)[0].rows].find((row) => row.cells[0].textContent === "m3").cells]
-    .map((one) => one.textContent),
-])));
+say(JSON.stringify([250, 400].map((time) => {
+  byId("time").value = time * 1e6;
+  byId("time").dispatchEvent(new Event("input"));
+  press("1");
+  const crosses = document.querySelectorAll(".cross").length;
+  press("4");
+  const row = [...document.querySelectorAll(".beliefs tr")].find((one) => one.cells[0].textContent === "m3");
+  return [crosses, [...row.querySelectorAll("th, td > span")].map((one) => one.textContent)];
+})));
 """
     result = swarmsim.run(str(ROOT / "scenarios" / "identity" / "three-detectors.yaml"))
 
-    gossip_closed, raft_closed = json.loads(evaluated(code, MODULES[:-1], tmp_path, run_data(result.history)))
+    gossip_closed, raft_closed = json.loads(driven(result.html(), TOOLS + code, tmp_path))
 
     assert gossip_closed[0] == 0
     assert gossip_closed[1][2:4] == ["Reachable", "READY"]
-    assert gossip_closed[1][4].startswith("declared dead by ")
-    assert raft_closed == [2, ["m3", "on", "Unreachable", "DOWN", "not suspected"]]
+    assert gossip_closed[1][4].startswith("dead ")
+    assert raft_closed == [2, ["m3", "on", "Unreachable", "DOWN", "alive"]]
 
 
 def test_the_keyboard_suffices(tmp_path: Path) -> None:
@@ -162,6 +167,7 @@ const search = byId("search");
 search.value = "w1 GOES down"; search.dispatchEvent(new Event("input")); say(byId("count").textContent);
 search.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter" })); say(byId("now").textContent);
 press("End");
+press("1");
 document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { bubbles: true })); say(why()[0]);
 """
     result = swarmsim.run(str(ROOT / "scenarios" / "leader-crash.yaml"))
@@ -182,19 +188,20 @@ def test_two_runs_stand_under_one_cursor(tmp_path: Path) -> None:
     broken = swarmsim.run(scenario).html()
     scenario.switch([], ["commit-own-term"])
     code = """
+window.location.hash = "#t=4.3";
 const file = { name: "other.html", text: async () => OTHER };
 Object.defineProperty(byId("file"), "files", { value: [file] });
 byId("file").dispatchEvent(new Event("change"));
 setTimeout(() => {
-  const applied = (id) => document.querySelectorAll(`#${id} .applied`).length;
-  document.title = [byId("other-title").textContent, applied("logs"), applied("other-logs")].join("|");
+  const applied = (id) => document.querySelectorAll(`#${id} td .committed`).length;
+  document.title = [byId("other-title").textContent, applied("picture"), applied("other-picture")].join("|");
 }, 500);
 """.replace("OTHER", json.dumps(swarmsim.run(scenario).html()).replace("<", "\\u003c"))
 
     title, applied, applied_with_the_rule = driven(broken, TOOLS + code, tmp_path).split("|")
 
     assert "FAIL · commit-own-term · seed 1" in title  # it expects the violation that the rule prevents
-    assert (int(applied), int(applied_with_the_rule)) == (6, 5)  # one server alone has applied index 2
+    assert (int(applied), int(applied_with_the_rule)) == (1, 0)  # one server alone has committed index 2
 
 
 def test_names_that_are_markup_stay_text_in_all_tables(tmp_path: Path) -> None:

@@ -42,7 +42,7 @@ class Experiments(Applying):
             self._propose_members(_change(request, self.group.removed), out)
         else:
             for _ in range(request.entries):
-                self._ask(lambda raw: raw.propose("entry", size=64), out)
+                self._ask(lambda raw: raw.propose(request.value, size=64), out)
         out.reply(call, self.raw.log.last_index)
 
     def _propose_members(self, change: ConfChange | ConfChangeV2, out: Outbox) -> None:

@@ -7,7 +7,7 @@ puts its followers to sleep and sleeps itself; whoever wakes puts its core where
 from __future__ import annotations
 
 from ...api.messages import Doze, WakeUp
-from ...machine import ASIDE, Address, Outbox
+from ...machine import ASIDE, Address, Micros, Outbox
 from ...raft.messages import NONE
 from ...raft.raft import RawNode
 from ...raft.state import LEADER
@@ -72,6 +72,17 @@ class Ticks(MemberState):
             self._heard[leader] = heard
             skip_healthy_ticks(self.raw, missed, missed - max(heard - since, 0) // tick)
         out.set_timer("tick", since + (missed + 1) * tick - out.now)
+
+    @property
+    def skips_heartbeats(self) -> bool:
+        return self._dozing_since is not None
+
+    def election_deadline(self, next_tick: Micros | None) -> Micros | None:
+        """When this member starts an election unless it hears a leader first; None if its timer does not run."""
+        raw = self.raw
+        if next_tick is None or raw.role is LEADER or self.skips_heartbeats or not raw.promotable():
+            return None
+        return next_tick + max(raw.randomized_election_timeout - raw.election_elapsed - 1, 0) * self.tick
 
     def _tick(self, out: Outbox) -> None:
         self.now = out.now

@@ -44,7 +44,7 @@ export function managerStatus(model, name, time) {
 /** Have partitions blocked the leader's connection to the member for longer than a stream is kept? */
 function cutOff(model, leader, member, time) {
   const since = time - model.stall;
-  const times = [since, ...model.network.times.filter((at) => at > since && at <= time)];
+  const times = [since, ...model.blocks.times.filter((at) => at > since && at <= time)];
   return since >= 0 && times.every((at) => model.blocked(leader, member, at));
 }
 

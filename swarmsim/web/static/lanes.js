@@ -1,13 +1,14 @@
 // The lanes, on a canvas: faults and steps, managers, nodes, services, over one axis of time.
 
-import { after, clock } from "./model.js";
+import { after } from "./model.js";
 import { make } from "./state.js";
 
-const [ROW, GAP, HEAD, RIGHT] = [22, 5, 36, 12]; // HEAD: the cursor's time, and below it the axis
+const [ROW, GAP, HEAD, RIGHT] = [16, 2, 18, 12]; // HEAD: the axis
+const TITLE = 20;
 const FONT = "12px system-ui, sans-serif";
-const MAX_ACT_ROWS = 8;
+const [MAX_ACT_ROWS, FEW_ACT_ROWS] = [8, 2];
 const MAX_LANES = 20; // of one kind
-const MAX_EVENTS = 400; // in sight, for messages to be drawn
+const MAX_ARROWS = 300;
 const LEAST_WAY = 25; // pixels that most messages take, for them to be drawn
 const MAX_SPANS = 1500; // of a lane that are drawn one by one
 
@@ -16,17 +17,23 @@ export class Lanes {
   constructor(canvas, model, hear) {
     this.canvas = canvas;
     this.line = make("div", "cursor");
-    this.moment = make("div", "moment");
     this.titles = make("div", "titles");
     const box = make("div", "over-time");
     canvas.replaceWith(box);
-    box.append(canvas, this.line, this.titles, this.moment);
+    box.append(canvas, this.line, this.titles);
     this.model = model;
     this.from = 0;
     this.end = Math.max(1, model.end); // of the axis
     this.until = this.end;
     this.time = 0;
     this.filter = "";
+    /** @type {string[] | null} The kinds of lanes to show, without titles; null shows all, with titles. */
+    this.kinds = null;
+    this.limit = Infinity; // nothing after this time is drawn
+    /** @type {any} Has the messages between managers. */
+    this.recording = null;
+    /** @type {((from: number, length: number) => void) | null} */
+    this.moved = null;
     this.matches = [];
     this.hear = hear;
     this.context = canvas.getContext("2d");
@@ -50,10 +57,11 @@ export class Lanes {
     this.groups = [
       { title: "Managers: role and term", lanes: shown(managers, { draw: this.manager, kind: "manager", height: ROW }) },
       { title: "Services: serving / desired tasks", lanes: shown(services, { draw: this.service, kind: "service", height: ROW * 1.5 }) },
-      { title: "Requests: hatched while some are lost", lanes: shown(clients, { draw: this.client, kind: "client", height: ROW * 1.5 }) },
+      { title: "Requests: hatched while some are lost", lanes: shown(clients, { draw: this.client, kind: "client", height: ROW * 2 }) },
       { title: "Nodes: running containers", lanes: shown(nodes, { draw: this.node, kind: "node", height: ROW }) },
-    ].filter((group) => group.lanes.length);
-    this.hidden = [managers, nodes, services, clients].reduce((sum, all) => sum + Math.max(0, all.length - MAX_LANES), 0);
+    ].filter((group) => group.lanes.length && (this.kinds?.includes(group.lanes[0].kind) ?? true));
+    const all = { manager: managers, node: nodes, service: services, client: clients };
+    this.hidden = this.groups.reduce((sum, { lanes }) => sum + all[lanes[0].kind].length - lanes.length, 0);
   }
 
   /** Height and places for the present width. */
@@ -62,20 +70,26 @@ export class Lanes {
     this.width = this.canvas.clientWidth || 600;
     c.font = FONT;
     const names = this.groups.flatMap((group) => group.lanes.map((lane) => c.measureText(this.label(lane)).width));
-    this.left = Math.min(150, Math.max(60, ...names) + 10);
+    this.left = Math.min(150, Math.max(30, ...names) + 12);
     this.packActs();
-    let y = HEAD + 4 + ROW;
+    const title = this.kinds ? 0 : TITLE;
+    let y = HEAD + title;
     this.actsAt = y;
     y += this.actRows * ROW + GAP;
     for (const group of this.groups) {
       group.y = y;
-      y += ROW;
+      y += title;
       for (const lane of group.lanes) {
         lane.y = y;
         y += lane.height + GAP;
       }
     }
     this.height = y + (this.hidden ? ROW : 0);
+  }
+
+  /** The last time that is drawn. */
+  get last() {
+    return Math.min(this.until, this.limit);
   }
 
   label(lane) {
@@ -96,12 +110,13 @@ export class Lanes {
   packActs() {
     const ends = [];
     this.placed = [];
+    const most = this.kinds ? FEW_ACT_ROWS : MAX_ACT_ROWS;
     for (const act of this.model.acts) {
-      const until = act.step || act.once ? act.at : act.until ?? this.model.end;
-      if (until < this.from || act.at > this.until) continue;
+      const until = Math.min(this.limit, act.step || act.once ? act.at : act.until ?? this.model.end);
+      if (until < this.from || act.at > this.last) continue;
       const start = Math.max(this.left, this.x(act.at));
       const end = Math.min(this.width - RIGHT, this.x(until));
-      const said = act.text + (act.error ? " (refused)" : "");
+      const said = act.text + (act.error && act.until <= this.limit ? " (refused)" : "");
       const [behind, ahead] = [this.width - RIGHT - start, start - this.left];
       const before = this.context.measureText(said).width + 20 > behind && ahead > behind; // its words stand before it
       const text = this.fit(said, (before ? ahead : behind) - 20, false);
@@ -110,11 +125,11 @@ export class Lanes {
       const right = Math.max(end, left + words);
       let row = ends.findIndex((taken) => taken <= left);
       if (row < 0) row = ends.length;
-      const hidden = row >= MAX_ACT_ROWS;
+      const hidden = row >= most;
       if (!hidden) ends[row] = right + 6;
-      this.placed.push({ act, text, start, end, before, left, right, row: Math.min(row, MAX_ACT_ROWS - 1), hidden });
+      this.placed.push({ act, text, start, end, before, left, right, row: Math.min(row, most - 1), hidden });
     }
-    this.actRows = Math.max(this.actRows ?? 0, ends.length);
+    this.actRows = Math.min(most, Math.max(this.actRows ?? 0, ends.length, 1));
   }
 
   // ---- drawing ----
@@ -132,7 +147,8 @@ export class Lanes {
     c.font = FONT;
     c.textBaseline = "middle";
     this.axis();
-    this.placed.forEach((place) => this.act(place));
+    for (const place of this.placed) if (place.hidden) this.act(place);
+    for (const place of this.placed) if (!place.hidden) this.act(place);
     for (const group of this.groups) {
       for (const lane of group.lanes) {
         this.text(this.fit(lane.thing.name, this.left - 8), 4, lane.y + lane.height / 2, this.ink.text);
@@ -141,10 +157,10 @@ export class Lanes {
     }
     this.messages();
     if (this.hidden) this.text(`${this.hidden} more lanes: enter their names in the filter`, 4, this.height - ROW / 2, this.ink.soft);
-    const sent = this.sent.length ? "; arrows are messages that caused an event" : "";
+    const sent = this.sent.length ? "; arrows are messages other than heartbeats" : "";
     const titles = this.groups.map((group) => [group.title + (group.lanes[0].kind === "manager" ? sent : ""), group.y]);
     this.titles.replaceChildren(
-      ...[[`Faults and commands${this.model.acts.length ? "" : ": none"}`, HEAD + 4], ...titles].map(([text, y]) => {
+      ...(this.kinds ? [] : [[`Faults and commands${this.model.acts.length ? "" : ": none"}`, HEAD], ...titles]).map(([text, y]) => {
         const title = make("div", "", text);
         title.style.top = `${y}px`;
         return title;
@@ -163,12 +179,9 @@ export class Lanes {
   point() {
     const x = this.x(this.time);
     const seen = this.time >= this.from && this.time <= this.until;
-    this.line.hidden = this.moment.hidden = !seen;
+    this.line.hidden = !seen;
     if (!seen) return;
     this.line.style.transform = `translateX(${x}px)`;
-    this.moment.textContent = `${clock(this.time)} s`;
-    const half = 5 + 3.6 * this.moment.textContent.length;
-    this.moment.style.transform = `translateX(${Math.min(Math.max(x, half), this.width - half)}px) translateX(-50%)`;
   }
 
   /** As much of a text as there is room for: of a name its end, of other words their beginning. */
@@ -210,16 +223,16 @@ export class Lanes {
     const c = this.context;
     const y = this.actsAt + row * ROW;
     const colour = act.step ? this.ink.step : this.ink.fault;
-    if (!act.step && !act.once) {
+    if (!act.step && !act.once && !hidden) {
       c.fillStyle = this.ink.faultSoft;
       c.fillRect(start, y + 1, Math.max(2, end - start), ROW - 3);
     }
     c.fillStyle = colour;
     if (act.step) {
       c.beginPath();
-      c.moveTo(start, y + 5);
+      c.moveTo(start, y + 3);
       c.lineTo(start + 8, y + ROW / 2);
-      c.lineTo(start, y + ROW - 6);
+      c.lineTo(start, y + ROW - 3);
       c.fill();
     } else c.fillRect(start, y + 1, 3, ROW - 3);
     if (!hidden) this.text(text, left + (before ? 6 : 11), y + ROW / 2, this.ink.text);
@@ -229,10 +242,10 @@ export class Lanes {
    *  many are thinner than a pixel, one for each pixel. */
   *spans(since, ...steps) {
     const start = Math.max(this.from, since);
-    if (start >= this.until) return;
+    if (start >= this.last) return;
     const times = new Set([start]);
     for (const one of steps) {
-      for (let i = after(one.times, start); i < one.times.length && one.times[i] < this.until; i++) times.add(one.times[i]);
+      for (let i = after(one.times, start); i < one.times.length && one.times[i] < this.last; i++) times.add(one.times[i]);
     }
     let all = [...times].sort((a, b) => a - b);
     if (all.length > MAX_SPANS) {
@@ -243,7 +256,7 @@ export class Lanes {
       all = all.filter((time, i) => (time - last >= pixel || lasts(time, i)) && ((last = time), true));
     }
     for (let i = 0; i < all.length; i++) {
-      yield [all[i], all[i + 1] ?? this.until, steps.map((one) => one.at(all[i]))];
+      yield [all[i], all[i + 1] ?? this.last, steps.map((one) => one.at(all[i]))];
     }
   }
 
@@ -271,7 +284,7 @@ export class Lanes {
     if (need + 6 > width) return false;
     if (patch) {
       c.fillStyle = patch;
-      c.fillRect(x + 2, y + 3, need + 4, height - 6);
+      c.fillRect(x + 2, y + 2, need + 4, height - 4);
     }
     this.text(text, x + 4, y + height / 2 + 0.5, colour);
     return true;
@@ -284,44 +297,46 @@ export class Lanes {
       const width = Math.max(role === "F" ? 0.5 : 2, this.x(until) - x);
       if (!on) {
         this.off(x, width, y, height);
-      } else if (role === "L") {
-        c.fillStyle = this.ink.leader;
-        c.fillRect(x, y, width, height);
-        this.inside(`L${term}`, x, width, y, height, this.ink.paper);
       } else if (role) {
-        c.fillStyle = role === "C" ? this.ink.paper : this.ink.follower;
-        c.fillRect(x, y + 3, width, height - 6);
-        if (role === "C") {
-          this.hatch(x, y + 1, width, height - 2, this.ink.candidate);
-          c.fillStyle = this.ink.candidate;
-          c.fillRect(x, y + 1, 2, height - 2); // where a campaign begins
-        }
-        this.inside(`${role}${term}`, x, width, y, height, this.ink.text, role === "C" ? this.ink.paper : "");
+        c.fillStyle = this.ink.terms[term % 6];
+        c.globalAlpha = role === "L" ? 1 : 0.3;
+        c.fillRect(x, y, width, height);
+        c.globalAlpha = 1;
+        c.fillStyle = role === "C" ? this.ink.candidate : this.ink.dark;
+        if (role === "C") this.hatch(x, y, width, height, this.ink.candidate);
+        if (role !== "F") c.fillRect(x, y, 2, height); // where a campaign or a leadership begins
+        const labels = [`${{ L: "leader", C: "candidate", F: "follower" }[role]}, term ${term}`, `term ${term}`, `T${term}`];
+        const ink = role === "L" ? this.ink.dark : this.ink.text;
+        labels.some((label) => this.inside(label, x, width, y, height, ink, role === "C" ? this.ink.paper : ""));
       }
     }
   }
 
-  /** Messages between managers, where so few are in sight that each can be told apart. */
+  /** Raft's messages other than heartbeats, where so few are in sight that each can be told apart. */
   messages() {
-    const { model } = this;
     this.sent = [];
-    if (model.last(this.until) - model.last(this.from) > MAX_EVENTS) return;
     const managers = this.groups.flatMap((group) => group.lanes).filter((lane) => lane.kind === "manager");
+    if (!this.recording || !managers.length) return;
     const middles = new Map(managers.map((lane) => [lane.thing.name, lane.y + lane.height / 2]));
-    for (const pair of model.messages(this.from, this.until)) {
-      const [x1, x2] = pair.map((seq) => this.x(model.time(seq)));
-      const [y1, y2] = pair.map((seq) => middles.get(model.host(seq)));
-      if (y1 !== undefined && y2 !== undefined && x1 >= this.left) this.sent.push([x1, y1, x2, y2]);
+    for (const message of this.recording.around("raft", this.last, this.last - this.from)) {
+      const { src, dst, sent, due, kind, fields } = message;
+      const arrives = !message.lost && message.discarded === null && due <= this.last;
+      if (!arrives || sent < this.from || kind.startsWith("Heartbeat") || !middles.has(src) || !middles.has(dst)) continue;
+      const answer = fields.vote_granted ?? fields.success;
+      const ink = answer === false ? "fault" : fields.vote_granted ? "good" : /Vote$/.test(kind) ? "candidate" : "step";
+      this.sent.push([this.x(sent), middles.get(src), this.x(due), middles.get(dst), ink, kind.endsWith("Response")]);
     }
     const ways = this.sent.map(([x1, , x2]) => x2 - x1).sort((a, b) => a - b);
-    if (ways[ways.length >> 1] < LEAST_WAY) this.sent = [];
-    this.sent.forEach((way) => this.arrow(way));
+    if (ways.length > MAX_ARROWS || ways[ways.length >> 1] < LEAST_WAY) this.sent = [];
+    for (const way of this.sent) this.arrow(way);
   }
 
-  arrow([x1, y1, x2, y2]) {
+  /** Replies are dashed. */
+  arrow([x1, y1, x2, y2, colour, isReply]) {
     const c = this.context;
     const angle = Math.atan2(y2 - y1, x2 - x1);
-    for (const [ink, width] of [[this.ink.paper, 3.5], [this.ink.text, 1.3]]) {
+    for (const [ink, width] of [[this.ink.paper, 3], [this.ink[colour], 1.5]]) {
+      c.setLineDash(isReply && width < 3 ? [5, 2] : []);
       c.strokeStyle = ink;
       c.lineWidth = width;
       c.beginPath();
@@ -333,6 +348,7 @@ export class Lanes {
       }
       c.stroke();
     }
+    c.setLineDash([]);
   }
 
   /** The host is off: a thin line, with as many of the words as there is room for. */
@@ -361,7 +377,8 @@ export class Lanes {
         this.off(x, width, y, height, said);
       } else {
         const words = said.filter(Boolean).join(" ") || "0";
-        this.inside(words, x, width, y, height, this.ink.text, state === "DOWN" ? this.ink.paper : "");
+        const patch = state === "DOWN" ? this.ink.paper : "";
+        [running ? `${words} running` : words, words].some((one) => this.inside(one, x, width, y, height, this.ink.text, patch));
       }
     }
     c.fillStyle = this.ink.line;
@@ -373,9 +390,9 @@ export class Lanes {
     const most = Math.max(1, ...service.serving.values, ...service.wanted.values);
     const tall = (n) => (n / most) * (height - 3);
     for (const [since, until] of service.short) {
-      if (until < this.from || since > this.until) continue;
+      if (until < this.from || since > this.last) continue;
       const x = this.x(Math.max(since, this.from));
-      this.hatch(x, y, Math.max(2, this.x(Math.min(until, this.until)) - x), height, this.ink.fault);
+      this.hatch(x, y, Math.max(2, this.x(Math.min(until, this.last)) - x), height, this.ink.fault);
     }
     let free = 0;
     for (const [from, until, [serving, wanted]] of this.spans(0, service.serving, service.wanted)) {
@@ -385,7 +402,7 @@ export class Lanes {
       c.fillRect(x, y + height - tall(serving), Math.max(0.5, width), tall(serving));
       c.fillStyle = this.ink.text;
       if (wanted) c.fillRect(x, y + height - tall(wanted) - 1, Math.max(0.5, width), 1.5);
-      const text = `${serving}/${wanted}`;
+      const text = `${serving}/${wanted}${width > 100 ? " serving" : ""}`;
       if (x >= free && (serving || wanted) && width > c.measureText(text).width + 8) {
         this.inside(text, x, width, y + height / 2 - 9, 18, this.ink.text, this.ink.paper);
         free = x + c.measureText(text).width + 8;
@@ -400,9 +417,9 @@ export class Lanes {
     const c = this.context;
     const band = (since, until, least) => {
       const x = this.x(Math.max(this.from, since));
-      return [x, y + height / 2 + 2, Math.max(least, this.x(Math.min(this.until, until)) - x), height / 2 - 3];
+      return [x, y + height / 2 + 2, Math.max(least, this.x(Math.min(this.last, until)) - x), height / 2 - 3];
     };
-    const inSight = ([since, until]) => since <= this.until && until >= this.from;
+    const inSight = ([since, until]) => since <= this.last && until >= this.from;
     if (!inSight([client.since, client.until])) return;
     const place = band(client.since, client.until, 1);
     c.fillStyle = this.ink.run;
@@ -414,7 +431,8 @@ export class Lanes {
       this.hatch(...lost, this.ink.fault);
     }
     const lost = client.sent - client.served;
-    const text = `${client.asked}: ${lost ? `${lost} of ${client.sent} lost` : `all ${client.sent} served`}`;
+    const outcome = lost ? `${lost} of ${client.sent} lost` : `all ${client.sent} served`;
+    const text = client.until > this.limit ? client.asked : `${client.asked}: ${outcome}`;
     const most = this.width - RIGHT - c.measureText(text).width;
     this.text(text, Math.max(this.left, Math.min(place[0], most)), y + height / 4 + 1, this.ink.text);
   }
@@ -471,7 +489,8 @@ export class Lanes {
   move(time) {
     this.time = Math.min(time, this.model.end);
     const length = this.until - this.from;
-    if (!this.drawn || time < this.from || time > this.until) this.show(time - length / 2, length);
+    if (time < this.from || time > this.until) this.show(time - length / 2, length);
+    else if (!this.drawn) this.draw();
     else this.point();
   }
 }
@@ -481,7 +500,7 @@ function inks() {
   const of = (name) => style.getPropertyValue(`--${name}`).trim();
   return {
     paper: of("paper"), text: of("text"), soft: of("soft"), line: of("line"), mark: of("mark"), step: of("step"),
-    fault: of("fault"), faultSoft: of("fault-soft"), leader: of("leader"), follower: of("follower"),
-    candidate: of("candidate"), run: of("run"),
+    fault: of("fault"), faultSoft: of("fault-soft"), run: of("run"), good: of("good"), dark: of("ink"), candidate: of("vote"),
+    terms: [0, 1, 2, 3, 4, 5].map((term) => of(`term-${term}`)),
   };
 }

@@ -2,10 +2,23 @@
 
 /** A value over time. It is what it is from a time on, until the next. */
 export class Steps {
-  constructor([deltas, values]) {
+  constructor(piece) {
+    this.times = [];
+    this.values = [];
+    this.extend(piece);
+  }
+
+  /** The piece replaces everything from its first time on. */
+  extend([deltas, values]) {
+    this.times.length = this.values.length = after(this.times, deltas[0] - 1);
     let at = 0;
-    this.times = deltas.map((delta) => (at += delta));
-    this.values = values;
+    for (const [i, delta] of deltas.entries()) this.put((at += delta), values[i]);
+    return this;
+  }
+
+  put(time, value) {
+    this.times.push(time);
+    this.values.push(value);
   }
 
   at(time) {
@@ -25,54 +38,104 @@ export function after(numbers, limit) {
   return low;
 }
 
+function extended(steps, piece) {
+  return steps ? steps.extend(piece) : new Steps(piece);
+}
+
+const NODE_VALUES = ["on", "role", "term", "state", "availability", "running"];
+
+/** A whole run (`swarmsim.web.data`), or a live one that grows piece by piece (`swarmsim.web.updates`). */
 export class Model {
-  constructor(data) {
-    this.end = data.end;
+  constructor(data = null) {
+    this.end = data?.end ?? 0;
+    this.raft = false;
+    this.stall = 0;
+    this.leader = new Steps([[0], [""]]);
+    this.members = new Steps([[0], [[]]]);
+    this.blocks = new Steps([[0], [[]]]);
+    this.nodes = [];
+    this.byName = new Map();
+    this.services = [];
+    this.tasks = [];
+    this.tasksById = new Map();
+    this.acts = [];
+    this.timeouts = {};
+    this.at = [];
+    this.kind = [];
+    this.back = [];
+    this.places = [];
+    this.byKind = new Map();
+    this.eventsOfTask = new Map();
+    this.specs = new Map();
+    // Only a whole run has these. Reports of older versions, which Compare can open, lack some.
+    this.story = (data?.story ?? []).map(([at, seq, mark, words]) => ({ at, seq, mark, words }));
+    this.verdicts = data?.verdicts ?? [];
+    this.marks = data?.marks ?? []; // what is wrong in a server's log
+    this.refusals = data?.refusals ?? {};
+    this.listed = Object.entries(data?.listed ?? {}).map(([name, rows]) => ({ name, rows: new Steps(rows) }));
+    this.clients = data?.clients ?? [];
+    this.via = data?.via ?? {};
+    this.effects = data?.effects ?? {};
+    this.network = new Steps(data?.network ?? [[0], [[]]]);
+    if (data) this.extend(data);
+  }
+
+  extend(data) {
+    const { strings } = data;
     this.raft = data.raft;
-    this.leader = new Steps(data.leader);
-    this.strings = data.strings;
-    this.acts = data.acts;
-    this.story = data.story.map(([at, seq, mark, words]) => ({ at, seq, mark, words }));
-    this.verdicts = data.verdicts;
-    this.marks = data.marks; // what is wrong in a server's log
-    this.refusals = data.refusals;
-    this.nodes = data.nodes.map((node) => this.readNode(node));
-    this.listed = Object.entries(data.listed).map(([name, rows]) => ({ name, rows: new Steps(rows) }));
-    this.services = data.services.map((service) => ({
-      name: service.name,
-      held: new Steps(service.held),
-      serving: new Steps(service.serving),
-      wanted: new Steps(service.wanted),
-      listed: new Steps(service.listed),
-      short: service.short,
-    }));
-    this.clients = data.clients;
-    this.readEvents(data.events);
-    this.via = data.via ?? {}; // the defaults are for reports of older versions, which Compare can open
-    this.timeouts = data.timeouts ?? {};
-    this.effects = data.effects ?? {};
-    this.network = new Steps(data.network ?? [[0], [[[], []]]]);
-    this.gossip = new Map(Object.entries(data.gossip ?? {}).map(([name, beliefs]) => [name, new Steps(beliefs)]));
     this.stall = data.stall;
-    this.tasks = data.tasks.map((task) => this.readTask(task));
-    this.moments = [...new Set(this.at)];
+    for (const name of ["leader", "members", "blocks"]) if (data[name]) this[name].extend(data[name]);
+    this.readEvents(data.events, strings);
+    for (const [seq, text] of Object.entries(data.timeouts ?? {})) this.timeouts[seq] = strings[text];
+    const order = new Map(this.nodes.map((node, i) => [node.name, i]));
+    const place = (node) => order.get(node.name) ?? order.size;
+    this.nodes = data.nodes.map((node) => this.readNode(node)).sort((a, b) => place(a) - place(b));
+    this.byName = new Map(this.nodes.map((node) => [node.name, node]));
+    const services = new Map(this.services.map((service) => [service.name, service]));
+    this.services = data.services.map((service) => {
+      const out = { ...services.get(service.name), name: service.name, short: service.short };
+      for (const name of ["held", "serving", "wanted", "listed"]) out[name] = extended(out[name], service[name]);
+      return out;
+    });
+    for (const row of data.tasks) {
+      const task = this.readTask(row, strings);
+      const known = this.tasksById.get(task.id);
+      if (known) Object.assign(known, task, { others: known.others });
+      else {
+        this.tasks.push(task);
+        this.tasksById.set(task.id, task);
+      }
+    }
+    const changed = new Set(data.acts.map((act) => act.seq));
+    this.acts = [...this.acts.filter((act) => !changed.has(act.seq)), ...data.acts].sort((a, b) => a.seq - b.seq);
+    this.owners = null;
   }
 
   readNode(node) {
-    const out = { name: node.name, since: node.since, manager: node.manager };
-    for (const name of ["on", "role", "term", "state", "availability", "disturbed", "running"]) {
-      out[name] = new Steps(node[name]);
+    const out = { log: [], ...this.byName.get(node.name), name: node.name, since: node.since, manager: node.manager };
+    for (const name of NODE_VALUES) out[name] = extended(out[name], node[name]);
+    if (node.log) {
+      out.log = node.log.map(([first, last, term, start, until, applied, snapshot]) => ({
+        first, last, term, start, until, applied, snapshot,
+      }));
     }
-    out.doing = node.doing ? new Steps(node.doing) : new Steps([[0], [[0, 0, 0, 0, 0]]]);
-    out.log = node.log.map(([first, last, term, start, until, applied, snapshot]) => ({
-      first, last, term, start, until, applied, snapshot,
-    }));
     return out;
   }
 
+  /** The different task specs that a service has had by then, as { template, image, at }, oldest first. */
+  versions(service, time) {
+    return (this.specs.get(service) ?? []).filter((spec) => spec.at <= time);
+  }
+
+  /** Which of them a task has, from 1. */
+  version(task) {
+    const template = this.field(Math.abs(task.changes[0]), "template");
+    return Math.max(1, 1 + (this.specs.get(task.service) ?? []).findIndex((spec) => spec.template === template));
+  }
+
   /** `changes`: the events that changed it, those that removed it with a minus. */
-  readTask([id, service, generation, iteration, image, changes, container, others = []]) {
-    const text = (number) => this.strings[number];
+  readTask([id, service, generation, iteration, image, changes, container, others = []], strings) {
+    const text = (number) => strings[number];
     const times = changes.map((seq) => this.time(Math.abs(seq)));
     return {
       id: text(id),
@@ -121,17 +184,32 @@ export class Model {
 
   // ---- events: numbered from 1 ----
 
-  readEvents({ at, kind, cause, values, kinds, stages = [] }) {
-    let time = 0;
-    this.at = at.map((delta) => (time += delta));
-    this.kind = kind;
-    this.back = cause;
-    this.values = values;
-    this.kinds = kinds.map(([name, sentence, ...fields], i) => ({
-      name, sentence, fields, stage: stages[i] ?? "", columns: new Map(fields.map(([field], column) => [field, column])),
+  readEvents({ at, kind, cause, values, kinds, stages = [] }, strings) {
+    const read = kinds.map(([name, sentence, ...fields], i) => ({
+      name, sentence, fields, strings, values: values[i], count: 0, stage: stages[i] ?? "",
+      columns: new Map(fields.map(([field], column) => [field, column])),
     }));
-    const counts = kinds.map(() => 0);
-    this.places = kind.map((number) => counts[number]++);
+    const listed = (map, key) => map.get(key) ?? map.set(key, []).get(key);
+    let time = 0;
+    at.forEach((delta, i) => {
+      const own = read[kind[i]];
+      const seq = this.at.push((time += delta));
+      this.kind.push(own);
+      this.back.push(cause[i]);
+      this.places.push(own.count++);
+      listed(this.byKind, own.name).push(seq);
+      if (own.columns.has("task")) listed(this.eventsOfTask, this.field(seq, "task")).push(seq);
+      if (own.name !== "ServiceChanged") return;
+      const { service, template, image } = this.fields(seq);
+      const specs = listed(this.specs, service);
+      if (!specs.some((spec) => spec.template === template)) specs.push({ template, image: image ?? "", at: time });
+    });
+  }
+
+  /** The events of one kind up to that time. */
+  ofKind(name, time) {
+    const all = this.byKind.get(name) ?? [];
+    return all.slice(0, after(all, this.last(time)));
   }
 
   get count() {
@@ -148,20 +226,20 @@ export class Model {
   }
 
   kindOf(seq) {
-    return this.kinds[this.kind[seq - 1]].name;
+    return this.kind[seq - 1].name;
   }
 
   fields(seq) {
-    return Object.fromEntries(this.kinds[this.kind[seq - 1]].fields.map(([name]) => [name, this.field(seq, name)]));
+    return Object.fromEntries(this.kind[seq - 1].fields.map(([name]) => [name, this.field(seq, name)]));
   }
 
   /** A field of an event; "": its kind has none of that name. */
   field(seq, name) {
     const kind = this.kind[seq - 1];
-    const column = this.kinds[kind].columns.get(name);
+    const column = kind.columns.get(name);
     if (column === undefined) return "";
-    const value = this.values[kind][column][this.places[seq - 1]];
-    return this.kinds[kind].fields[column][1] ? value : this.strings[value];
+    const value = kind.values[column][this.places[seq - 1]];
+    return kind.fields[column][1] ? value : kind.strings[value];
   }
 
   /** The node on which it happened; "": none is named. */
@@ -169,22 +247,14 @@ export class Model {
     return this.field(seq, "node");
   }
 
-  /** What came of an event on another node by way of messages, as (cause, event), from one time until another. */
-  *messages(from, until) {
-    for (let seq = after(this.at, from - 1) + 1; seq <= this.count && this.time(seq) <= until; seq++) {
-      const cause = this.cause(seq);
-      if (cause && this.host(cause) && this.host(seq) && this.host(cause) !== this.host(seq)) yield [cause, seq];
-    }
-  }
-
   /** The stage that caused an event; "" if none did. */
   stage(seq) {
-    return this.kinds[this.kind[seq - 1]].stage;
+    return this.kind[seq - 1].stage;
   }
 
   /** The sentence for an event, without the stage that is its subject. */
   predicate(seq) {
-    return fill(this.kinds[this.kind[seq - 1]].sentence, this.fields(seq));
+    return fill(this.kind[seq - 1].sentence, this.fields(seq));
   }
 
   said(seq) {
@@ -199,7 +269,7 @@ export class Model {
       if (out.length) for (const text of this.effects[one] ?? []) out.push({ seq: one, text });
       add(one);
       if (one in this.via) add(one - this.via[one]);
-      if (one in this.timeouts) out.push({ seq: one, text: this.strings[this.timeouts[one]] });
+      if (one in this.timeouts) out.push({ seq: one, text: this.timeouts[one] });
     }
     return out;
   }
@@ -211,16 +281,26 @@ export class Model {
 
   // ---- the state at a moment ----
 
-  /** Does a partition keep one manager from connecting to another? */
-  blocked(from, to, time) {
-    return this.network.at(time)[1].some(([a, b]) => a === from && b === to);
+  /** Does a partition keep one node from reaching that port on another? As in `swarmsim.history.reachability`. */
+  blocked(from, to, time, port = "2377") {
+    const drops = ({ nodes, peers, inward, outward }, src, dst) =>
+      (inward && nodes.includes(dst) && peers.includes(src)) || (outward && nodes.includes(src) && peers.includes(dst));
+    const needsReplies = port === "2377" && !this.raft;
+    return this.blocks.at(time).some(
+      (block) =>
+        (port.startsWith(block.port) && drops(block, from, to)) || (needsReplies && !block.port && drops(block, to, from)),
+    );
+  }
+
+  /** The faults of links that are active. */
+  linkFaults(time) {
+    return this.acts.filter((act) => act.peers && act.at <= time && (act.until === null || time < act.until));
   }
 
   node(node, time) {
+    /** @type {Record<string, any>} */
     const out = { name: node.name };
-    for (const name of ["on", "role", "term", "state", "availability", "disturbed", "running", "doing"]) {
-      out[name] = node[name].at(time);
-    }
+    for (const name of NODE_VALUES) out[name] = node[name].at(time);
     return out;
   }
 

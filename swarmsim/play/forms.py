@@ -1,0 +1,123 @@
+"""Forms for actions: which verbs a cluster offers, a field for each of their settings, and reading what was typed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Literal, get_args, get_origin
+
+from ruamel.yaml import YAML
+from ruamel.yaml.error import YAMLError
+
+from ..errors import SwarmsimError, said
+from ..faults import FAULTS, Fault
+from ..workload import STEPS, RaftStep, Step
+from ..workload.base import DirectStep
+
+#: Faults that have an effect on a Raft-only cluster.
+RAFT_FAULTS = ("crash", "freeze", "slow", "partition", "delay", "loss", "duplicate", "reorder", "disk", "wipe")
+#: Settings that are taken as typed, so that `x: 1` or `1.10` stay what they are.
+_TEXTS = ("value", "image", "token")
+#: Compose keys that the forms of `create` and `update` have fields for, and where they go.
+_COMPOSE = {
+    "image": ("image",),
+    "replicas": ("deploy", "replicas"),
+    "mode": ("deploy", "mode"),
+    "ports": ("ports",),
+    "constraints": ("deploy", "placement", "constraints"),
+    "memory": ("deploy", "resources", "reservations", "memory"),
+    "parallelism": ("deploy", "update_config", "parallelism"),
+    "order": ("deploy", "update_config", "order"),
+}
+_LISTS = ("ports", "constraints")
+_CHOICES = {"mode": ["replicated", "global"], "order": ["stop-first", "start-first"]}
+_EXAMPLES = {
+    "for": "30s", "by": "50ms", "share": "30%", "peers": "m1, m2", "replicas": "3", "image": "nginx:1.28",
+    "ports": "8080:80", "constraints": "node.role==worker", "memory": "512M", "parallelism": "2", "value": "x=1",
+}  # fmt: skip
+
+
+def verbs(raft: bool) -> list[dict[str, Any]]:
+    """A description of the form for each verb that makes sense in a Raft-only cluster, or in a swarm."""
+    faults = [fault for fault in FAULTS if fault.verb in RAFT_FAULTS or not raft]
+    steps = [step for step in STEPS if issubclass(step, RaftStep) == raft]
+    return [*map(_form, faults), *map(_form, steps)]
+
+
+def _form(kind: type[Fault] | type[Step]) -> dict[str, Any]:
+    fields = []
+    for key, field in kind.model_fields.items():
+        name = field.alias or key
+        if name not in (kind.verb, "via", "refused") and kind.verb not in ("create", "update"):
+            fields.append(_field(name, field.is_required(), _choices(field.annotation)))
+    if kind.verb in ("create", "update"):
+        names = [name for name in _COMPOSE if (kind.verb, name) != ("update", "mode")]
+        fields = [_field(name, False, _CHOICES.get(name, [])) for name in names]
+        fields += [_field("force", False, ["true"])] if kind.verb == "update" else []
+    return {
+        "verb": kind.verb,
+        "fault": issubclass(kind, Fault),
+        "target": kind.aims.get(kind.verb, ""),
+        "via": issubclass(kind, Step) and not issubclass(kind, DirectStep),
+        "help": (kind.__doc__ or "").strip().split("\n")[0].replace("`", ""),
+        "fields": fields,
+    }
+
+
+def _field(name: str, required: bool, choices: list[str]) -> dict[str, Any]:
+    return {"name": name, "required": required, "choices": choices, "example": _EXAMPLES.get(name, "")}
+
+
+def _choices(annotation: Any) -> list[str]:
+    if annotation is bool:
+        return ["true", "false"]
+    if get_origin(annotation) is Literal:
+        return [str(one) for one in get_args(annotation)]
+    return [choice for part in get_args(annotation) for choice in _choices(part)]
+
+
+def read_form(verb: str, texts: Mapping[str, str]) -> dict[str, Any]:
+    """The action for a filled-in form, whose field for the target is named after the verb."""
+    action: dict[str, Any] = {verb: None}
+    for name, text in texts.items():
+        text = text.strip()
+        if not text:
+            continue
+        value: Any = text if name in _TEXTS else read_value(name, text)
+        if verb not in ("create", "update") or name not in _COMPOSE:
+            action[name] = value
+            continue
+        *path, key = ("service", *_COMPOSE[name]) if verb == "create" else _COMPOSE[name]
+        place = action
+        for part in path:
+            place = place.setdefault(part, {})
+        place[key] = [part.strip() for part in text.split(",")] if name in _LISTS else value
+    return action
+
+
+def read_value(name: str, text: str) -> Any:
+    """One YAML value. Several with commas between them are a list."""
+    try:
+        values = _load(f"[{text}]")
+    except YAMLError:
+        raise SwarmsimError(f"{name}: {said(text)} is no YAML value; separate several values with commas") from None
+    return values[0] if len(values) == 1 else values or None
+
+
+def read_settings(text: str) -> dict[str, Any]:
+    """`for: 30s, how: process`, as it stands between the braces of a timeline entry."""
+    try:
+        found = _load("{" + text + "}")
+    except YAMLError:
+        found = None
+    if not isinstance(found, dict):
+        raise SwarmsimError(f"settings: {said(text)} is no YAML; write for: 30s, how: process")
+    return found
+
+
+def _load(text: str) -> Any:
+    yaml = YAML(typ="safe", pure=True)
+    yaml.constructor.yaml_constructors = {  # a date would have no form in JSON or in a saved scenario
+        **yaml.constructor.yaml_constructors,
+        "tag:yaml.org,2002:timestamp": lambda constructor, node: constructor.construct_scalar(node),
+    }
+    return yaml.load(text)

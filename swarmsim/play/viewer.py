@@ -1,0 +1,180 @@
+"""The live page's view of a simulation: JSON requests in, JSON answers out, with no I/O and no threads.
+
+A `Viewer` never advances the clock, so it can show a simulation that something else drives. `session.Session` adds
+the operations of `swarmsim play`.
+
+    viewer = Viewer(simulation)
+    answer = viewer.handle({"op": "open"})
+    answer = viewer.handle({"op": "act", "action": {"crash": "m1"}, "since": answer["position"]})
+
+A request names an operation in `op`; the method `op_NAME` serves it, so a subclass can add its own. Times are in
+microseconds. Two more keys belong to every request:
+
+    since      the `position` of the last answer; the answer then has only what is new
+    revision   that of the last answer; if the actions have changed since, a request that would change them is refused
+
+An answer has `ok` (otherwise `error`, and `stale` for an outdated revision), `now`, `revision`, `position`, and the new
+`data` (`web.updates`) and `recording` (`web.recording`). `setup` is present when the page has to start over, and
+`actions` when they have changed.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any, TypeVar
+
+from ..errors import ScenarioError, SwarmsimError, said
+from ..history import History
+from ..runner.live import Simulation
+from ..runner.timeline import Fate
+from ..web.data import run_data
+from ..web.pace import pace
+from ..web.recording import Recording
+from ..web.updates import Updates
+from .forms import read_form, verbs
+
+T = TypeVar("T")
+Request = Mapping[str, Any]
+Answer = dict[str, Any]
+
+#: Rows after which messages are no longer recorded: about 100 MB, or a few hours of a small swarm.
+MAX_ROWS = 300_000
+
+
+class Stale(SwarmsimError):
+    """The page that sent the request shows an earlier list of actions."""
+
+
+class Viewer:
+    """Create it before time passes: messages are recorded from then on."""
+
+    #: Operations that a read-only viewer, or a page with an outdated revision, may not use.
+    guarded: tuple[str, ...] = ("act", "end")
+
+    def __init__(self, simulation: Simulation, read_only: bool = False) -> None:
+        self.read_only = read_only
+        self.revision = 0
+        self._epoch = 0
+        self._show(simulation, Recording(simulation.cluster, MAX_ROWS))
+
+    def _show(self, simulation: Simulation, recording: Recording) -> None:
+        """From now on, pages see this simulation."""
+        self.simulation, self.recording = simulation, recording
+        self._updates = Updates(simulation.trace)
+        self._epoch += 1
+        self.revision += 1
+
+    # -- requests --
+    def handle_json(self, text: str | bytes) -> str:
+        try:
+            request = json.loads(text)
+        except (ValueError, RecursionError):
+            request = None
+        return json.dumps(self.handle(request), separators=(",", ":"), check_circular=False)
+
+    def handle(self, request: Any) -> Answer:
+        """A mistake in the request changes nothing, and is reported in the answer."""
+        if not isinstance(request, Mapping):
+            return {"ok": False, "error": 'a request must be a JSON object such as {"op": "open"}'}
+        try:
+            answer = {"ok": True, **self._serve(request)}
+        except SwarmsimError as error:
+            answer = {"ok": False, "error": error_text(error), "stale": isinstance(error, Stale)}
+        return self._news(request) | answer
+
+    def _serve(self, request: Request) -> Answer:
+        op = required(request, "op", str)
+        serve = getattr(self, f"op_{op}", None)
+        if serve is None:
+            raise SwarmsimError(f"unknown operation {said(op)}")
+        if op in self.guarded and self.read_only:
+            raise SwarmsimError("this page can only watch the simulation")
+        if op in self.guarded and request.get("revision", self.revision) != self.revision:
+            raise Stale("The run was changed in another tab, so nothing was done. This page is up to date now.")
+        return dict(serve(request) or {})
+
+    def _news(self, request: Request) -> Answer:
+        self.recording.look()  # an action may have changed a server since the last event
+        position = [self._epoch, len(self.simulation.trace), len(self.recording.rows)]
+        since = request.get("since")
+        valid = isinstance(since, list) and len(since) == 3 and all(type(number) is int for number in since)
+        if not (valid and since and since[0] == self._epoch and all(map(lambda a, b: 0 <= a <= b, since, position))):
+            since = None
+        _, events, rows = since or (0, 0, 0)
+        return {
+            "now": self.simulation.now,
+            "stopped": self.simulation.stopped,
+            "revision": self.revision,
+            "position": position,
+            "data": self._updates.after(events),
+            "recording": self.recording.since(rows),
+            **({} if since else {"setup": self.setup()}),
+            **({} if since and request.get("revision") == self.revision else self.actions()),
+        }
+
+    def setup(self) -> Answer:
+        """What does not change while one simulation is shown."""
+        scenario = self.simulation.scenario
+        return {
+            "title": scenario.question[:1].upper() + scenario.question[1:] or scenario.name,
+            "driven": True,
+            "pace": pace(self.simulation.cluster.spec),
+            "verbs": [] if self.read_only else verbs(bool(scenario.cluster.only)),
+            "without": list(scenario.without),
+            "heartbeats": scenario.cluster.probes == "exact",
+        }
+
+    def actions(self) -> Answer:
+        """What can be undone or restored: nothing here."""
+        return {"actions": [], "branches": []}
+
+    # -- operations --
+    def op_open(self, request: Request) -> None:
+        """Only asks what is new."""
+
+    def op_details(self, request: Request) -> Answer:
+        """The data of the whole run, with what the pieces lack: the timeline, verdicts and Docker's tables."""
+        simulation = self.simulation
+        violated = [verdict for verdict in simulation.result().verdicts if verdict.broken]
+        return {"details": run_data(History(simulation.trace), violated, simulation.scenario), "data": None}
+
+    def op_act(self, request: Request) -> None:
+        self.simulation.act(action_of(request))
+        self.revision += 1
+
+    def op_end(self, request: Request) -> None:
+        """End the fault whose label is `entry`: restart a node, or heal a partition."""
+        self.simulation.wait(self.simulation.end([active_fault(self.simulation, required(request, "entry", str))]))
+        self.revision += 1
+
+
+def required(request: Request, key: str, kind: type[T]) -> T:
+    value = request.get(key)
+    if type(value) is not kind:
+        raise SwarmsimError(f"`{key}` must be of type {kind.__name__}, not {said(value)}")
+    return value
+
+
+def action_of(request: Request) -> dict[str, Any]:
+    """`action` is a timeline entry without `at`. A form sends its `verb` and the `texts` of its fields instead."""
+    if "texts" not in request:
+        return required(request, "action", dict)
+    texts = required(request, "texts", dict)
+    return read_form(required(request, "verb", str), {name: required(texts, name, str) for name in texts})
+
+
+def active_fault(simulation: Simulation, label: str) -> Fate:
+    fate = simulation.timeline.lives.get(label)
+    if fate is None or not fate.entry.is_fault or fate.begun_at is None or fate.ended_at is not None:
+        raise SwarmsimError(f"the fault {said(label)} is not active at this time")
+    if fate.entry.lasts is not None:
+        raise SwarmsimError(f"`{label}` has a duration and ends by itself")
+    return fate
+
+
+def error_text(error: SwarmsimError) -> str:
+    """An action is in no file, so its problems are shown without a file name or line."""
+    if isinstance(error, ScenarioError):
+        return "\n".join(problem.text for problem in error.problems)
+    return str(error)

@@ -1,0 +1,239 @@
+"""What the picture needs and the trace leaves out: single messages, election timers, and each Raft server's state.
+
+A `Recording` watches a cluster and changes nothing in it, so a run has the same digest with and without one. It is a
+list of rows that only grows. Each row begins with its type and its time:
+
+    message    src, dst, protocol, kind, delay, arrives, fields
+    discarded  src, dst, protocol, the time at which it would have arrived, kind
+    server     node, and its `Server` state as a list, or None while no Raft server runs there
+    timer      node, the deadline of its election timer (None: it does not run), and the timer's full length
+    log        node, first index, [term, text] for each entry from there on
+    suspects   node, and the nodes that its gossip suspects; the trace has only suspicions from its own probes
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from heapq import heappop, heappush
+from typing import Any, NamedTuple
+
+from ..api.messages import HeartbeatRequest, RaftEnvelope
+from ..api.values import Micros
+from ..cluster import Cluster
+from ..gossip import Gossip
+from ..gossip import messages as gossip
+from ..machine import Call
+from ..manager.raft_node import RaftNode
+from ..raft.membership import ConfChange, ConfChangeV2
+from ..raft.messages import AppendEntries, Entry, InstallSnapshot
+from ..raft.state import LEADER
+from ..sim.network import Packet
+from ..store.actions import Proposal
+from ..trace.events import HostCrashed, NodeLeft, PeerDeclaredDead, PeerRecovered, PeerSuspected, RaftRestarted
+
+#: How many entries or statements of one message are listed.
+MAX_PARTS = 6
+#: The limit for an HTML report: about 1.3 MB.
+MAX_REPORT_ROWS = 15_000
+
+
+class Server(NamedTuple):
+    """The state of Raft's Figure 2. `votes` belongs to a candidate and `progress` to a leader."""
+
+    role: str
+    term: int
+    voted_for: str
+    leader: str
+    first: int  # entries before it exist only in the snapshot
+    last: int
+    commit: int
+    voters: list[str]
+    votes: dict[str, bool]
+    progress: dict[str, list[int]]  # match index and next index
+    skips_heartbeats: bool
+
+
+class Recording:
+    """`until`: the time at which `limit` rows were reached and the recording stopped; None while it goes on."""
+
+    def __init__(self, cluster: Cluster, limit: int) -> None:
+        self.rows: list[list[Any]] = []
+        self.until: Micros | None = None
+        self._cluster = cluster
+        self._limit = limit
+        self._managers = dict.fromkeys(name for name, node in cluster.nodes.items() if node.raft)
+        self._known_events = len(cluster.trace)
+        self._gossip_due: list[tuple[Micros, str]] = []  # a heap
+        self._suspects: dict[str, list[str]] = {}
+        self._states: dict[str, Any] = {}
+        self._timers: dict[str, Micros | None] = {}
+        self._logs: dict[str, dict[int, tuple[int, int]]] = {}  # by index: the term, and which data it holds
+        cluster.network.observer = self
+        cluster.env.after_each_microsecond(self.look)
+        self.look()
+
+    def since(self, first: int = 0) -> dict[str, Any]:
+        """The rows from that one on, for the browser."""
+        return {"rows": self.rows[first:], "until": self.until}
+
+    def _add(self, kind: str, *values: Any) -> None:
+        self.rows.append([kind, self._cluster.env.now, *values])
+
+    # -- messages --
+    def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
+        described = _describe(packet) if self.until is None else None
+        if described is not None:
+            protocol, kind, fields = described
+            self._add("message", packet.src.node, packet.dst.node, protocol, kind, delay, int(arrives), fields)
+            if "news" in fields or kind == "PushPull":
+                heappush(self._gossip_due, (self._cluster.env.now + delay, packet.dst.node))
+
+    def discarded(self, packet: Packet, due: Micros) -> None:
+        described = _describe(packet)
+        if described is not None:
+            self._add("discarded", packet.src.node, packet.dst.node, described[0], due, described[1])
+
+    # -- servers --
+    def look(self) -> None:
+        """Add a row for everything that has changed in a Raft server, or in what gossip suspects."""
+        if self.until is not None:
+            return
+        cluster = self._cluster
+        if self._known_events != len(cluster.trace):
+            self._look_at_events()
+        while self._gossip_due and self._gossip_due[0][0] <= min(cluster.env.now, cluster.env.peek() - 1):
+            self._look_at_gossip(heappop(self._gossip_due)[1])
+        for name in self._managers:
+            driver = cluster.hosts[name].drivers.get("raft")
+            raft: Any = None if driver is None else driver.machine
+            if driver is None or raft.raw is None:
+                if self._states.get(name) is not None:
+                    self._states[name] = self._timers[name] = None
+                    self._add("server", name, None)
+                continue
+            self._look_at(name, raft)
+            deadline = raft.election_deadline(driver.deadline("tick"))
+            if deadline != self._timers.get(name):
+                self._timers[name] = deadline
+                self._add("timer", name, deadline, raft.raw.randomized_election_timeout * raft.tick)
+        if len(self.rows) >= self._limit:
+            self.until = cluster.env.now
+
+    def _look_at_events(self) -> None:
+        trace = self._cluster.trace
+        for recorded in trace.events[self._known_events :]:
+            event = recorded.event
+            if type(event) is RaftRestarted:
+                self._managers[event.node] = None
+            elif type(event) in (PeerSuspected, PeerDeclaredDead, PeerRecovered, HostCrashed, NodeLeft):
+                self._look_at_gossip(event.node)
+        self._known_events = len(trace)
+
+    def _look_at_gossip(self, name: str) -> None:
+        driver = self._cluster.hosts[name].drivers.get("gossip")
+        machine = None if driver is None else driver.machine
+        suspects = sorted(machine.state.suspicions) if isinstance(machine, Gossip) else []
+        if suspects != self._suspects.get(name, []):
+            self._suspects[name] = suspects
+            self._add("suspects", name, suspects)
+
+    def _look_at(self, name: str, raft: RaftNode) -> None:
+        raw, log = raft.raw, raft.raw.log
+        progress = [(id, one.match_index, one.next_index) for id, one in raw.peers] if raw.role is LEADER else []
+        end = log.first_index, log.last_index, log.last_term()
+        role = raw.role, raw.current_term, raw.voted_for, raw.leader_id, len(raw.votes)
+        state = end, role, log.commit_index, raw.conf, progress, raft.skips_heartbeats
+        before = self._states.get(name)
+        if state == before:
+            return
+        self._states[name] = state
+        if before is None or before[0] != end:
+            self._look_at_log(name, raft)
+
+        def host(id: int) -> str:
+            return name if id == raft.id else raft.group.host(id)
+
+        server = Server(
+            raw.role.name.lower().replace("_", "-"),
+            raw.current_term,
+            host(raw.voted_for),
+            host(raw.leader_id),
+            log.first_index,
+            log.last_index,
+            log.commit_index,
+            [host(id) for id in raw.voter_ids()],
+            {host(id): granted for id, granted in raw.votes.items()},
+            {host(id): [match, next_index] for id, match, next_index in progress},
+            raft.skips_heartbeats,
+        )
+        self._add("server", name, list(server))
+
+    def _look_at_log(self, name: str, raft: RaftNode) -> None:
+        """Record the end of the log, back to the last entry that is known already."""
+        log, known = raft.raw.log, self._logs.setdefault(name, {})
+        while known and next(reversed(known)) > log.last_index:
+            known.popitem()
+        new: list[Entry] = []
+        for index in range(log.last_index, log.first_index - 1, -1):
+            (entry,) = log.slice(index, index + 1)
+            if known.get(index) == (entry.term, _identity(entry)):
+                break
+            new.append(entry)
+        new.reverse()
+        known.update((entry.index, (entry.term, _identity(entry))) for entry in new)
+        if new:
+            self._add("log", name, new[0].index, [[entry.term, _content(entry)] for entry in new])
+
+
+def _identity(entry: Entry) -> int:
+    """Tells proposed values apart where a disabled rule lets two leaders write in one term."""
+    return hash(entry.data) if isinstance(entry.data, str) else 0
+
+
+def _content(entry: Entry) -> str:
+    """`x=1`, `6 tasks`, `add member`; empty for the entry with which a leader opens its term."""
+    data = entry.data
+    if isinstance(data, Proposal):
+        kinds = Counter(type(action.new).__name__.lower() for action in data.actions)
+        return ", ".join(kind if count == 1 else f"{count} {kind}s" for kind, count in kinds.items())
+    if isinstance(data, ConfChange | ConfChangeV2):
+        return "members"
+    return "" if data is None else str(data)
+
+
+def _describe(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
+    """The protocol, the kind and the fields of a message that the picture shows."""
+    body = packet.body
+    if type(body) is Call:
+        body = body.request
+        if type(body) is HeartbeatRequest and packet.src.machine == "agent":
+            return "agent", "Heartbeat", {}
+    if type(body) is RaftEnvelope:
+        return "raft", type(body.message).__name__, _raft_fields(body.message)
+    if packet.dst.machine == "gossip" and packet.src.machine == "gossip" and packet.src != packet.dst:
+        fields: dict[str, Any] = {"target": body.target} if hasattr(body, "target") else {}
+        news = [_statement(part) for part in getattr(body, "parts", ())[:MAX_PARTS]]
+        return "gossip", type(body).__name__, fields | ({"news": news} if news else {})
+    return None
+
+
+def _raft_fields(rpc: Any) -> dict[str, Any]:
+    if type(rpc) is InstallSnapshot:
+        return {"term": rpc.term, "last_included_index": rpc.snapshot.index, "last_included_term": rpc.snapshot.term}
+    plain = {name: value for name, value in rpc._asdict().items() if isinstance(value, int)}
+    optional = ("context", "transfer", "reject_hint", "log_term")
+    fields: dict[str, Any] = {
+        name: value for name, value in plain.items() if name not in ("src", "dst") and (value or name not in optional)
+    }
+    if type(rpc) is AppendEntries:
+        fields["count"] = len(rpc.entries)
+        fields["entries"] = [[entry.term, _content(entry)] for entry in rpc.entries[:MAX_PARTS]]
+    return fields
+
+
+def _statement(part: gossip.Statement) -> str:
+    if isinstance(part, gossip.TableEvent):
+        return f"{part.value.name} is {'gone' if part.deleting else 'stopping' if part.value.disabled else 'reachable'}"
+    if isinstance(part, gossip.NetworkEvent):
+        return f"{part.node} {'leaves' if part.leaving else 'joins'} a network"
+    return f"{part.node} is {type(part).__name__.lower()}"

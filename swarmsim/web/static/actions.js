@@ -1,0 +1,417 @@
+// @ts-check
+// The controls that change a live run: menus in the picture, forms, and the lists of actions and branches.
+
+import { find, h, patch } from "./dom.js";
+import { clock } from "./model.js";
+import { concerns } from "./ring.js";
+
+const TARGET_LABELS = { nodes: "nodes", host: "host", service: "service", tasks: "tasks" };
+
+export class Actions {
+  /** @param {import("./live.js").LivePage} page */
+  constructor(page) {
+    this.page = page;
+    /** Whether to play again once the menu or dialog is closed. */
+    this.resumes = false;
+    /** @type {any} */
+    this.opener = null;
+    this.branchCount = 0;
+    this.proposals = 0;
+    this.dialogs = 0;
+    /** The text of each form's fields, kept until its action succeeds. */
+    this.drafts = new Map();
+    const on = (id, heard, type = "click") => find(id).addEventListener(type, heard);
+    on("more", () => this.openForm(page.setup.verbs.find(({ verb }) => page.can(verb)).verb));
+    on("create", () => this.openForm("create"));
+    on("rules", () => this.openRules());
+    on("save", () => this.save());
+    on("reset", () => page.change({ op: "reset" }));
+    on("propose", (event) => this.submitProposal(event), "submit");
+    on("dialog", () => this.closeMenu(true), "close");
+    on("menu", (event) => this.moveFocus(event), "keydown");
+    on("picture", () => !find("menu").hidden && !this.isOpening && page.dismiss());
+    this.isOpening = false;
+    // A message opens its menu when the pointer goes down, and the click that follows must not close it.
+    find("picture").addEventListener("pointerdown", () => (this.isOpening = false), true);
+  }
+
+  /** Show the tools that this simulation offers. */
+  start() {
+    const { page } = this;
+    const needs = { create: "create", propose: "propose", rules: "configure", save: "save", reset: "reset" };
+    for (const [id, verb] of Object.entries(needs)) find(id).hidden = !page.can(verb);
+    find("more").hidden = !page.setup.verbs.some(({ verb }) => page.can(verb));
+    find("asked").hidden = !page.setup.verbs.some(({ verb, via }) => via && page.can(verb));
+    find("done-box").hidden = !page.can("undo");
+    const off = page.setup.without ?? [];
+    find("rules").textContent = off.length ? `Rules: ${off.length} off` : "Rules";
+    find("rules").classList.toggle("warning", off.length > 0);
+    find("via").onfocus = () => this.listManagers();
+    find("via").onpointerdown = () => this.listManagers();
+    this.listManagers();
+    this.closeMenu(false);
+  }
+
+  listManagers() {
+    const { model, time } = this.page;
+    const managers = model.members.at(time).map((name) => h("option", { key: name }, name));
+    patch(find("via"), [h("option", { value: "" }, "the leader"), managers]);
+  }
+
+  /** The manager that gets commands. Without a leader, the simulator asks the first one that is up. */
+  via() {
+    const via = find("via").value || this.page.model.leader.at(this.page.time);
+    return via ? { via } : {};
+  }
+
+  refused(act) {
+    const { model } = this.page;
+    const [asked, leader] = [model.field(act.seq, "via"), model.leader.at(model.end)];
+    const hint = leader && asked && asked !== leader ? ` ${asked} was asked, but ${leader} is the leader now.` : "";
+    this.page.notify(`“${act.text}” was refused: ${act.error.replace(/\.?$/, ".")}${hint}`, true);
+  }
+
+  // ---- menus ----
+
+  /** What can be done to something in the picture, as [verb, label, function]. */
+  choices(selection) {
+    const { page } = this;
+    const { model, time } = page;
+    const action = (label, words) => [Object.keys(words)[0], label, () => page.act(words)];
+    const command = (label, words) => action(label, { ...words, ...this.via() });
+    const form = (verb, label, texts) => [verb, label, () => this.openForm(verb, texts)];
+    const active = model.acts.filter(
+      (act) => !act.step && !act.once && act.at <= time && (act.until ?? Infinity) > time,
+    );
+    const end = (label) => (act) => ["end", label(act), () => page.change({ op: "end", entry: act.entry })];
+    const { kind, name, a, b, id } = selection;
+    if (kind === "link") {
+      const faults = active.filter((act) => act.peers && concerns(act, a, b));
+      if (faults.length) return faults.map(end((act) => `Repair: end “${act.text}”`));
+      return [
+        action("Cut this link", { partition: a, peers: b }),
+        action(`Cut only ${a} → ${b}`, { partition: a, peers: b, direction: "out" }),
+        action(`Cut only ${b} → ${a}`, { partition: a, peers: b, direction: "in" }),
+        form("delay", "Slow it down…", { delay: a, peers: b }),
+      ];
+    }
+    if (kind === "message") {
+      const { src, dst, protocol } = page.recording.messages[id];
+      const same = page.recording.inFlight(protocol, time + 1).filter((one) => one.src === src && one.dst === dst);
+      const position = same.findIndex((one) => one.id === id) + 1;
+      const settings = { ...(protocol === "raft" ? {} : { protocol }), ...(position > 1 ? { position } : {}) };
+      return position ? [action("Drop this message", { drop_message: src, peers: dst, ...settings })] : [];
+    }
+    if (kind === "task") {
+      const task = model.tasksById.get(id);
+      return task.container.at(time) ? [action("Kill its container", { kill: model.held(task, time)?.name })] : [];
+    }
+    if (kind === "service") {
+      const [, , , , , image] = model.services.find((one) => one.name === name).held.at(time);
+      return [
+        form("update", "Update…", { update: name, image: image.split("@")[0] }),
+        form("scale", "Scale…", { scale: name }),
+        command("Roll back", { rollback: name }),
+        command("Remove", { remove: name }),
+      ];
+    }
+    if (kind !== "node") return [];
+    const { on, role, state, availability } = model.node(model.byName.get(name), time);
+    const own = active.filter((act) => act.nodes.includes(name));
+    const isIsolated = own.some((act) => act.kind === "partition" && act.peers.length > 1);
+    const ending = (act) => {
+      const others = act.nodes.length > 1 ? ` ${act.nodes.join(", ")}` : "";
+      return act.off
+        ? `Restart${others}`
+        : act.kind === "partition" && isIsolated
+          ? `Reconnect${others}`
+          : `End “${act.text}”`;
+    };
+    return [
+      ...own.map(end(ending)),
+      on && action("Crash", { crash: name }),
+      on && role && role !== "L" && action("Time out now", { campaign: name }),
+      on && role === "L" && ["propose", "Propose a value", () => this.propose(name)],
+      !isIsolated && action("Cut off from all others", { partition: name }),
+      state &&
+        (availability === "ACTIVE" ? command("Drain", { drain: name }) : command("Activate", { activate: name })),
+      state &&
+        (model.members.at(time).includes(name)
+          ? command("Demote to worker", { demote: name })
+          : command("Promote to manager", { promote: name })),
+      !state && !model.members.at(time).length && action("Create a swarm here", { init_swarm: name }),
+      !state && command("Join as a worker", { join: name }),
+      !state && command("Join as a manager", { join: name, as: "manager" }),
+    ].filter(Boolean);
+  }
+
+  openMenu(selection, event, wasPlaying) {
+    const menu = find("menu");
+    const choices = this.choices(selection).filter(([verb]) => this.page.can(verb));
+    this.resumes ||= wasPlaying;
+    this.isOpening = true;
+    menu.hidden = !choices.length || !event;
+    if (menu.hidden) return;
+    this.opener = event.currentTarget;
+    const item = ([, label, run]) => {
+      const onclick = async () => {
+        menu.hidden = true;
+        this.page.notify("");
+        await run();
+        if (!find("dialog").open) this.page.dismiss();
+      };
+      return h("button", { key: label, role: "menuitem", onclick }, label);
+    };
+    patch(menu, choices.map(item));
+    const frame = menu.offsetParent.getBoundingClientRect();
+    const target = event.target.getBoundingClientRect();
+    const [x, y] = event.clientX
+      ? [event.clientX, event.clientY]
+      : [target.x + target.width / 2, target.y + target.height / 2];
+    const left = x - frame.x + 24;
+    menu.style.left = `${Math.max(4, left + menu.offsetWidth > frame.width ? left - 48 - menu.offsetWidth : left)}px`;
+    menu.style.top = `${Math.max(4, Math.min(y - frame.y - 10, frame.height - menu.offsetHeight - 4))}px`;
+    menu.firstChild.focus({ preventScroll: true });
+  }
+
+  closeMenu(mayResume) {
+    const focused = document.activeElement;
+    if (focused === document.body || find("menu").contains(focused)) this.opener?.focus?.({ preventScroll: true });
+    this.opener = null;
+    find("menu").hidden = true;
+    if (mayResume && this.resumes) this.page.play();
+    if (mayResume || this.page.playing) this.resumes = false;
+  }
+
+  moveFocus(event) {
+    const { target, currentTarget: menu } = event;
+    const next = {
+      ArrowDown: target.nextSibling ?? menu.firstChild,
+      ArrowUp: target.previousSibling ?? menu.lastChild,
+    }[event.key];
+    if (next) event.preventDefault();
+    next?.focus();
+  }
+
+  // ---- proposing ----
+
+  propose(server) {
+    const input = find("value");
+    const value = input.value.trim() || input.placeholder;
+    if (!input.value.trim()) input.placeholder = `x=${++this.proposals + 1}`;
+    return this.page.act({ propose: server, value });
+  }
+
+  async submitProposal(event) {
+    event.preventDefault();
+    const { page } = this;
+    const leader = page.model.leader.at(page.time);
+    page.notify(leader ? "" : "Only a leader accepts values, and there is none right now.");
+    if (leader && (await this.propose(leader)).ok) find("value").value = "";
+  }
+
+  // ---- dialogs ----
+
+  /** `submit` gets the form and returns the session's answer. After an error the dialog stays as it was filled in. */
+  openDialog(title, body, label, submit) {
+    const dialog = find("dialog");
+    this.resumes ||= this.page.playing;
+    this.page.stop();
+    const onsubmit = async (event) => {
+      event.preventDefault();
+      const answer = await submit(event.target);
+      if (answer.ok) dialog.close();
+      else dialog.querySelector(".error").textContent = answer.error;
+    };
+    const cancel = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
+    const buttons = h("footer", null, cancel, h("button.primary", null, label));
+    patch(
+      dialog,
+      h(
+        "form",
+        { key: ++this.dialogs, onsubmit },
+        h("h2", { id: "dialog-title" }, title),
+        body,
+        h("p.error", { role: "alert" }),
+        buttons,
+      ),
+    );
+    if (!dialog.open) dialog.showModal();
+  }
+
+  /** A form with a field for each setting of a verb. */
+  openForm(verb, given = {}) {
+    const { page } = this;
+    const offered = page.setup.verbs.filter((one) => page.can(one.verb));
+    const { help, target, fields, via } = offered.find((one) => one.verb === verb);
+    const texts = { ...this.drafts.get(verb), ...given };
+    const textsOf = (form) => Object.fromEntries(new FormData(form));
+    const oninput = (event) => this.drafts.set(verb, textsOf(event.target.form));
+    const field = ({ name, label = name, required, choices = [], example = "", list = undefined }) => {
+      const options = ["", ...choices].map((choice) => h("option", { selected: choice === texts[name] }, choice));
+      const control = choices.length
+        ? h("select", { name, required, oninput }, options)
+        : h("input", {
+            name,
+            required,
+            oninput,
+            list,
+            value: texts[name],
+            placeholder: example && `e.g. ${example}`,
+            autocomplete: "off",
+          });
+      return h("label", null, h("span", null, label.replaceAll("_", " "), required && " *"), control);
+    };
+    const group = (label, isFault) =>
+      h(
+        "optgroup",
+        { label },
+        offered
+          .filter((one) => one.fault === isFault)
+          .map((one) => h("option", { selected: one.verb === verb }, one.verb)),
+      );
+    const onchange = (event) => {
+      this.openForm(event.target.value);
+      find("verb").focus();
+    };
+    const names = (/^(service|tasks)$/.test(target) ? page.model.services : page.model.nodes).map(({ name }) => name);
+    const isNew = verb === "create";
+    const body = [
+      h(
+        "label",
+        null,
+        h("span", null, "action"),
+        h("select", { id: "verb", onchange }, group("Faults", true), group("Commands", false)),
+      ),
+      h(
+        "p.hint",
+        null,
+        isNew
+          ? "Create a service, as docker service create does."
+          : verb === "update"
+            ? "Change a service, as docker service update does. Empty fields stay as they are."
+            : help,
+      ),
+      field({
+        name: verb,
+        label: isNew ? "name" : (TARGET_LABELS[target] ?? "target"),
+        required: true,
+        example: isNew ? "db" : target === "cluster" ? "cluster" : names[0],
+        list: isNew ? undefined : /** @type {any} */ ("names"),
+      }),
+      h(
+        "datalist",
+        { id: "names" },
+        names.map((name) => h("option", null, name)),
+      ),
+      fields.map((one) => field({ ...one, required: one.required || (isNew && one.name === "image") })),
+    ];
+    this.openDialog(`At ${clock(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
+      const answer = await page.change(
+        { op: "act", verb, texts: { ...textsOf(form), ...(via ? this.via() : {}) } },
+        false,
+      );
+      if (answer.ok) this.drafts.delete(verb);
+      return answer;
+    });
+  }
+
+  openRules() {
+    const { page } = this;
+    const { rules, without, heartbeats } = page.setup;
+    const box = (name, value, checked, title, text) =>
+      h(
+        "label.rule",
+        null,
+        h("input", { type: "checkbox", name, value, checked }),
+        h("span", null, h("b", null, title), h("small", null, text)),
+      );
+    const body = [
+      h(
+        "p.hint",
+        null,
+        "Untick a rule to see what it is for. The run is simulated again from the start, with your actions.",
+      ),
+      h(
+        "div.rules",
+        null,
+        rules.map(([name, text]) => box("rule", name, !without.includes(name), name, text)),
+      ),
+      box(
+        "heartbeats",
+        "on",
+        heartbeats,
+        "Send every heartbeat and probe",
+        "Otherwise they are skipped while nothing can fail. This changes the run's random timing.",
+      ),
+    ];
+    this.openDialog("Rules", body, "Apply", (form) => {
+      const filled = new FormData(form);
+      const off = rules.map(([name]) => name).filter((name) => !filled.getAll("rule").includes(name));
+      return page.change({ op: "configure", without: off, heartbeats: filled.has("heartbeats") }, false);
+    });
+  }
+
+  async save() {
+    const { page } = this;
+    this.resumes ||= page.playing;
+    page.stop();
+    const { ok, error, file, name, command, digest } = await page.request({ op: "save" });
+    page.show();
+    if (!ok) return page.notify(error, true);
+    const body = [
+      h("pre", { tabindex: 0 }, file),
+      h(
+        "p",
+        null,
+        "In the folder of the download, ",
+        h("code", null, command),
+        ` repeats this run, with the digest ${digest.slice(0, 12)}.`,
+      ),
+    ];
+    this.openDialog("Save as a scenario", body, `Download ${name}`, () => {
+      const link = document.createElement("a");
+      link.href = URL.createObjectURL(new Blob([file], { type: "application/yaml" }));
+      link.download = name;
+      link.click();
+      page.notify(`To repeat the run: ${command}`);
+      return { ok: true };
+    });
+  }
+
+  // ---- lists ----
+
+  list(actions, branches) {
+    const { page } = this;
+    const { revision } = page; // of the list as it is shown
+    const button = (label, op, index) => h("button", { onclick: () => page.change({ op, index, revision }) }, label);
+    const done = actions.map(({ at, text }, index) =>
+      h(
+        "li",
+        { key: `action ${index}` },
+        h("a.when", { href: `#t=${at / 1e6}` }, clock(at)),
+        h("span", { title: text }, text),
+        button("Undo", "undo", index),
+      ),
+    );
+    const left = branches.map(({ count, now, last }, index) => {
+      const text = `${count} ${count === 1 ? "action" : "actions"}, up to ${clock(now)} s; last ${last}`;
+      return h(
+        "li.branch",
+        { key: `branch ${index}` },
+        h("b", null, "Branch"),
+        h("span", { title: text }, text),
+        button("Restore", "restore", index),
+      );
+    });
+    const hint = h(
+      "li.hint",
+      null,
+      "Click a node, a link or a message to act on it. To try something else, go back in time and act there.",
+    );
+    patch(find("done"), done.length + left.length ? [left.reverse().slice(0, 1), done.reverse(), left.slice(1)] : hint);
+    if (branches.length > this.branchCount && page.position)
+      page.notify("The previous run is kept as a branch. You can restore it under “Your actions”.");
+    this.branchCount = branches.length;
+  }
+}

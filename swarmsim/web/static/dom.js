@@ -1,0 +1,122 @@
+// @ts-check
+// Describes elements as plain objects, and updates the page to match. Text is never parsed as markup.
+
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
+
+/**
+ * @typedef {{ tag: string, attributes: Record<string, any>, children: Child[] }} Described
+ * @typedef {Described | string} Child
+ */
+
+/** @type {WeakMap<Node, Child>} */
+const shownAs = new WeakMap();
+
+/**
+ * An element: `h("p.hint", { title: "x" }, "text")`. Attributes that begin with `on` are event handlers, `style` is an
+ * object, and `key` identifies the element among its siblings. Children that are false, null or "" are left out.
+ * @param {string} selector
+ * @param {Record<string, any> | null} attributes
+ * @param {...any} children
+ * @returns {Described}
+ */
+export function h(selector, attributes = null, ...children) {
+  const [tag, ...classes] = selector.split(".");
+  const all = [...classes, attributes?.class].filter(Boolean).join(" ");
+  const kept = children.flat(3).filter((child) => child || child === 0);
+  return {
+    tag,
+    attributes: { ...attributes, class: all || undefined },
+    children: kept.map((child) => (typeof child === "object" ? child : String(child))),
+  };
+}
+
+/**
+ * Make the children of `parent` match the description. Existing elements are kept, and with them focus and scrolling.
+ * @param {Element} parent
+ * @param {any} children
+ */
+export function patch(parent, children) {
+  patchChildren(parent, h("", null, children).children);
+}
+
+/**
+ * @param {Element} parent
+ * @param {Child[]} children
+ */
+function patchChildren(parent, children) {
+  const existing = new Map();
+  const oldIdentity = identities();
+  for (const node of parent.childNodes) existing.set(oldIdentity(shownAs.get(node)), node);
+  const newIdentity = identities();
+  const nodes = children.map((child) => {
+    const identity = newIdentity(child);
+    const node = existing.get(identity) ?? createNode(parent, child);
+    existing.delete(identity);
+    updateNode(node, child);
+    return node;
+  });
+  for (const node of existing.values()) node.remove();
+  let next = parent.firstChild;
+  for (const node of nodes) {
+    if (node === next) next = node.nextSibling;
+    else parent.insertBefore(node, next);
+  }
+}
+
+/** Names siblings by their key, or else by their tag and how many of that tag came before. */
+function identities() {
+  const counts = new Map();
+  /** @param {Child | undefined} child */
+  return (child) => {
+    const name = typeof child === "object" ? `${child.tag} ${child.attributes.key ?? ""}` : typeof child;
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    return `${name} ${counts.get(name)}`;
+  };
+}
+
+/**
+ * @param {Element} parent
+ * @param {Child} child
+ */
+function createNode(parent, child) {
+  if (typeof child === "string") return document.createTextNode("");
+  const isSvg = child.tag === "svg" || parent instanceof SVGElement;
+  return isSvg ? document.createElementNS(SVG_NAMESPACE, child.tag) : document.createElement(child.tag);
+}
+
+/**
+ * @param {any} node
+ * @param {Child} child
+ */
+function updateNode(node, child) {
+  const before = shownAs.get(node);
+  if (before === child) return;
+  shownAs.set(node, child);
+  if (typeof child === "string") {
+    node.data = child;
+    return;
+  }
+  const old = typeof before === "object" ? before.attributes : {};
+  for (const name of Object.keys({ ...old, ...child.attributes })) {
+    const value = child.attributes[name];
+    if (value === old[name] || name === "key") continue;
+    if (name.startsWith("on")) node[name] = value ?? null;
+    else if (name === "style") for (const key in { ...old.style, ...value }) node.style.setProperty(key, value?.[key]);
+    else if (value === undefined || value === null || value === false) node.removeAttribute(name);
+    else node.setAttribute(name, value === true ? "" : value);
+  }
+  patchChildren(node, child.children);
+}
+
+/**
+ * An element that the page's template is known to have.
+ * @param {string} id
+ * @returns {any}
+ */
+export function find(id) {
+  return document.getElementById(id);
+}
+
+export function prefersReducedMotion() {
+  return window.matchMedia("(prefers-reduced-motion: reduce)").matches;
+}

@@ -1,0 +1,208 @@
+// @ts-check
+// The side panel: the fields of whatever is selected in the picture, and the latest events.
+
+import { h } from "./dom.js";
+import { clock } from "./model.js";
+import { concerns } from "./ring.js";
+import { majorityOf } from "./view_raft.js";
+
+/** @typedef {import("./picture.js").Scene} Scene */
+
+const ALWAYS_NOTABLE = /^(FaultStarted|FaultEnded|StepSent|HostStarted|SwarmReady)$/;
+const [MAX_RECENT, MAX_SEARCHED] = [14, 3000];
+const MESSAGE_PURPOSES = {
+  RequestVote:
+    "A candidate asks for a vote. It says where its log ends, because voters refuse a log that is behind theirs.",
+  RequestVoteResponse: "A server grants at most one vote per term.",
+  PreVote: "A server asks whether it could win, before it disturbs the others with a new term.",
+  AppendEntries:
+    "The leader sends entries and its commit index. The follower accepts them only if its log has the previous entry.",
+  AppendEntriesResponse:
+    "On success, the follower's log matches the leader's up to this index. Otherwise the leader tries earlier entries.",
+  Heartbeat: "The leader says that it is alive, which resets the follower's election timer.",
+  HeartbeatResponse: "The follower confirms that it has heard the leader.",
+  InstallSnapshot: "The follower needs entries that the leader no longer keeps, so it gets the whole state.",
+  Ping: "A probe: is the target alive?",
+  IndirectPing: "A direct probe got no ack, so another node is asked to try.",
+  Ack: "The target of a probe is alive.",
+  Nack: "This helper got no ack from the target either.",
+  Packet: "News that the sender passes on to a few random nodes.",
+};
+
+/** `12.3 ms` or `4.2 s`. */
+export function duration(us) {
+  return us < 1e6 ? `${(us / 1000).toFixed(1)} ms` : `${(us / 1e6).toFixed(1)} s`;
+}
+
+function factList(facts) {
+  const given = facts.filter((fact) => fact && fact[1] !== "" && fact[1] !== undefined);
+  return h(
+    "dl.facts-list",
+    null,
+    given.map(([name, value]) => [h("dt", null, name), h("dd", null, String(value))]),
+  );
+}
+
+/** @type {Record<string, (scene: Scene, selected: any) => any[] | null>} */
+const INSPECTORS = {
+  node({ model, recording, time }, { name }) {
+    const node = model.byName.get(name);
+    if (!node) return null;
+    const { on, state, availability, running } = model.node(node, time);
+    const server = recording.server(name, time);
+    const timer = recording.timer(name, time);
+    const peers = Object.entries(server?.progress ?? {});
+    const votes = Object.entries(server?.votes ?? {}).map(([voter, granted]) => `${voter} ${granted ? "✓" : "✗"}`);
+    return [
+      name,
+      factList([
+        !on && ["power", "off"],
+        !model.raft && state && ["listed as", `${state}, ${availability}`],
+        !model.raft && ["containers", running],
+        server && ["Raft role", `${server.role} in term ${server.term}`],
+        server && ["voted for", server.votedFor || "nobody in this term"],
+        server?.role === "follower" && ["follows", server.leader],
+        server?.role.endsWith("candidate") && [
+          "votes",
+          `${votes.join(", ")} (needs ${majorityOf(server.voters.length)})`,
+        ],
+        server && ["log", `ends at ${server.last}, committed to ${server.commit}`],
+        timer && ["election timer", `${duration(timer.left)} of ${duration(timer.length)} left`],
+        ...peers.map(([peer, [match, next]]) => [peer, `match index ${match}, next index ${next}`]),
+      ]),
+    ];
+  },
+
+  message({ recording, time }, { id }) {
+    const message = recording.messages[id];
+    if (!message) return null;
+    const { kind, src, dst, sent, due, lost, discarded, fields } = message;
+    const { count: _, entries, news, ...plain } = fields;
+    const arrival = due > time ? ["arrives", `in ${duration(due - time)}`] : ["arrived", `${duration(time - due)} ago`];
+    return [
+      `${kind}: ${src} → ${dst}`,
+      h("p.hint", null, MESSAGE_PURPOSES[kind]),
+      factList([
+        ...Object.entries(plain).map(([name, value]) => [name.replaceAll("_", " "), value]),
+        entries && [
+          "entries",
+          entries.map(([term, content]) => `${content || "no-op"} (T${term})`).join(", ") || "none",
+        ],
+        news && ["news", news.join("; ")],
+        ["sent", `at ${clock(sent)} s`],
+        lost ? ["lost", "in the network"] : (discarded ?? Infinity) <= time ? ["lost", "dropped by hand"] : arrival,
+      ]),
+    ];
+  },
+
+  entry({ model, recording, time }, { name, index }) {
+    const entry = recording.entry(name, index, time);
+    const members = model.members.at(time);
+    const holders = members.filter(
+      (member) =>
+        index <= (recording.lastKnown(member, time)?.last ?? 0) &&
+        recording.entry(member, index, time)?.term === entry?.term,
+    );
+    const writes = ["ServiceChanged", "TaskChanged", "NodeChanged", "ObjectChanged", "ClusterChanged"]
+      .flatMap((kind) => model.ofKind(kind, time))
+      .filter((seq) => model.field(seq, "index") === index);
+    return [
+      `Entry ${index} on ${name}`,
+      entry &&
+        factList([
+          ["term", entry.term],
+          entry.content !== null && ["holds", entry.content || "nothing (no-op)"],
+          ["stored on", `${holders.join(", ")} (${holders.length} of ${members.length})`],
+          [
+            "committed",
+            index <= (recording.lastKnown(name, time)?.commit ?? 0) ? "yes" : `not as far as ${name} knows`,
+          ],
+        ]),
+      h(
+        "ul",
+        null,
+        writes.slice(0, 8).map((seq) => h("li", null, h("a", { href: `#e=${seq}` }, model.said(seq)))),
+      ),
+    ];
+  },
+
+  link({ model, time }, { a, b }) {
+    const faults = model.linkFaults(time).filter((act) => concerns(act, a, b));
+    return [
+      `Link ${a} – ${b}`,
+      h("p", null, faults.map((act) => act.text).join("; ") || "No fault affects this link."),
+    ];
+  },
+
+  task({ model, time }, { id }) {
+    const task = model.tasksById.get(id);
+    const held = task && model.held(task, time);
+    if (!held) return null;
+    const container = task.container.at(time);
+    return [
+      `Task ${held.name}`,
+      factList([
+        ["image", `${task.image.split("@")[0]} (version ${model.version(task)})`],
+        ["desired state", held.desired],
+        ["stored state", held.state],
+        ["node", held.node || "none yet"],
+        ["container", container ? `runs on ${container}` : "does not run"],
+        ["error", held.error],
+      ]),
+    ];
+  },
+
+  service({ model, time }, { name }) {
+    const service = model.services.find((one) => one.name === name);
+    if (!service?.held.at(time)) return null;
+    const [, mode, , , , image, ports, update] = service.held.at(time);
+    const serving = `${service.serving.at(time)} of ${service.wanted.at(time)}`;
+    return [
+      `Service ${name}`,
+      factList([
+        ["mode", mode],
+        ["image", image.split("@")[0]],
+        ["serving", serving],
+        ["ports", ports],
+        ["update", update],
+      ]),
+    ];
+  },
+};
+
+/**
+ * The title and fields of what is selected; null if it does not exist at this time.
+ * @param {Scene} scene
+ */
+export function inspect(scene) {
+  const [title, ...body] = (scene.selected && INSPECTORS[scene.selected.kind](scene, scene.selected)) ?? [];
+  return title ? { title, body } : null;
+}
+
+/** The latest events that matter for a view, newest first. `current` is listed in any case. */
+export function recentEvents(model, time, notable, current) {
+  const rows = [];
+  const last = model.last(time);
+  for (let seq = last; seq > Math.max(0, last - MAX_SEARCHED) && rows.length < MAX_RECENT; seq--) {
+    const kind = model.kindOf(seq);
+    const isSetup = !model.time(seq) && !model.cause(seq) && kind !== "SwarmReady";
+    const isRefusal = kind === "StepAnswered" && model.field(seq, "error");
+    const isCommit = model.raft && kind === "EntriesApplied";
+    const isNotable = !isSetup && (notable.test(kind) || ALWAYS_NOTABLE.test(kind) || isRefusal || isCommit);
+    if (!isNotable && seq !== current) continue;
+    rows.push(
+      h(
+        "li",
+        { key: seq, class: /^Fault/.test(kind) || isRefusal ? "fault" : "", "aria-current": seq === current && "true" },
+        h("span.when", null, clock(model.time(seq))),
+        h(
+          "span",
+          null,
+          h("a", { href: `#e=${seq}` }, model.said(seq)),
+          model.timeouts[seq] && h("small", null, model.timeouts[seq]),
+        ),
+      ),
+    );
+  }
+  return rows;
+}

@@ -1,0 +1,267 @@
+// @ts-check
+// The Cluster view: services with desired beside actual, and nodes holding their tasks, grouped by partition.
+
+import { natural } from "./docker.js";
+import { h } from "./dom.js";
+import { tasksByNode } from "./state.js";
+
+/** @typedef {import("./picture.js").Scene} Scene */
+
+const [MAX_CARDS, MAX_CHIPS, MAX_PIPS, MAX_SERVICES] = [48, 18, 24, 24];
+const CHIP_STATES = {
+  running: "running",
+  starting: "starting",
+  waiting: "waiting for a node",
+  stopping: "still running, but no longer wanted",
+  gone: "dead, but the managers believe it runs",
+};
+
+export function serviceClass(model, name) {
+  return `service-${model.services.findIndex((service) => service.name === name) % 7}`;
+}
+
+/**
+ * A task as a button, in the colour of its service. Every second version is drawn dark.
+ * @param {Scene} scene
+ */
+export function taskChip(scene, task, name, state, note = "") {
+  const { model, time } = scene;
+  const version = model.version(task);
+  const label = `${name}, version ${version}: ${note || CHIP_STATES[state]}`;
+  return h(
+    `button.chip.${state}.${serviceClass(model, task.service)}${version % 2 ? "" : ".even"}`,
+    { key: task.id, "data-moves": task.id, title: label, ...scene.pick({ kind: "task", id: task.id }, label) },
+    h("span", null, name),
+    model.versions(task.service, time).length > 1 && h("small", null, `v${version}`),
+  );
+}
+
+/** Chips, and the number of those for which there is no room. */
+export function limited(chips, most) {
+  return chips.length <= most ? chips : [...chips.slice(0, most), h("span.more", null, `+${chips.length - most}`)];
+}
+
+function byName(tasks) {
+  return [...tasks].sort((a, b) => natural(a.name, b.name));
+}
+
+/** @param {Scene} scene */
+export function currentServices({ model, time }) {
+  return model.services.filter((service) => service.held.at(time));
+}
+
+/** Buttons for one replica less and one more, where the page can act. */
+export function scaleButtons(scene, service) {
+  if (!scene.can("scale") || service.held.at(scene.time)[1] !== "replicated") return null;
+  const button = (by, sign, words) =>
+    h("button.round", { "aria-label": `${words} ${service.name}`, onclick: () => scene.scale(service.name, by) }, sign);
+  return h("span.scale", null, button(-1, "−", "Scale down"), button(1, "+", "Scale up"));
+}
+
+/** @param {Scene} scene */
+function serviceCard(scene, service, tasks) {
+  const { model, time } = scene;
+  const { name } = service;
+  const own = tasks.filter(({ task }) => task.service === name);
+  const wanted = service.wanted.at(time);
+  const running = own.filter(({ doing }) => doing === "running" || doing === "stopping").length;
+  const believed = own.filter(({ held }) => held?.state === "RUNNING").length;
+  const most = Math.max(wanted, running, believed, 1);
+  const meter = (label, count, kind) => [
+    h("dt", null, label),
+    h("dd", { class: count === wanted ? "" : "bad" }, count),
+    h("dd.meter", { class: kind, style: { "--share": count / most, "--pips": most <= MAX_PIPS ? most : 1 } }),
+  ];
+  const versions = model.versions(name, time);
+  const used = new Set(own.map(({ task }) => model.version(task)));
+  const images = versions.map(({ image }, i) => {
+    const shown = image.split("@")[0];
+    if (versions.length === 1) return h("span", null, shown);
+    return used.has(i + 1) && h("span.version", { class: i % 2 ? "even" : "" }, `v${i + 1} ${shown}`);
+  });
+  return h(
+    `section.service.${serviceClass(model, name)}`,
+    { key: name },
+    h(
+      "header",
+      null,
+      h("button.title", scene.pick({ kind: "service", name }, `service ${name}`), name),
+      scaleButtons(scene, service),
+    ),
+    h("p.images", null, images),
+    h(
+      "dl",
+      null,
+      meter("desired", wanted, "desired"),
+      meter("believed to run", believed, ""),
+      meter("really running", running, ""),
+    ),
+  );
+}
+
+/** @param {Scene} scene */
+function nodeCard(scene, node, tasks) {
+  const { model, time } = scene;
+  const { name, on, role, state, availability } = model.node(node, time);
+  const title =
+    role === "L" && on ? "leader" : model.members.at(time).includes(name) ? "manager" : state ? "worker" : "host";
+  const belief = !state
+    ? "not in the swarm"
+    : [state, availability === "ACTIVE" ? "" : availability].filter(Boolean).join(", ");
+  const isMistaken = state === "READY" ? !on : state === "DOWN" && on;
+  const chips = byName(tasks).map((one) => taskChip(scene, one.task, one.name, one.doing));
+  const { onclick, ...pick } = scene.pick({ kind: "node", name }, `${name}: ${title}, ${on ? "on" : "off"}, ${belief}`);
+  return h(
+    `section.node.${title}${on ? "" : ".off"}`,
+    { key: name, class: pick.class, onclick },
+    h("header", null, h("button.title", pick, name), h("span.role", null, title)),
+    h(
+      "p.status",
+      { class: isMistaken ? "mistaken" : "" },
+      h("span", { class: on ? "good" : "bad" }, on ? "● on" : "✕ off"),
+      h(
+        "span",
+        { class: belief === "READY" || !state ? "" : "bad" },
+        state ? `${isMistaken ? "but " : ""}listed ${belief}` : belief,
+      ),
+    ),
+    h("div.chips", null, limited(chips, MAX_CHIPS)),
+  );
+}
+
+/** The groups of nodes that can still connect to each other on the control port, the largest first. */
+function sidesOf(model, nodes, time) {
+  if (!model.blocks.at(time).length) return [nodes];
+  const left = new Set(nodes);
+  const sides = [];
+  for (const start of left) {
+    const side = [start];
+    left.delete(start);
+    for (const { name } of side) {
+      for (const other of left) {
+        if (model.blocked(name, other.name, time) && model.blocked(other.name, name, time)) continue;
+        side.push(other);
+        left.delete(other);
+      }
+    }
+    sides.push(byName(side));
+  }
+  return sides.sort((a, b) => b.length - a.length);
+}
+
+/** @param {Scene} scene */
+function clusterBoard(scene) {
+  const { model, time } = scene;
+  const tasks = tasksByNode(model, time);
+  const all = [...tasks.values()].flat();
+  const present = model.nodes.filter((node) => node.since <= time);
+  const shown = byName(present.slice(0, MAX_CARDS));
+  const sides = sidesOf(model, shown, time);
+  const members = model.members.at(time);
+  const columns = scene.narrow ? 2 : shown.length <= 6 ? 3 : shown.length <= 8 ? 4 : shown.length <= 15 ? 5 : 6;
+  const rows = Math.ceil(shown.length / columns);
+  const side = (nodes, i) => {
+    const managers = nodes.filter(({ name, on }) => members.includes(name) && on.at(time)).length;
+    const hasQuorum = 2 * managers > members.length;
+    const across = sides.length === 1 || scene.narrow ? columns : Math.ceil(nodes.length / rows);
+    return h(
+      "div.side",
+      { key: i, class: sides.length === 1 ? "" : hasQuorum ? "quorum" : "minority", style: { "--columns": across } },
+      sides.length > 1 &&
+        h("h3", null, `${managers} of ${members.length} managers: ${hasQuorum ? "quorum" : "no quorum"}`),
+      h(
+        "div.cards",
+        null,
+        nodes.map((node) => nodeCard(scene, node, tasks.get(node.name) ?? [])),
+      ),
+    );
+  };
+  const waiting = byName(tasks.get("") ?? []).map((one) => taskChip(scene, one.task, one.name, one.doing));
+  const faults = model
+    .linkFaults(time)
+    .map((act) => h("span.bad", { title: model.network.at(time).join("\n") }, `✕ ${act.text}`));
+  const sample = (state, words) => h("span", null, h(`i.chip.service-0.${state}`), words);
+  return h(
+    "div.cluster-view",
+    {
+      key: "cluster",
+      class:
+        shown.length > 8
+          ? "dense"
+          : !scene.narrow && [...tasks.values()].every((some) => some.length <= 4)
+            ? "roomy"
+            : "",
+    },
+    h(
+      "div.services",
+      null,
+      currentServices(scene)
+        .slice(0, MAX_SERVICES)
+        .map((service) => serviceCard(scene, service, all)),
+      waiting.length > 0 &&
+        h(
+          "section.service.waiting",
+          { key: "" },
+          h("h3", null, "Waiting for a node"),
+          h("div.chips", null, limited(waiting, 8)),
+        ),
+    ),
+    h("div.sides", null, sides.map(side)),
+    h(
+      "p.legend",
+      null,
+      faults,
+      present.length > shown.length && h("span", null, `${present.length - shown.length} more nodes are not shown`),
+      sample("running", "running"),
+      sample("starting", "starting"),
+      sample("stopping", "no longer wanted"),
+      sample("gone", "dead, but believed to run"),
+    ),
+  );
+}
+
+/** @type {import("./picture.js").View} */
+export const clusterView = {
+  title: "Cluster",
+  lanes: ["service", "client", "node"],
+  notable:
+    /^(BecameLeader|HeartbeatExpired|NodeChanged|ServiceChanged|Restart|TaskNotPlaced|Container(Started|Exited)|RoleTaken|NodeLeft)/,
+  terms: [
+    ["Service", "What you ask for: an image, and how many replicas of it should run."],
+    ["Task", "One attempt to run one replica on one node. A task never moves: it is replaced by a new one."],
+    ["Reconciliation", "The leader compares what is desired with what it believes to run, and acts on the difference."],
+    [
+      "Listed",
+      "A node's status in docker node ls. The managers know only what nodes report, so it can be out of date.",
+    ],
+    [
+      "Quorum",
+      "A majority of the managers. Without it, containers keep running but nothing can be changed or repaired.",
+    ],
+  ],
+
+  draw: (scene) => scene.still("board", () => clusterBoard(scene)),
+
+  explain(scene) {
+    const { model, time } = scene;
+    if (!model.members.at(time).length) return "These hosts are not in a swarm yet.";
+    if (!model.leader.at(time))
+      return "The managers have no leader. Containers keep running, but nothing is repaired until one is elected.";
+    const unnoticed = model.nodes.find((node) => !node.on.at(time) && node.state.at(time) === "READY");
+    if (unnoticed)
+      return `${unnoticed.name} is off, but the managers still list it as READY. They will notice when its heartbeats have been missing for long enough.`;
+    const services = currentServices(scene).filter((service) => !service.held.at(time)[1].endsWith("job"));
+    const updating = services.find((service) => /^(UPDATING|ROLLBACK_STARTED)$/.test(service.held.at(time)[7]));
+    if (updating)
+      return `${updating.name} is being updated. Its tasks are replaced a few at a time by tasks of the new version.`;
+    const differs = services.find((service) => service.serving.at(time) !== service.wanted.at(time));
+    if (differs)
+      return `${differs.name} should have ${differs.wanted.at(time)} replicas, and ${differs.serving.at(time)} are serving.`;
+    const cutOff = model.linkFaults(time).find((act) => act.kind === "partition");
+    if (cutOff)
+      return "The network is partitioned. Containers keep running on every side, but only a side with a quorum of managers can change anything.";
+    return services.length
+      ? "Every service has as many replicas as desired, so the orchestrator has nothing to do."
+      : "The swarm has no services to keep running.";
+  },
+};

@@ -1,0 +1,267 @@
+// @ts-check
+// The Gossip view: probes and news between all nodes, and what each failure detector believes about each node.
+
+import { managerStatus, natural } from "./docker.js";
+import { h } from "./dom.js";
+import { seconds } from "./model.js";
+import { RING_BOX, missingMessages, placeAt, ringLinks, ringMessages, ringOf, shortName } from "./ring.js";
+
+/** @typedef {import("./picture.js").Scene} Scene */
+
+const MAX_GOSSIPERS = 24;
+const OPINIONS = { PeerSuspected: "suspect", PeerDeclaredDead: "dead", PeerRecovered: "alive" };
+const PROBE_LOOKS = {
+  Ping: ["ping", "probe"],
+  StreamPing: ["TCP ping", "probe"],
+  Ack: ["ack", "probe reply"],
+  StreamAck: ["ack", "probe reply"],
+  Nack: ["nack", "refused reply"],
+  Packet: ["news", "news"],
+};
+
+const MESSAGE_LEGEND = [
+  ["probe", "ping and ack"],
+  ["vote", "ping through others"],
+  ["news", "news"],
+];
+
+/** @param {import("./recording.js").Message} message */
+function gossipMessageLook({ kind, fields }) {
+  return kind === "IndirectPing"
+    ? [`ping ${shortName(fields.target, 6)}?`, "vote"]
+    : (PROBE_LOOKS[kind] ?? ["sync", "beat"]);
+}
+
+function eventsOfKinds(model, kinds, time) {
+  return kinds.flatMap((kind) => model.ofKind(kind, time)).sort((a, b) => a - b);
+}
+
+/** For each node, the observers that do not take it for alive. An observer forgets all when it goes down or leaves. */
+function gossipOpinions({ model, recording, time }) {
+  const opinions = new Map(model.nodes.map(({ name }) => [name, new Map()]));
+  for (const seq of eventsOfKinds(model, [...Object.keys(OPINIONS), "HostCrashed", "NodeLeft"], time)) {
+    const opinion = OPINIONS[model.kindOf(seq)];
+    const about = opinions.get(model.field(seq, "peer"));
+    if (!opinion) for (const one of opinions.values()) one.delete(model.host(seq));
+    else if (opinion === "alive") about?.delete(model.host(seq));
+    else if (opinion === "dead" || time >= recording.until) about?.set(model.host(seq), opinion);
+  }
+  for (const { name } of model.nodes) {
+    for (const [peer] of recording.suspects(name, time) ?? []) opinions.get(peer)?.set(name, "suspect");
+  }
+  return opinions;
+}
+
+/** The piece of news that began to spread last, and when each node learned it. */
+function latestNews({ model, recording, time }) {
+  const all = new Map();
+  for (const seq of eventsOfKinds(
+    model,
+    ["PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped"],
+    time,
+  ).slice(-3000)) {
+    const { node, peer, task, name, network } = model.fields(seq);
+    const kind = model.kindOf(seq);
+    const key = `${kind} ${peer ?? task} ${network}`;
+    const text = peer
+      ? `${peer} is ${OPINIONS[kind]}`
+      : `${name} ${kind === "EndpointLearned" ? "takes traffic" : "is gone"}`;
+    if (all.get(key)?.heard.has(node)) all.delete(key); // the same news for a second time
+    if (!all.has(key)) all.set(key, { text, peer, since: model.time(seq), heard: new Map() });
+    all.get(key).heard.set(node, model.time(seq));
+  }
+  for (const { name } of model.nodes) {
+    for (const [peer, since] of recording.suspects(name, time) ?? []) {
+      const news = all.get(peer) ?? { text: `${peer} is suspect`, peer, since, heard: new Map() };
+      all.set(peer, { ...news, since: Math.min(since, news.since), heard: news.heard.set(name, since) });
+    }
+  }
+  // News about a node is rarer than news about tasks, so it stays in the picture for a while.
+  const recent = [...all.values()].sort((a, b) => a.since - b.since);
+  return recent.findLast(({ peer, since }) => peer && time - since < 6e6) ?? recent.at(-1);
+}
+
+/** @param {Scene} scene */
+function gossipState(scene) {
+  const { model, time } = scene;
+  const present = model.nodes.filter((node) => node.since <= time && node.state.at(time));
+  const nodes = present.slice(0, MAX_GOSSIPERS).sort((a, b) => natural(a.name, b.name));
+  const news = latestNews(scene);
+  const audience = present.filter((node) => node.on.at(time) && node.name !== news?.peer);
+  const informed = audience.filter(({ name }) => news?.heard.has(name)).length;
+  return { present, nodes, news, audience, informed, opinions: gossipOpinions(scene) };
+}
+
+/** @param {Scene} scene */
+function gossiper(scene, ring, node, { news, opinions }) {
+  const { name } = node;
+  const isOn = node.on.at(scene.time);
+  const held = [...opinions.get(name).values()];
+  const status = held.includes("dead") ? "dead" : held.length ? "suspect" : "";
+  const heard = isOn ? news?.heard.get(name) : undefined;
+  const isSmall = ring.radius < 27;
+  const label = `${name}: ${isOn ? "on" : "off"} ${status}`;
+  return h(
+    `g.server.gossiper${isOn ? "" : ".down"}${heard === undefined ? "" : ".informed"}${status && `.${status}`}`,
+    { key: name, transform: placeAt(ring.places.get(name)), ...scene.pick({ kind: "node", name }, label) },
+    h("circle.track", { r: ring.radius + 5 }),
+    h("circle.body", { r: ring.radius }),
+    h(
+      "text.name",
+      { y: isSmall || (isOn && heard === undefined) ? 0 : -6, class: isSmall || name.length > 4 ? "long" : "" },
+      shortName(name, isSmall ? 5 : 8),
+    ),
+    !isSmall &&
+      h(
+        "text.term",
+        { y: 13 },
+        !isOn ? "off" : heard === undefined ? "" : `+${((heard - news.since) / 1e6).toFixed(1)} s`,
+      ),
+    status &&
+      h(
+        "g.caption",
+        { transform: `translate(0 ${ring.radius + 8})` },
+        h("rect", { x: -34, y: -10, width: 68, height: 20, rx: 10 }),
+        h("text", null, status),
+      ),
+  );
+}
+
+/** @param {Scene} scene */
+function beliefRow(scene, node, { present, opinions }) {
+  const { model, time } = scene;
+  const { name, on, state } = model.node(node, time);
+  const isMember = model.members.at(time).includes(name);
+  const raft = !isMember ? "–" : model.leader.at(time) ? managerStatus(model, name, time) : "no leader";
+  const observers = present.filter((other) => other !== node && other.on.at(time)).length;
+  const count = (opinion) => [...opinions.get(name).values()].filter((one) => one === opinion).length;
+  const doubts = ["dead", "suspect"].filter(count).map((opinion) => `${opinion} ${count(opinion)}/${observers}`);
+  const beat = scene.recording.lastHeartbeat(name, time);
+  const showsBeat = beat !== null && (scene.sendsHeartbeats || !on);
+  const cell = (text, isBad, ...more) => h("td", null, h("span", { class: isBad ? "alarm" : "" }, text), more);
+  return h(
+    "tr",
+    { key: name },
+    h("th", { scope: "row" }, name),
+    cell(on ? "on" : "off", !on),
+    cell(raft, raft === "Unreachable"),
+    cell(
+      state,
+      state !== "READY",
+      showsBeat &&
+        h("small", { title: "Time since the agent sent a heartbeat" }, ` ♥ ${Math.floor((time - beat) / 1e6)} s`),
+    ),
+    cell(doubts.join(", ") || "alive", doubts.length),
+  );
+}
+
+/** @type {import("./picture.js").View} */
+export const gossipView = {
+  title: "Gossip",
+  lanes: ["node"],
+  notable: /^(Peer|Endpoint|HeartbeatExpired|GossipKeys|BecameLeader)/,
+  terms: [
+    ["Probe", "Every second, each node pings one other. Without an ack, it asks up to three others to try."],
+    ["Suspect", "Nobody got an ack. The node can refute this; if it does not in time, it is declared dead."],
+    [
+      "News",
+      "Each node passes what it has learned to three random nodes every 200 ms, so it spreads like an infection.",
+    ],
+    [
+      "Three detectors",
+      "Raft watches managers, the dispatcher watches agents' heartbeats, and gossip steers traffic. Only the dispatcher's verdict gets tasks replaced.",
+    ],
+  ],
+
+  draw(scene) {
+    const state = scene.still("state", () => gossipState(scene));
+    const { nodes, news, audience, informed } = state;
+    if (!nodes.length) return h("p.nothing", null, "No host is in a swarm yet, so there is no gossip.");
+    const ring = scene.still("ring", () =>
+      ringOf(
+        nodes.map(({ name }) => name),
+        54,
+      ),
+    );
+    const note = missingMessages(
+      scene,
+      !scene.sendsHeartbeats && !scene.recording.around("gossip", scene.time, 2e6).length,
+    );
+    const heads = ["node", "really", "Raft", "dispatcher", "gossip"].map((text) => h("th", { scope: "col" }, text));
+    const beliefs = () =>
+      h(
+        "table.beliefs",
+        { class: nodes.length > 8 ? "dense" : "" },
+        h("caption", null, "What each failure detector believes"),
+        h("thead", null, h("tr", null, heads)),
+        h(
+          "tbody",
+          null,
+          nodes.map((node) => beliefRow(scene, node, state)),
+        ),
+      );
+    return h(
+      "div.split.gossip-view",
+      { key: "gossip" },
+      h(
+        "svg.ring",
+        {
+          viewBox: RING_BOX,
+          role: "group",
+          "aria-label": "Nodes and their gossip",
+          class: nodes.length > 8 ? "dense" : "",
+        },
+        scene.still("links", () => h("g", null, ringLinks(scene, ring, "7946/udp", nodes.length > 10))),
+        scene.still("nodes", () =>
+          h(
+            "g",
+            null,
+            nodes.map((node) => gossiper(scene, ring, node, state)),
+          ),
+        ),
+        h("g", null, ringMessages(scene, ring, "gossip", gossipMessageLook, nodes.length > 8 ? 0 : 8)),
+      ),
+      h(
+        "div.beside",
+        null,
+        news &&
+          h(
+            "div.rumour",
+            null,
+            h("p", null, "Latest news: ", h("b", null, news.text)),
+            h("div.meter", {
+              style: {
+                "--share": informed / Math.max(1, audience.length),
+                "--pips": audience.length <= MAX_GOSSIPERS ? audience.length : 1,
+              },
+            }),
+            h("p.hint", null, `${informed} of ${audience.length} nodes have heard it. They are filled in the ring.`),
+          ),
+        scene.still("beliefs", beliefs, Math.floor(scene.time / 250_000)),
+        h(
+          "p.legend",
+          null,
+          MESSAGE_LEGEND.map(([kind, text]) => h("span", null, h(`i.message.${kind}`, null, "➤"), text)),
+        ),
+        note && h("p.hint", null, note),
+      ),
+    );
+  },
+
+  explain(scene) {
+    const { news, audience, informed, present, opinions } = gossipState(scene);
+    const { time } = scene;
+    const unnoticed = present.find((node) => !node.on.at(time) && !opinions.get(node.name)?.size);
+    if (unnoticed)
+      return `${unnoticed.name} is off, but gossip has not noticed. It will when another node happens to probe it and gets no ack.`;
+    const suspect = present.find(({ name }) => [...(opinions.get(name)?.values() ?? [])].includes("suspect"));
+    if (suspect)
+      return `${suspect.name} is suspected, because a probe got no ack. Unless it refutes that in time, it is declared dead.`;
+    const dead = present.find((node) => opinions.get(node.name)?.size && node.state.at(time) === "READY");
+    if (dead)
+      return `Gossip has declared ${dead.name} dead, while the dispatcher lists it as READY. The two detectors are independent.`;
+    if (news && time - news.since < 5e6)
+      return `The news “${news.text}” began to spread at ${seconds(news.since)}. ${informed} of ${audience.length} nodes have heard it.`;
+    return "Every node probes one other node each second. There is no leader in gossip, and no node talks to all others at once.";
+  },
+};

@@ -1,0 +1,255 @@
+// @ts-check
+// The Pipeline view: each task at the stage that handled it last, one task's steps, and the scheduler's reasons.
+
+import { natural } from "./docker.js";
+import { h } from "./dom.js";
+import { after, clock } from "./model.js";
+import { currentServices, limited, scaleButtons, serviceClass, taskChip } from "./view_cluster.js";
+
+/** @typedef {import("./picture.js").Scene} Scene */
+
+const PIPELINE = [
+  ["API", "stores the service"],
+  ["orchestrator", "creates tasks"],
+  ["allocator", "gives addresses"],
+  ["scheduler", "picks a node"],
+  ["dispatcher", "tells the node"],
+  ["agent", "runs containers"],
+];
+const ENDED = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
+const FILTER_REASONS = {
+  ready: "is not available",
+  resources: "lacks the resources",
+  plugins: "lacks a plugin",
+  constraints: "fails the constraints",
+  platforms: "has the wrong platform",
+  host_port: "has the port in use",
+  max_replicas: "has the maximum of replicas",
+  volumes: "cannot mount the volume",
+};
+
+/** The tasks that are wanted and not over, each with the index of its stage. */
+function tasksInStages(model, time) {
+  return model.tasks.flatMap((task) => {
+    const held = model.held(task, time);
+    if (!held || ENDED.test(held.state) || /SHUTDOWN|REMOVE/.test(held.desired)) return [];
+    const runs = Boolean(task.container.at(time));
+    const stages = held.state === "RUNNING" ? ["agent"] : stepsOf(model, task, time).map((seq) => model.stage(seq));
+    const stage = stages.includes("agent")
+      ? 5
+      : Math.max(1, ...stages.map((one) => PIPELINE.findIndex(([name]) => name === one)));
+    const state = runs ? "running" : held.state === "RUNNING" ? "gone" : "starting";
+    return [{ task, held, stage, state, isStuck: stage < 4 && Boolean(held.error) }];
+  });
+}
+
+/** The events of a task up to that time. While a run is live, the first and the dispatcher's are looked up here. */
+function stepsOf(model, task, time) {
+  const steps = new Set([...model.pipeline(task), ...(model.eventsOfTask.get(task.id) ?? [])]);
+  const created = Math.abs(task.changes[0]);
+  const spec = model
+    .ofKind("ServiceChanged", task.created)
+    .findLast((seq) => seq < created && model.stage(seq) === "API" && model.field(seq, "service") === task.service);
+  const assigned = task.changes.find((seq) => seq > 0 && model.field(seq, "now") === "ASSIGNED");
+  const messages = model.byKind.get("AssignmentsSent") ?? [];
+  const sent =
+    assigned && messages.slice(after(messages, assigned)).find((seq) => model.host(seq) === model.host(assigned));
+  return [...new Set([...steps, spec, sent])].filter((seq) => seq && model.time(seq) <= time).sort((a, b) => a - b);
+}
+
+/** The selected task. Otherwise one that is stuck, or else the newest. */
+function followedTask({ model, selected, time }, tasks) {
+  const chosen = selected?.kind === "task" && model.tasksById.get(selected.id);
+  if (chosen && chosen.created <= time) return chosen;
+  const newest = Math.max(...tasks.map(({ task }) => task.created));
+  return (tasks.find(({ isStuck }) => isStuck) ?? tasks.find(({ task }) => task.created === newest))?.task;
+}
+
+/** @param {Scene} scene */
+function stepCard(scene, steps, stage) {
+  const { model } = scene;
+  const own = steps.filter((seq) => model.stage(seq) === stage);
+  const writes = own.filter((seq) => model.field(seq, "index") !== "");
+  // Later writes of the orchestrator and the dispatcher only follow up on the task's first pass.
+  const seq = { orchestrator: writes[0], dispatcher: own[0], agent: own.at(-1) }[stage] ?? writes.at(-1) ?? own.at(-1);
+  if (!seq) return h("div.step.later", null, "not yet");
+  const report =
+    stage === "agent" && steps.findLast((one) => model.stage(one) === "dispatcher" && model.field(one, "index"));
+  const index = model.field(report || seq, "index");
+  const name = model.leader.at(scene.time) || model.leader.at(model.time(seq));
+  return h(
+    "div.step",
+    null,
+    h("span.when", null, `${clock(model.time(seq))} s`),
+    h("a", { href: `#e=${seq}`, title: model.said(seq) }, model.predicate(seq).replace("replicated, ", "")),
+    index
+      ? h(
+          "button.raft-entry",
+          {
+            title: report ? "The entry that stores the agent's latest report" : "",
+            onclick: () => scene.showEntry(name, index),
+          },
+          `Raft entry ${index}`,
+        )
+      : h("span.hint", null, "no Raft entry"),
+  );
+}
+
+/** For each node, why the scheduler chose it or did not, at the task's latest decision. */
+export function schedulerReasons(model, steps) {
+  const seq = steps.findLast((one) => /^Task(Not)?Placed$/.test(model.kindOf(one)));
+  if (!seq) return [];
+  const time = model.time(seq);
+  const { task: id, node: chosen, why, tied, refusals } = model.fields(seq);
+  const refused = JSON.parse(refusals || "[]");
+  const unnamed = refused.some(([, count, names]) => count > names.length);
+  const { service } = model.tasksById.get(id);
+  const isPlacedBefore = (task) =>
+    (model.eventsOfTask.get(task.id) ?? []).some((one) => one < seq && model.kindOf(one) === "TaskPlaced");
+  const active = model.tasks
+    .filter(isPlacedBefore)
+    .map((task) => ({ service: task.service, ...model.held(task, time) }))
+    .filter(({ desired }) => /^(READY|RUNNING|COMPLETE)$/.test(desired));
+  const nodes = model.nodes.filter((node) => node.state.at(time)).sort((a, b) => natural(a.name, b.name));
+  return nodes.map(({ name }) => {
+    const here = active.filter((task) => task.node === name);
+    const load = `had ${here.filter((task) => task.service === service).length} of ${service}, ${here.length} in all`;
+    const filter = refused.find(([, , names]) => names.includes(name))?.[0];
+    if (name === chosen)
+      return { name, verdict: "chosen", text: load, why: tied > 1 ? `${why} (${tied} nodes tied)` : why };
+    if (filter) return { name, verdict: "refused", text: FILTER_REASONS[filter] ?? filter };
+    if (why === "bound to this node") return { name, verdict: "refused", text: "is not the task's node" };
+    return { name, verdict: "passed", text: unnamed ? `${load}; may be filtered out` : load };
+  });
+}
+
+/** @param {Scene} scene */
+function pipelineBoard(scene) {
+  const { model, time } = scene;
+  const tasks = tasksInStages(model, time).sort((a, b) => natural(a.held.name, b.held.name));
+  const followed = followedTask(scene, tasks);
+  const steps = followed ? stepsOf(model, followed, time) : [];
+  const specs = currentServices(scene).map((service) =>
+    h(
+      `div.spec.${serviceClass(model, service.name)}`,
+      { key: service.name },
+      h(
+        "button.title",
+        scene.pick({ kind: "service", name: service.name }, `service ${service.name}`),
+        `${service.name} × ${service.wanted.at(time)}`,
+      ),
+      scaleButtons(scene, service),
+    ),
+  );
+  const column = (_, i) => {
+    const [stage, does] = PIPELINE[i];
+    const here = tasks
+      .filter((one) => one.stage === i)
+      .sort((a, b) => Number(a.state === "running") - Number(b.state === "running"));
+    const chips = here.map(({ task, held, state, isStuck }) => {
+      const classes = `${state}${isStuck ? ".stuck" : ""}${task === followed ? ".followed" : ""}`;
+      return taskChip(scene, task, held.name, classes, [held.state, held.node, held.error].filter(Boolean).join(", "));
+    });
+    return h(
+      "section.stage",
+      { key: stage, class: here.some(({ state }) => state === "starting") ? "busy" : "" },
+      h("header", null, h("h3", null, stage), h("p", null, does)),
+      h("div.chips", null, i ? limited(chips, 12) : limited(specs, 5)),
+      followed && stepCard(scene, steps, stage),
+    );
+  };
+  const reasons = schedulerReasons(model, steps);
+  const chosen = reasons.find(({ verdict }) => verdict === "chosen");
+  const name = followed && model.field(Math.abs(followed.changes.at(-1)), "name");
+  const marks = { chosen: "✓", refused: "✗", passed: "·" };
+  return h(
+    "div.pipeline-view",
+    { key: "pipeline" },
+    h("div.stages-row", null, PIPELINE.map(column)),
+    h(
+      "div.reasons",
+      { class: reasons.length > 6 ? "dense" : "" },
+      h(
+        "h3",
+        null,
+        !followed
+          ? "There are no tasks yet."
+          : chosen
+            ? `Why ${name} went to ${chosen.name}: ${chosen.why}`
+            : reasons.length
+              ? `Why no node can take ${name}`
+              : `${name} has not reached the scheduler yet.`,
+      ),
+      h(
+        "ul",
+        null,
+        limited(
+          reasons.map((one) =>
+            h(
+              `li.${one.verdict}`,
+              { key: one.name },
+              h("b", null, `${marks[one.verdict]} ${one.name}`),
+              ` ${one.text}`,
+            ),
+          ),
+          30,
+        ),
+      ),
+    ),
+  );
+}
+
+/** @type {import("./picture.js").View} */
+export const pipelineView = {
+  title: "Pipeline",
+  lanes: ["service", "node"],
+  notable:
+    /^(ServiceChanged|TaskChanged|TaskNot|TaskAccepted|AssignmentsSent|ImagePulled|ContainerStarted|RequestRefused)/,
+  terms: [
+    [
+      "Stage",
+      "A component on the leader. Stages never call each other: each writes to the store, and the next one reacts.",
+    ],
+    [
+      "Raft entry",
+      "Each write to the store is one entry in the Raft log. The next stage sees it only after a majority of managers has stored it.",
+    ],
+    [
+      "Task state",
+      "A task is NEW, then PENDING once it has addresses, ASSIGNED once it has a node, and RUNNING once its agent says so.",
+    ],
+    [
+      "Spread",
+      "The scheduler filters out unsuitable nodes, then prefers the node with the fewest tasks of the service, then the fewest in all.",
+    ],
+  ],
+
+  draw: (scene) => scene.still("board", () => pipelineBoard(scene)),
+
+  /** The stages take milliseconds, so playing waits briefly at the first event of each of these kinds. */
+  waitsAt(model, seq) {
+    const kind = model.kindOf(seq);
+    if (kind === "TaskChanged") return /^(NEW|PENDING|ASSIGNED)$/.test(model.field(seq, "now")) ? model.stage(seq) : "";
+    return /^(ServiceChanged|AssignmentsSent|TaskAccepted)$/.test(kind) ? model.stage(seq) : "";
+  },
+
+  explain({ model, time }) {
+    if (!model.leader.at(time))
+      return "All stages except the agent run on the leader. There is none now, so the pipeline stands still.";
+    const [first] = tasksInStages(model, time)
+      .filter(({ state }) => state === "starting")
+      .sort((a, b) => a.stage - b.stage);
+    if (!first) return "No task is on its way. Click a task to see the steps that it took.";
+    const { name, node, desired, error } = first.held;
+    if (first.isStuck) return `${name} cannot go on: ${error}.`;
+    return [
+      `The orchestrator has created ${name}. It is NEW: it has no address and no node yet.`,
+      `The allocator has given ${name} its addresses. It is PENDING, and waits for the scheduler.`,
+      `The scheduler has assigned ${name} to ${node}. So far, only the managers know.`,
+      `The dispatcher has sent ${name} to the agent on ${node}.`,
+      desired === "READY"
+        ? `The agent on ${node} prepares ${name}, and waits until the orchestrator lets it start.`
+        : `The agent on ${node} pulls the image if needed, and starts the container of ${name}.`,
+    ][first.stage - 1];
+  },
+};

@@ -1,0 +1,60 @@
+"""The data of a run that is still going on, in pieces: the browser gets only what is new to it.
+
+A piece has the shape of `data.run_data`, without the parts that need a pass over the whole run. Its cost depends on
+what has happened since the last piece, and hardly on the length of the run.
+"""
+
+from __future__ import annotations
+
+from ..api.values import Micros
+from ..history import History, outages
+from ..history.elections import read_timeouts
+from ..history.reachability import Reachability
+from ..history.stages import ActionReader
+from ..report.chain import timeout_text
+from ..report.tables import STALL
+from ..trace import events as ev
+from ..trace.recorder import Trace
+from .data import Plain, Strings, act_data, events_data, links_data, node_data, service_data, steps, task_data
+
+#: The end of an outage that is not over: later than any run, and exact as a JavaScript number.
+OPEN: Micros = 2**52
+_LINKS = {ev.FaultStarted, ev.FaultEnded, ev.MembershipChanged, ev.NewClusterForced, ev.SwarmReady}
+
+
+class Updates:
+    def __init__(self, trace: Trace) -> None:
+        self._trace = trace
+        self._history = History(trace)
+        self._actions = ActionReader(trace)
+        self._actions.read(trace)
+        self._heard = len(trace)
+
+    def after(self, seq: int) -> Plain | None:
+        """What the events after that one have changed; None if there are none."""
+        trace, history = self._trace, self._history
+        unheard, self._heard = trace.events[self._heard :], len(trace)
+        self._actions.read(unheard)
+        for recorded in unheard:
+            history.hear(recorded)
+        events = trace.events[seq:]
+        if not events:
+            return None
+        since, strings = trace[seq].at if seq else 0, Strings()
+        kinds = {type(recorded.event) for recorded in events}
+        touched = dict.fromkeys(getattr(recorded.event, "task", "") for recorded in events)
+        acts = [act for act in history.entries.acts if max(act.at, act.over_at or 0) >= since]
+        timeouts = {} if kinds.isdisjoint((ev.BecameCandidate, ev.BecamePreCandidate)) else read_timeouts(trace)
+        return {
+            "raft": history.only_raft,
+            "stall": STALL,
+            "leader": steps(history.nodes.leader, None, since),
+            "nodes": [node_data(node, since) for node in history.nodes.by_name.values()],
+            "services": [service_data(one, outages(one, OPEN), since) for one in history.services.by_name.values()],
+            "tasks": [task_data(history.tasks.by_id[id], strings) for id in touched if id in history.tasks.by_id],
+            "acts": [act_data(act, history) for act in acts],
+            "events": events_data(events, self._actions.found, strings),
+            "timeouts": {at: strings[timeout_text(one)] for at, one in timeouts.items() if at > seq},
+            **({} if kinds.isdisjoint(_LINKS) else links_data(Reachability(trace, history.nodes), since)),
+            "strings": list(strings),
+        }
