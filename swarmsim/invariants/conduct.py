@@ -12,6 +12,7 @@ from typing import NamedTuple
 from ..api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from ..api.values import Micros
 from ..checks.limits import Limits
+from ..faults import BY_VERB as FAULTS_BY_VERB
 from ..trace.events import (
     ClusterChanged,
     FaultEnded,
@@ -33,8 +34,7 @@ from .troubles import Troubles
 
 #: After a disturbance a node may be DOWN for that long without anybody's fault.
 CALM: Micros = 60_000_000
-#: Faults that hold messages up. They may arrive that long after it has ended.
-HOLD_UP = ("delay", "reorder", "slow")
+#: Messages may arrive this long after the end of a fault that `holds_messages`.
 HELD_UP: Micros = 100_000_000
 #: What happens in one moment may be decided by what was true just before.
 MOMENT: Micros = 1_000_000
@@ -135,7 +135,7 @@ class Conduct(Monitor):
 
     def _fault_ended(self, recorded: Recorded) -> None:
         e: FaultEnded = recorded.event
-        late = HELD_UP if e.kind in HOLD_UP else 0
+        late = HELD_UP if FAULTS_BY_VERB[e.kind].holds_messages else 0
         self._touch(recorded.at + late, e.nodes if e.off else tuple(self._nodes))
 
     def _touch(self, at: Micros, nodes: tuple[str, ...]) -> None:

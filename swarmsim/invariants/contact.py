@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from ..api.values import Micros
+from ..faults import BY_VERB
 from ..trace.events import FaultStarted
 from ..trace.recorder import Recorded
 
 CUT = "partition"
-#: What one of these has held up stays so when it is over.
-DELAYS = ("slow", "delay", "disk")
 
 
 class Contact:
@@ -42,7 +41,7 @@ class Contact:
 
     def has_delayed(self, moment: Micros) -> bool:
         """May something that was held up since then still be on its way?"""
-        return any(fault.kind in DELAYS for fault in self.since(moment))
+        return any(BY_VERB[fault.kind].delays_work for fault in self.since(moment))
 
     def hears(self, node: str, peer: str) -> bool:
         """Does what `peer` sends arrive?"""

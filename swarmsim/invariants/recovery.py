@@ -8,6 +8,7 @@ from __future__ import annotations
 from ..api.states import NodeState, TaskState
 from ..api.values import Micros
 from ..checks.limits import Limits
+from ..faults import BY_VERB
 from ..trace.events import (
     BecameCandidate,
     ClusterChanged,
@@ -24,7 +25,7 @@ from ..trace.events import (
     SwarmReady,
 )
 from ..trace.recorder import Recorded
-from .conduct import HOLD_UP, QUEUED
+from .conduct import QUEUED
 from .monitor import Monitor
 from .stored import Stored
 from .troubles import Troubles
@@ -81,7 +82,8 @@ class Recovery(Monitor):
         due = self._last + max(self._limits.detection(self._period + JITTER, new_leader=True), STEPS_DOWN) + QUEUED
         if self._leader and recorded.at > due and not (self._troubles.cuts or self._in_doubt):
             self._look(recorded.at)
-        self._in_doubt = self._in_doubt or recorded.event.kind in (*HOLD_UP, "disk")
+        fault = BY_VERB[recorded.event.kind]
+        self._in_doubt = self._in_doubt or fault.holds_messages or fault.delays_work
         self._happens(recorded)
 
     def _look(self, at: Micros) -> None:

@@ -13,6 +13,7 @@ from ..api.values import Micros
 from ..checks import slots
 from ..checks.limits import LONGEST_WAIT
 from ..checks.violation import Violation, violation
+from ..faults import BY_VERB
 from ..trace.events import (
     BecameCandidate,
     EntriesApplied,
@@ -27,7 +28,7 @@ from ..trace.events import (
     StepSent,
     TaskChanged,
 )
-from .conduct import HELD_UP, HOLD_UP
+from .conduct import HELD_UP
 from .result import Result
 from .snapshot import Snapshot
 
@@ -50,7 +51,8 @@ def at_rest(result: Result) -> Snapshot | None:
         return None
     rest = Snapshot(result, step, store)
     before = max((r.at for r in rest.events(FaultStarted, FaultEnded, StepSent, StepAnswered, *LATE)), default=0)
-    if any(r.event.kind in HOLD_UP and step.at < r.at + HELD_UP for r in result.trace.of(FaultEnded)):
+    ended = result.trace.of(FaultEnded)
+    if any(BY_VERB[r.event.kind].holds_messages and step.at < r.at + HELD_UP for r in ended):
         return None
     detection = result.limits.detection(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
     is_quiet = step.at - before >= max(REST, detection) and all(fault.off for fault in rest.lasting_faults)
