@@ -2,6 +2,9 @@
 
 For each file and service it holds the longest time over the seeds, in seconds. Each service has its line, so a diff of
 two versions shows which one changed.
+
+The times are those of `history.downtime`. The first releases did not merge outages that are less than a second apart,
+and counted partitioned tasks as serving. A file that is not listed under `measured as downtime` is compared that way.
 """
 
 from __future__ import annotations
@@ -28,6 +31,7 @@ class Baseline:
     path: str
     seeds: str  # of which they are; "" for each file's own
     short: dict[str, Times] = field(default_factory=dict)  # by file, as its path from the baseline on
+    current: list[str] = field(default_factory=list)  # those of the files that were measured as downtime
 
     def judge(self, report: FileReport, tolerated: float) -> bool:
         """Fail a report of which a service was short for longer than before; False if nothing is known of the file."""
@@ -37,7 +41,8 @@ class Baseline:
         if before is None:
             return False
         longer: list[tuple[float, str, Outcome]] = []
-        for service, (now, outcome) in longest(report.outcomes).items():
+        is_old = self._place(report.file) not in self.current
+        for service, (now, outcome) in longest(report.outcomes, is_old).items():
             then = before.get(service)
             if then is not None and now > then * (1 + tolerated) and now - then > LEAST:
                 text = f"{service}: short for {now:.1f} s with seed {outcome.seed}; {then:.1f} s in {self.path}"
@@ -55,20 +60,23 @@ class Baseline:
             if report.state == "PASS":
                 found = longest(report.outcomes)
                 self.short[self._place(report.file)] = {service: round(now, 1) for service, (now, _) in found.items()}
+                self.current.append(self._place(report.file))
 
     def text(self) -> str:
-        words = {"seeds": self.seeds or None, "seconds short": self.short}
-        return json.dumps(words, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
+        short = {file: dict(sorted(times.items())) for file, times in sorted(self.short.items())}
+        current = [file for file in short if file in self.current]
+        words = {"seconds short": short, "seeds": self.seeds or None, "measured as downtime": current}
+        return json.dumps(words, indent=2, ensure_ascii=False) + "\n"
 
     def _place(self, file: str) -> str:
         return relative(file, Path(self.path).parent)
 
 
-def longest(outcomes: Sequence[Outcome]) -> dict[str, tuple[float, Outcome]]:
+def longest(outcomes: Sequence[Outcome], is_old: bool = False) -> dict[str, tuple[float, Outcome]]:
     """The longest time that each service was short, and the run in which it was."""
     found: dict[str, tuple[float, Outcome]] = {}
     for outcome in outcomes:
-        for service, seconds in outcome.services.items():
+        for service, seconds in (outcome.old_services if is_old else outcome.services).items():
             if service not in found or seconds > found[service][0]:
                 found[service] = (seconds, outcome)
     return found
@@ -91,7 +99,8 @@ def read_baseline(path: str) -> Baseline:
         for service, seconds in _items(times, f"{path}: `{file}`"):
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
                 raise SwarmsimError(f"{path}: `{file}`: `{service}`: {said(seconds)} is no number of seconds")
-    return Baseline(path, str(words.get("seeds") or ""), short)
+    current = words.get("measured as downtime")
+    return Baseline(path, str(words.get("seeds") or ""), short, current if isinstance(current, list) else [])
 
 
 _ANEW = "delete it, and the next run writes it anew"

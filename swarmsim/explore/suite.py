@@ -52,6 +52,7 @@ class Outcome:
     twice: bool = False  # only the second run, in another process, has shown it
     options: str = ""  # that the command to repeat it needs
     judgement: Judgement | None = None  # None if the run did not finish
+    old_services: dict[str, float] = field(default_factory=dict)  # `services`, as older baseline files measured it
 
     @property
     def test(self) -> str:
@@ -204,12 +205,13 @@ def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
     result = replace(run(scenario, seed, gossip=False), strict=strict)
     lines = [verdict_line(v) for v in result.verdicts if str(v.state) != "PASS"]
     history, short_name = result.history, result.scenario.stack.short
-    services = {
-        short_name(name): max((o.length / 1e6 for o in all_), default=0) for name, all_ in history.outages.items()
-    }
-    return Outcome(
+    services = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
+    outcome = Outcome(
         file, seed, result.state, lines, history.longest_outage, services, result.digest, judgement=result.judgement
     )
+    for name, outages in history.outages.items():
+        outcome.old_services[short_name(name)] = max((one.length / 1e6 for one in outages), default=0)
+    return outcome
 
 
 def verdict_line(verdict: object) -> str:
@@ -269,6 +271,8 @@ def _work(read: Read, strict: bool, run: tuple[str, int | None, bool]) -> Outcom
     outcome = run_one(file, seed, read, strict)
     if twice and outcome.digest:  # a run without a digest has reported its own error
         _compare(outcome, partial(digest_elsewhere, file, seed, read))
+        if outcome.state == "DIFFERED":
+            outcome.lines += _first_difference(file, outcome.seed, read)
     return outcome
 
 
@@ -291,13 +295,43 @@ print(outcome.digest)
 """
 
 
+#: The same, but it prints the trace.
+_TRACE_ONE = """
+import pickle, sys
+from swarmsim.runner.run import run
+file, seed, read = pickle.load(sys.stdin.buffer)
+print("", *run(read(file), seed, gossip=False).trace.lines(), sep="\\n")
+"""
+
+
 def digest_elsewhere(file: str, seed: int | None, read: Read) -> str:
     """The digest of the same run in a fresh interpreter whose sets and dicts hash differently.
 
     Raises SwarmsimError if the file cannot be run any more, and RuntimeError if the other process gives no digest.
     """
+    return _elsewhere(_RUN_ONE, file, seed, read)
+
+
+def _first_difference(file: str, seed: int, read: Read) -> list[str]:
+    """What `swarmsim diff` shows. Both runs are repeated for it, because no trace is kept while digests agree."""
+    from ..files import output_kind
+    from ..history import History
+    from ..report.diff import first_exact
+    from ..runner.run import run
+    from ..trace.reader import read_trace
+
+    try:
+        printed = _elsewhere(_TRACE_ONE, file, seed, read).splitlines()
+        lines = [line for line in printed if output_kind(line) == "trace"]  # a component may print, too
+        found = list(first_exact(run(read(file), seed, gossip=False).history, History(read_trace(lines, file))))
+    except (SwarmsimError, RuntimeError) as error:
+        return [f"repeating the two runs to compare them failed: {error}"]
+    return found or ["when they were repeated to compare them, they did not differ"]
+
+
+def _elsewhere(program: str, file: str, seed: int | None, read: Read) -> str:
     environment = {**os.environ, "PYTHONHASHSEED": "4711"}
-    command, asked = [sys.executable, "-c", _RUN_ONE], pickle.dumps((file, seed, read))
+    command, asked = [sys.executable, "-c", program], pickle.dumps((file, seed, read))
     done = subprocess.run(command, env=environment, input=asked, capture_output=True, check=False)
     if done.returncode == 0:
         return done.stdout.decode().strip()

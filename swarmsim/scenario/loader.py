@@ -126,11 +126,6 @@ class Scenario:
         """
         return Scenario.of_words(_merged(self.words, words), self.file)
 
-    def with_settings(self, settings: Sequence[Setting]) -> Scenario:
-        """The same scenario with single keys overridden, as by `--set`."""
-        with naming(settings):
-            return Scenario.of_words(with_settings(self.words, settings), self.file)
-
     @classmethod
     def of_words(cls, words: Mapping[str, Any], file: str) -> Scenario:
         """From the words of `file`, as `words` of a scenario that was loaded from it holds them."""

@@ -84,4 +84,4 @@ def test_twice_shows_where_the_second_run_differs(capsys: pytest.CaptureFixture[
 
     out = output(capsys, "test crash.yaml --twice --with-component fickle:Fickle", 4)
 
-    assert len(set(re.findall(r"[AB] .* web\.1 goes to (\w+)", out))) == 2
+    assert len(set(re.findall(r"^ +[AB] .* web\.1 .*?\b([mw]\d)\b", out, re.MULTILINE))) == 2

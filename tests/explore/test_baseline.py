@@ -109,3 +109,18 @@ def test_a_file_that_cannot_be_compared_is_told(
     assert compared() == 2
 
     assert said in capsys.readouterr().err
+
+
+def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_measured(file: Path) -> None:
+    """The first releases counted a task on a partitioned node as serving, and wrote 3.3 s for `db` here."""
+    partitioned = KILLED.replace("DELAY", "10s").replace("kill: web", "partition: w1, for: 8s")
+    file.write_text(partitioned.replace("workers: 1}", "workers: 1, nodes: {m1: {availability: drain}}}"))
+    assert compared() == 0
+    assert times()["../killed.yaml"]["db"] == 8
+
+    Path("kept/times.json").write_text(
+        '{"seconds short": {"../killed.yaml": {"db": 3.3, "web": 7.8}}, "seeds": "1..2"}'
+    )
+    assert compared() == 0
+    file.write_text(KILLED.replace("DELAY", "20s"))
+    assert compared() == 1
