@@ -81,6 +81,7 @@ def test_a_resumed_sweep_gives_the_same_output_as_one_with_other_jobs(capsys: py
     assert main(f"{SWEEP},9 --seeds 1..3 --log log") == 2
 
 
+@pytest.mark.slow
 def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFixture[str]) -> None:
     assert main("sweep crash.yaml --set timeline.crash.for=15s,null --seeds 1..2 --json out.json --measure down") == 0
 
@@ -92,6 +93,7 @@ def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFix
     assert "2 not" in Path("out/crash-sweep.svg").read_text()
 
 
+@pytest.mark.slow
 def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixture[str]) -> None:
     options = "--crash w1@40s+1s --set cluster.managers=5"
     main(f"sweep crash.yaml {options} --figure '' --seeds 1..4 --measure leaderless --csv c")
@@ -100,6 +102,7 @@ def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixtur
     assert f"swarmsim run crash.yaml {options} --seed {worst}\n" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_a_function_of_the_user_is_a_measure_and_a_change_to_it_voids_the_log() -> None:
     Path("mine.py").write_text("def twice(result):\n    return 2 * result.seed\ndef nothing(result):\n    pass\n")
     command = "sweep crash.yaml --figure '' --seeds 3..4 --csv c --measure"
@@ -112,6 +115,7 @@ def test_a_function_of_the_user_is_a_measure_and_a_change_to_it_voids_the_log() 
     assert main(f"{command} mine:twice --log log") == 2
 
 
+@pytest.mark.slow
 def test_python_gets_a_dataframe_and_can_limit_the_measures_to_one_service() -> None:
     axes = {"without": [None, "restart-delay"], "timeline.crash.for": ["40s"]}
 
@@ -205,6 +209,7 @@ def test_csv_cells_are_never_formulas() -> None:
     ("first", "second", "form"),
     [("1s,2s,1m", "x", "dashed"), ("1,2,3", "x,y", "dashed"), ("a,b,c", "x", "dots"), ("1,2,3", "x,y,z", "each cell")],
 )
+@pytest.mark.slow
 def test_the_form_of_the_figure_fits_the_axes(first: str, second: str, form: str) -> None:
     grid = made_up(*[(Setting("a", a), Setting("b", b)) for a in first.split(",") for b in second.split(",")])
 

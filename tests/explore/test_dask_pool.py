@@ -221,6 +221,7 @@ def _on_workers(address: str, function: Callable[..., None], *args: object) -> N
         client.run(function, *args)
 
 
+@pytest.mark.slow
 def test_a_worker_imports_a_changed_module_again_wherever_it_is(library: Path, address: str) -> None:
     _on_workers(address, _forget_library, library)
     assert cli.main([*ELSEWHERE, "--dask", address]) == 0
@@ -242,6 +243,7 @@ def test_a_worker_with_another_copy_of_a_module_is_refused(
 
 
 @pytest.mark.parametrize("command", ["test", "explore"])
+@pytest.mark.slow
 def test_a_worker_that_lacks_a_module_is_named(
     command: str, library: Path, address: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -251,6 +253,7 @@ def test_a_worker_that_lacks_a_module_is_named(
     assert re.search(r"the worker tcp://127\.0\.0\.1:\d+ on \S+ cannot load .*there is no module `elsewhere`", error)
 
 
+@pytest.mark.slow
 def test_a_sweep_gives_the_same_on_a_cluster_with_the_current_measure(folder: Path, address: str) -> None:
     asked = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "--figure", ""]
     asked += ["--measure", "starts,own_measure:value", "--csv"]

@@ -70,5 +70,6 @@ def test_overrides_made_in_python_are_in_the_command_that_repeats_the_run() -> N
 
 
 @given(st.text() | st.sampled_from(["no", "~", "1e3", "a: b", "\x85", "\u2028", "\ufeff"]))
+@pytest.mark.slow
 def test_any_text_is_read_back_as_it_was_written(text: str) -> None:
     assert parse_yaml(f"key: {as_flow([text])}", file="saved", version="1.2")[0] == {"key": [text]}
