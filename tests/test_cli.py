@@ -232,7 +232,7 @@ def test_a_rule_can_be_put_in_force_again_to_compare(folder: Path, capsys: pytes
     assert codes == [0, 1]
     assert "without persist-vote: a server that restarts must not vote a second time" in off
     assert "✗ election safety" in off
-    assert "with persist-vote, which the file leaves off: a server that restarts" in on
+    assert "with persist-vote, which the file disables: a server that restarts" in on
     assert "✗" not in on
     assert re.search(r"FAIL +violates raft safety +nothing violated it", on)
 

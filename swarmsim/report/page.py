@@ -130,7 +130,7 @@ def header(result: Result) -> list[Line]:
     shown = scenario.warnings[:MAX_WARNINGS]
     warned = [line for text in shown for line in wrap(f"warning: {text}", WIDTH, then="  ")]
     if len(scenario.warnings) > len(shown):
-        warned.append(f"warning: {len(scenario.warnings) - len(shown)} more; swarmsim validate shows all")
+        warned.append(f"warning: {len(scenario.warnings) - len(shown)} more; `swarmsim validate` lists them all")
     said = [
         *question,
         *wrap(" · ".join(facts(result)), WIDTH),
@@ -146,7 +146,7 @@ def assumptions(scenario: Any) -> list[str]:
     """What nodes a stack file was given, as options to copy and change."""
     if not scenario.assumed:
         return []
-    out = ["nodes assumed to suit the file; copy and change these options, or give the real ones, --nodes FILE:"]
+    out = ["assuming nodes that satisfy the stack's constraints; edit these options or use --nodes FILE:"]
     for option in scenario.assumed:
         if len(out) > 1 and len(out[-1]) + 1 + len(option) <= WIDTH:
             out[-1] += f" {option}"
@@ -162,15 +162,15 @@ def images_said(scenario: Any) -> list[str]:
     are not of the platform that every image is made for, that these are made for theirs, too.
     """
     exist = scenario.stack.name and not scenario.cluster.images
-    out = ["all images are assumed to exist; --missing IMAGE says that one does not"] if exist else []
+    out = ["all images are assumed to exist; use --missing IMAGE for one that does not"] if exist else []
     platforms = dict.fromkeys(host.platform for host in scenario.hosts if host.platform != LINUX)
     other = list(map(str, platforms))
     images = dict.fromkeys(spec.task.container.image for spec in scenario.services.values())
     unsaid = [image for image in images if image not in scenario.cluster.images]
     if other and unsaid:
-        text = f"images are assumed to be made for {both(other)}, too; where one is not, write for instance"
+        text = f"images are assumed to support {both(other)} as well; if one does not, write for example"
         words = f'cluster: {{images: {{"{unsaid[0]}": linux/amd64}}}}'
-        words += ", for a stack file into the file of --nodes" if scenario.stack.name else ""
+        words += " in the file that you pass to --nodes" if scenario.stack.name else ""
         out += wrap(f"{text} {words}", WIDTH, then="  ")
     return out
 
@@ -192,7 +192,7 @@ def rules_off(result: Result) -> list[str]:
     scenario = result.scenario
     said = [f"with {described(kind)}" for kind in scenario.components]
     said += [f"without {name}: {RULES[name].said}" for name in scenario.without]
-    said += [f"with {name}, which the file leaves off: {RULES[name].said}" for name in scenario.restored]
+    said += [f"with {name}, which the file disables: {RULES[name].said}" for name in scenario.restored]
     if scenario.without and scenario.expectation and not scenario.restored:
         said.append(f"expected: {scenario.expectation}")
     return said
@@ -201,7 +201,7 @@ def rules_off(result: Result) -> list[str]:
 def _nodes_said(scenario: Any) -> str:
     managers, workers = len(scenario.managers), len(scenario.workers)
     if scenario.cluster.only:
-        return f"a Raft group by itself, {count_of(managers, 'server')}"
+        return f"Raft-only cluster, {count_of(managers, 'server')}"
     return f"{count_of(managers, 'manager')}, {count_of(workers, 'worker')}"
 
 
@@ -228,9 +228,9 @@ def simulated(us: int) -> str:
 
 def legend(grid: Grid) -> list[Line]:
     alone = grid.history.only_raft
-    said = ["number: the term" if alone else "number: containers that run"]
+    said = ["number: term" if alone else "number: running containers"]
     said += ["L leader  F follower  C candidate", "× off", *([] if alone else ["D marked DOWN"])]
-    said += ["? UNKNOWN"] * (UNKNOWN in grid.marks) + [f"{CUT} links disturbed"] * (CUT in grid.marks)
+    said += ["? UNKNOWN"] * (UNKNOWN in grid.marks) + [f"{CUT} network fault"] * (CUT in grid.marks)
     out = [said[0]]
     for word in said[1:]:
         if len(out[-1]) + 3 + len(word) <= WIDTH:
@@ -284,7 +284,7 @@ def worst_said(history: History) -> list[str]:
     if found is None:
         return []
     name, outage = found
-    until = "" if outage.is_over else " to the end"
+    until = "" if outage.is_over else " until the end"
     why = main_part(history, outage)
     text = f"worst: {name} {outage.lowest}/{outage.wanted} for {simulated(outage.length)}{until}"
     return [f"{text}, mostly {why}" if why else text]
@@ -292,8 +292,8 @@ def worst_said(history: History) -> list[str]:
 
 # ---- letters and colours ------------------------------------------------------------------------------------
 
-#: One letter for one, that columns stay in line; only the arrow, which stands among words, gets two.
-_PLAIN = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->"})
+#: One letter for one, that columns stay in line; only the arrows, which appear in sentences, get more.
+_PLAIN = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
 
 
 def spell(text: str, out: TextIO) -> str:

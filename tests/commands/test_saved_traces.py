@@ -88,7 +88,7 @@ def test_a_truncated_trace_is_reported_and_never_passes(command: Command, cut: s
         assert ran.code == 0
         assert ran.err.startswith("t.jsonl: warning: the trace is truncated: it breaks off after event ")
     assert "Warning: the trace is truncated" in header("t.html")
-    assert not re.search("PASS|digest|to the end", header("t.html"))
+    assert not re.search("PASS|digest|until the end", header("t.html"))
 
 
 def test_a_violation_is_shown_even_in_a_truncated_trace() -> None:

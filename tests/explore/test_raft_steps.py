@@ -354,7 +354,7 @@ def test_page_of_a_group_tells_terms_logs_and_members_and_nothing_of_a_swarm() -
 
     page = [line.split() for line in swarmsim.story(result).splitlines()]
     text = [" ".join(words) for words in page]
-    assert "number: the term · L leader F follower C candidate · × off" in text
+    assert "number: term · L leader F follower C candidate · × off" in text
     assert "0.000 L2 F2 F2 m1 is the leader; the members are m1, m2, m3" in text
     assert "1.100 │ │ │ F2 m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
     assert "2.150 F3 │ F3 F3 m1 steps down: higher term; no leader" in text

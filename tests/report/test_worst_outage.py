@@ -27,4 +27,4 @@ def test_a_service_that_never_comes_back_is_short_to_the_end() -> None:
     text = last_lines(restart_policy={"condition": "none"})
 
     assert "worst: nightly 0/1 for " in text
-    assert " to the end" in text
+    assert " until the end" in text

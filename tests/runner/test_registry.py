@@ -191,7 +191,7 @@ def test_only_a_slow_registry_is_slow_by_something() -> None:
 
 def test_where_no_platform_is_said_of_an_image_the_page_says_what_it_assumes() -> None:
     """Tasks then start on ARM nodes as if the image were made for them."""
-    said = 'write for instance cluster: {images: {"redis:7": linux/amd64}}'
+    said = 'write for example cluster: {images: {"redis:7": linux/amd64}}'
 
     assert said in " ".join(str(swarmsim.story(run({}))).split())
     assert said not in " ".join(str(swarmsim.story(run({"redis:7": ["linux/amd64", "linux/arm64"]}))).split())

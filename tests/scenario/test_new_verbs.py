@@ -79,7 +79,7 @@ def test_a_new_verb_is_told_in_the_report(result: Any) -> None:
     assert f"! unplug {unplugged}: the red cable" in page
     assert f"> inspect {unplugged}" in page
     assert "! unplug m2, m3: the red cable" in page
-    assert "to the end" not in page  # it is over at once
+    assert "until the end" not in page  # it is over at once
 
 
 def test_a_new_verb_is_drawn(result: Any, tmp_path: Path) -> None:
