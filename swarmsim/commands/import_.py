@@ -21,7 +21,7 @@ def import_(
     files: Annotated[
         list[str] | None,
         typer.Argument(
-            metavar="[FILES]", help="Output of `docker ... inspect` or API responses, or a folder of them; - is stdin."
+            metavar="FILES", help="Output of `docker ... inspect` or API responses, or a folder of them; - is stdin."
         ),
     ] = None,
     from_docker: Annotated[

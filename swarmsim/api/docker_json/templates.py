@@ -60,6 +60,11 @@ TEMPLATE = {
     "Runtime": Always(str, "container"),
 }
 
+#: Clients poll, and all tasks of a service share one spec. Specs cannot be hashed, so the key is the identity; holding
+#: the spec keeps that from being reused.
+_written: dict[int, tuple[TaskSpec, str]] = {}
+_MAX_WRITTEN = 4096
+
 
 def template_from_json(data: Json) -> TaskSpec:
     """`data` has been read with the shape `TEMPLATE`, and refers to networks by name."""
@@ -82,7 +87,17 @@ def template_from_json(data: Json) -> TaskSpec:
 
 
 def template_to_json(spec: TaskSpec) -> Json:
-    """With names in place of IDs."""
+    """With names in place of IDs. The caller may change the result."""
+    known = _written.get(id(spec))
+    if known is None:
+        if len(_written) >= _MAX_WRITTEN:
+            _written.clear()
+        known = _written[id(spec)] = spec, json.dumps(_write(spec))
+    data: Json = json.loads(known[1])
+    return data
+
+
+def _write(spec: TaskSpec) -> Json:
     resources, restart, placement = spec.resources, spec.restart, spec.placement
     data: Json = {
         "Resources": resources
