@@ -332,12 +332,12 @@ class Cluster:
     def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
         """The manager `name` goes on alone (`docker swarm init --force-new-cluster`)."""
         node = self.nodes[name]
-        node.on_new_cluster = partial(self._follow_alone, name)
+        node.on_new_cluster = partial(self.follow_alone, name)
         node.begin_leaving(cause)
         yield from self._hang_up(name, cause)
         node.begin_anew(cause)
 
-    def _follow_alone(self, name: str, cause: int) -> int:
+    def follow_alone(self, name: str, cause: int) -> int:
         """It has its key, and can write its log. Its old companions count no more, until they join anew."""
         former = tuple(other for other in self.managers if other != name)
         seq = self.trace.record(NewClusterForced(name, former), self.env.now, cause)
@@ -423,7 +423,7 @@ class Cluster:
         among = self.managers if self.founder else self.names
         return next((name for name in among if self.hosts[name].up and self.hosts[name].serves), "")
 
-    def _refusal(self, name: str) -> str:
+    def refusal(self, name: str) -> str:
         """Why its engine does not pass a command on to the managers; "" where it does."""
         node, drivers = self.nodes[name], self.hosts[name].drivers
         if node.error is not None and node.error.text in (LOCKED, EXPIRED):
@@ -450,7 +450,7 @@ class Cluster:
         via = via or self.first_manager()
         if not via or not self.hosts[via].up:
             raise ClientError(NO_DAEMON)
-        refusal = self._refusal(via) if machine == "control" else ""
+        refusal = self.refusal(via) if machine == "control" else ""
         if refusal:
             raise EngineError(refusal)
         host = self.hosts[via]

@@ -3,18 +3,21 @@
 Installed with the package. It touches no file of a project that does not ask for it: scenarios are collected from
 folders when seeds are given, by the option or by `swarmsim_seeds` in the configuration. A file that is named is a test
 without seeds, too, and may be a stack file.
+
+It also has the fixture `docker_swarm`, a served swarm (docs/serve.md#test-a-script-with-pytest).
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 if TYPE_CHECKING:
+    from .engine_api.testing import ServedSwarm
     from .explore.suite import Outcome
     from .scenario.loader import Scenario
 
@@ -34,6 +37,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "swarmsim(**settings): the settings of the `docker_swarm` fixture")
     _parsed(_seeds(config))  # a slip ends the command before anything runs
 
 
@@ -135,3 +139,44 @@ def _shown(path: Path, config: pytest.Config) -> str:
     """As the user would write it, so that the command to repeat can be copied."""
     here = config.invocation_params.dir
     return str(path.relative_to(here)) if path.is_relative_to(here) else str(path)
+
+
+# ---- the fixture -----------------------------------------------------------------------------------------
+
+_SERVED = pytest.StashKey[tuple["ServedSwarm", pytest.TempPathFactory]]()
+
+
+@pytest.fixture
+def docker_swarm(
+    request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[ServedSwarm]:
+    """A simulated swarm that DOCKER_HOST points to. `@pytest.mark.swarmsim(workers=5, speed=10)` configures it."""
+    from .engine_api.discovery import CONFLICTING, SOCKET_DIR
+    from .engine_api.testing import ServedSwarm
+
+    markers = reversed(list(request.node.iter_markers("swarmsim")))  # the closest one comes last, and wins
+    settings: dict[str, Any] = {}
+    for marker in markers:
+        settings |= dict(zip(["scenario"][: len(marker.args)], marker.args, strict=True)) | dict(marker.kwargs)
+    with ServedSwarm(**settings) as swarm:
+        for name in CONFLICTING:
+            monkeypatch.delenv(name, raising=False)
+        for name in ("DOCKER_HOST", SOCKET_DIR):
+            monkeypatch.setenv(name, swarm.environ()[name])
+        request.node.stash[_SERVED] = (swarm, tmp_path_factory)
+        yield swarm
+        del request.node.stash[_SERVED]
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """A test that fails with a served swarm shows what happened in it, and how to replay that."""
+    report = yield
+    if report.failed and report.when == "call" and _SERVED in item.stash:
+        swarm, folders = item.stash[_SERVED]
+        try:
+            text = swarm.report(folders.mktemp("swarmsim") / "failed.yaml")
+        except Exception as error:  # the test's own failure matters more; the fixture's teardown raises this one
+            text = f"there is no report: {error}"
+        report.sections.append(("swarmsim report", text))
+    return report

@@ -130,8 +130,8 @@ class StackOptions:
 
         scenario = load_stack_file(
             file,
-            _count_or_names("managers", self.managers),
-            _count_or_names("workers", self.workers),
+            count_or_names("managers", self.managers),
+            count_or_names("workers", self.workers),
             nodes=self.node_keys(),
             cluster=self._cluster(),
             env=self._env(),
@@ -237,7 +237,7 @@ def _flag(name: str) -> str:
     return "-c" if name == "over" else f"--{name.replace('_', '-')}"
 
 
-def _count_or_names(option: str, text: str | None) -> int | list[str] | None:
+def count_or_names(option: str, text: str | None) -> int | list[str] | None:
     if text is None:
         return None
     names = [name.strip() for name in text.split(",")]

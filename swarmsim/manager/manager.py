@@ -91,11 +91,11 @@ class Manager(Machine):
     def _bootstrap(self, tx: Any, out: Outbox) -> None:
         """manager.go `becomeLeader`: what must exist; on every later leadership it does, and nothing changes."""
         if not tx.all(Cluster):
-            cluster = new_cluster(self.spec, out, self.node)
+            cluster = new_cluster(self.spec, out, self.node_id)
             tx.create(cluster.evolve(id=self.organisation or cluster.id))
         if tx.get(Node, self.node_id) is None:
             spec = NodeSpec(desired_role=NodeRole.MANAGER)
-            tx.create(Node(self.node_id, spec, certificate=_own_certificate(self.node, self.organisation)))
+            tx.create(Node(self.node_id, spec, certificate=_own_certificate(self.node_id, self.organisation)))
             tx.create(Network(new_id(out.rng), NetworkSpec("ingress", ingress=True)))
         for name in ("bridge", "host"):
             network = Network(new_id(out.rng), predefined_spec(name), predefined=True)

@@ -11,7 +11,7 @@ from ..agent.agent import Agent, HandedOver
 from ..agent.session import FirstSessionTracker, Remotes
 from ..api.ids import new_id
 from ..api.messages import LeaveSwarm, UnlockKey
-from ..api.objects import EncryptionKey, NodeDescription
+from ..api.objects import EncryptionKey, NodeDescription, Task
 from ..api.specs import ClusterSpec
 from ..api.states import NodeRole
 from ..ca import Authority
@@ -46,6 +46,7 @@ from ..sim.external_ca import ExternalCas
 from ..sim.host import Host
 from ..store import MemoryStore
 from ..store.chronicle import Chronicle
+from ..store.memory_store import Observer
 from ..trace.events import ManagerStopped
 from ..trace.recorder import Trace, Unheard
 from .identity import Formed, Identity, Join, Lock
@@ -80,7 +81,9 @@ class SwarmNode:
     ) -> None:
         self.host = host
         self.description = description
-        self.addr = addr
+        self.addr = self.own_addr = addr  # `addr` is the one that it advertises
+        self.port = 2377
+        self.swarm_number = 1  # how many swarms the cluster has had
         self.spec = spec
         self.peers = peers
         self.chronicle = chronicle
@@ -88,6 +91,7 @@ class SwarmNode:
         self.common = common or Common()  # of all nodes' gossip
         self.keyrings = keyrings or Keyrings(host.network)  # likewise
         self.engine = Engine(host)
+        self.engine.follows = lambda task: self.swarm_number == 1 or chronicle.told(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None
         self.error: ApiError | None = None  # that the node ended with: what `docker info` says under `Swarm: error`
@@ -102,6 +106,7 @@ class SwarmNode:
         self.unlocked_with = ""  # since the engine started
         self.forced = False  # it begins a new cluster with what it has
         self.on_new_cluster: Callable[[int], int] = lambda cause: cause  # it can, and does
+        self.on_commit: Observer | None = None  # for `docker events`
         self._formed: Formed | None = None
         self._join: Join | None = None
         self._keys_made = 0
@@ -307,13 +312,18 @@ class SwarmNode:
             self.manager.start_components(self.host.drivers["manager"].out)
         self._formed = None
 
+    @property
+    def new_id(self) -> str:
+        """The node ID that it asks for. Nodes of a later swarm must not be taken for those of an earlier one."""
+        return self.host.name if self.swarm_number == 1 else f"{self.host.name}~s{self.swarm_number}"
+
     def init(self, cause: int) -> None:
         """`docker swarm init`: a certificate of its own making, and a Raft group of one."""
-        issuer = first_root(self.host.name).signer.name
+        issuer = first_root(self.new_id).signer.name
         managers = (self.host.name,)
         valid = (self.wall_clock - BACKDATE, self.wall_clock + self.spec.node_cert_expiry)
         organisation = new_id(self.host.stream("swarm init"))
-        first = Identity(self.host.name, NodeRole.MANAGER, managers, raft_id=1, first=True, organisation=organisation)
+        first = Identity(self.new_id, NodeRole.MANAGER, managers, raft_id=1, first=True, organisation=organisation)
         self._remember(first._replace(issuer=issuer, root=issuer, valid=valid))
         self.boot(cause)
 
@@ -385,6 +395,7 @@ class SwarmNode:
             self.forced = False  # once
             cause = self.on_new_cluster(cause)
         store = self.store = MemoryStore()
+        store.observer = self.on_commit
         raft = self.raft = self._member(identity, members, store, storage, self._formed.raft if self._formed else None)
         make = without(Manager, self.differences)
         manager = self.manager = make(

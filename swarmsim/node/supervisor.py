@@ -137,7 +137,7 @@ class Supervisor(Machine):
             try:
                 root: RootCaAnswer = yield out.call(Address(join.remote, "ca"), GetRootCaCertificate(), CA_LIMIT)
                 check_fingerprint(token, root.digest)
-                request = IssueCertificate(out.address.node, join.token, join.availability)
+                request = IssueCertificate(self.body.new_id, join.token, join.availability)
                 id = yield out.call(Address(join.remote, "ca"), request, CA_LIMIT)
                 certificate = yield from self._certificate(id, join.remote, out)
             except ApiError as failure:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-import socket
 from collections.abc import Awaitable, Callable
 from typing import Any
 from urllib.parse import parse_qsl
@@ -19,13 +18,13 @@ from starlette.responses import HTMLResponse, PlainTextResponse, RedirectRespons
 from starlette.routing import Route
 
 from ..errors import SwarmsimError
+from ..loopback import HOST, bind, is_own
 from ..scenario.writer import as_flow
 from ..web.html import LOCAL, Extension, live_page
 from .forms import read_settings, read_value
 from .session import SAVED_AS, Session
 from .viewer import Viewer, error_text
 
-HOST = "127.0.0.1"
 MAX_FORM, MAX_REQUEST = 10_000, 1_000_000  # bytes
 _HEADERS = {"Cache-Control": "no-store", "Referrer-Policy": "same-origin"}
 
@@ -43,8 +42,6 @@ def routes(
     viewer: Viewer, prefix: str, port: int, call: Call | None = None, extension: Extension = LOCAL
 ) -> list[Route]:
     """The page at `prefix/` and its requests at `prefix/api`. By default they run in a thread, one at a time."""
-    hosts = {f"{name}:{port}" for name in (HOST, "localhost")}
-    origins = {None, *(f"http://{host}" for host in hosts)}
     lock = asyncio.Lock()
     forms = Forms(viewer) if isinstance(viewer, Session) else None
 
@@ -54,7 +51,7 @@ def routes(
 
     def route(method: str, name: str, endpoint: Endpoint, limit: int = MAX_FORM) -> Route:
         async def answer(request: Request) -> Response:
-            if request.headers.get("host") not in hosts or request.headers.get("origin") not in origins:
+            if not is_own(request.headers, port):
                 return PlainTextResponse("this page belongs to whoever started swarmsim", 403)
             body = b""
             async for part in request.stream():
@@ -124,17 +121,15 @@ def serve(session: Viewer, port: int, told: Callable[[str], None], extension: Ex
     """Serve until Ctrl-C. `told` gets the address once the page can be opened."""
     import uvicorn
 
-    with socket.socket() as listening:
-        listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        listening.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # or each answer waits 40 ms for an ACK
-        try:
-            listening.bind((HOST, port))
-            listening.listen()
-        except OSError as error:
-            reason = (error.strerror or str(error)).lower()
-            raise SwarmsimError(
-                f"cannot listen on port {port}: {reason}; name another with --port, or leave --port out for a free one"
-            ) from None
+    try:
+        listening = bind(port)
+    except OSError as error:
+        reason = (error.strerror or str(error)).lower()
+        raise SwarmsimError(
+            f"cannot listen on port {port}: {reason}; name another with --port, or leave --port out for a free one"
+        ) from None
+    with listening:
+        listening.listen()
         port = listening.getsockname()[1]
         secret = secrets.token_urlsafe(16)
         told(f"http://{HOST}:{port}/{secret}/")

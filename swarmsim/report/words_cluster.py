@@ -31,6 +31,7 @@ from ..trace.events import (
     SnapshotBroken,
     SnapshotInstalled,
     SteppedDown,
+    StepSent,
     StoreWedged,
     TicksDiffer,
     VoteGranted,
@@ -297,6 +298,9 @@ def node_stopped(group: Group[NodeStopped], history: History) -> list[str]:
 def forced(group: Group[NewClusterForced], history: History) -> list[str]:
     e = group.first
     without = f"; {both(sorted(e.former, key=natural))} must rejoin" if e.former else ""
+    command = history.trace[group.root].event if group.root else None
+    if type(command) is StepSent and command.verb == "init_swarm" and not command.detail:
+        return [f"{e.node} starts another swarm; the checks no longer follow the earlier one"]
     return [f"{e.node} forces a new cluster from its own copy of the state{without}"]
 
 

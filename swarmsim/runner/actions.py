@@ -17,6 +17,7 @@ from ..scenario.schema import Entry
 from ..scenario.selectors import CountOf, Group, Known, Names, flat
 from ..scenario.writer import moved
 from ..sim import rng
+from ..workload.api_request import ApiRequest
 from .description import USE_DIGESTS
 from .targets import NoMatch, resolve_nodes
 from .timeline import Fate, Timeline
@@ -65,7 +66,16 @@ class Actions:
             raise SwarmsimError(f"`{entry.verb}`: {reason}") from None
         self.reader.keep(entry)
         self.entries.append(words)
+        if isinstance(entry.what, ApiRequest) and entry.what.refused is None:
+            fate.ended.callbacks.append(lambda _: self._expect_refusal(fate))
         return fate
+
+    def _expect_refusal(self, fate: Fate) -> None:
+        """A client of the API handles its own errors, so a refusal fails no check. A replay must be refused alike."""
+        if fate.error:
+            entry, refused = fate.entry, fate.error.removeprefix("Error response from daemon: ").strip()
+            self.entries[entry.index] = {**self.entries[entry.index], "refused": refused}
+            fate.entry = replace(entry, what=entry.what.model_copy(update={"refused": refused}))
 
     def _read(self, words: Mapping[str, Any]) -> Entry:
         problems = Problems(HERE, lambda path: 0)

@@ -51,10 +51,11 @@ LATE = 9  # after all else of the microsecond
 class Fate:
     """What became of one entry in this run."""
 
-    __slots__ = ("begun", "begun_at", "ended", "ended_at", "entry", "error", "lifted", "reason", "started")
+    __slots__ = ("answer", "begun", "begun_at", "ended", "ended_at", "entry", "error", "lifted", "reason", "started")
 
     def __init__(self, env: Clock, entry: Entry) -> None:
         self.entry = entry
+        self.answer: Any = None  # of a step: `Order.answer`
         self.begun = simpy.Event(env)
         self.ended = simpy.Event(env)
         self.lifted = simpy.Event(env)  # ends a fault without `for`; only a live simulation does so
@@ -309,7 +310,7 @@ class Timeline:
         self._bring(life.entry)
         self._begun(life)
         yield from step.carry_out(self.cluster, order)
-        life.error = order.error
+        life.error, life.answer = order.error, order.answer
         self._ended(life)
 
     def _bring(self, entry: Entry) -> None:

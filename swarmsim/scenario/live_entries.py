@@ -14,7 +14,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from ..api.specs import ServiceSpec
 from ..errors import ScenarioError, said
+from ..workload.api_request import ApiRequest
 from ..workload.deploy import Deploy
 from . import entries
 from .deploys import Wanted, images_used, read_deploys
@@ -120,6 +122,11 @@ class LiveEntries:
         self._ordinals[entry.verb] = entry.ordinal
         if entry.verb == "join":
             known.workers = [*known.workers, *(name for name in entry.aims["join"].names if name not in known.names)]
+        if isinstance(entry.what, ApiRequest) and isinstance(
+            spec := getattr(entry.what.write(), "spec", None), ServiceSpec
+        ):
+            known.add_services([spec.name])
+            known.images = list(dict.fromkeys([*known.images, spec.task.container.image.partition("@")[0]]))
         if stack is not None:
             self._stacks[entry.label] = stack
             known.add_services([spec.name for spec in stack.services])

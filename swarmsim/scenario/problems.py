@@ -26,7 +26,7 @@ MAX_PROBLEMS = 10
 #: What to write for a key that is missing.
 EXAMPLES = {
     "by": "by: 200ms",
-    "is": "is: slow, stalled or full",
+    "is": "is: slow, or another state that docs/scenarios.md#faults lists",
     "share": "share: 30%",
     "at": "at: 10s",
     "replicas": "replicas: 6",

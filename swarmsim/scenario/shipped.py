@@ -17,7 +17,7 @@ FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios")
 
 
 #: What `swarmsim examples` copies: each folder, and the extensions of its files.
-EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py",)}
+EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py", ".sh")}
 
 
 def scenarios(stack: bool = False) -> dict[str, Path]:

@@ -26,7 +26,7 @@ import simpy
 from ..api.csi import CsiError
 from ..api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from ..api.health import Health, first_verdict, health_check
-from ..api.objects import Task
+from ..api.objects import Network, Task
 from ..api.specs import Times
 from ..api.values import Micros
 from ..machine import SECOND, Execute
@@ -91,9 +91,12 @@ class Engine:
         self.images: set[str] = set()
         self._tags: dict[str, str] = {}  # of images that are here: the digest that the tag means
         self.containers: dict[str, Container] = {}
+        self.networks: dict[str, Network] = {}  # those of local scope that users have created
+        self.follows: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
         self.dependencies = Dependencies(self.env, host.trace)
         self.memory = Memory(self)
+        self._unfollowed: set[str] = set()
         self._pulling: dict[str, Pull] = {}
         self._life = 0  # how often it has ended
         self._commands: dict[type, Callable[[Driver, Any], simpy.Event]] = {
@@ -112,6 +115,10 @@ class Engine:
 
     def running(self) -> list[Container]:
         return [c for c in self.containers.values() if c.running]
+
+    def record(self, event: Any, cause: int) -> int:
+        """Record an event of a task's container, unless the task belongs to a swarm that is no longer followed."""
+        return cause if event.task in self._unfollowed else self.host.trace.record(event, self.env.now, cause)
 
     # -- what the controller asks --
     def _perform(self, driver: Driver, effect: Execute) -> simpy.Event:
@@ -169,6 +176,8 @@ class Engine:
         version = f"{image}@{self._tags[image]}" if image in self._tags else ""
         made = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
         self.containers[task.id] = made
+        if not self.follows(task.id):
+            self._unfollowed.add(task.id)
         return None
 
     def _missing_source(self, task: Task) -> str:
@@ -258,15 +267,15 @@ class Engine:
         self._tell_data(container, cause)
         if container.version:
             followed = TagFollowed(self.host.name, container.task, container.name, container.version)
-            self.host.trace.record(followed, self.env.now, cause)
+            self.record(followed, cause)
         boots = self.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
         if boots:
             late = ContainerBoots(self.host.name, container.task, container.name, boots)
-            self.host.trace.record(late, self.env.now, cause)
+            self.record(late, cause)
         if behaviour.needs:
             self.dependencies.add(self.program(container.task), cause)
         fact = ContainerStarted(self.host.name, container.task, container.name, container.service)
-        seq = container.start_event = self.host.trace.record(fact, self.env.now, cause)
+        seq = container.start_event = self.record(fact, cause)
         self.memory.started(container, seq)
         if behaviour.run is not None:
             delay = self.draw("run", container.spec, behaviour.run)
@@ -279,9 +288,7 @@ class Engine:
         spec = container.spec.spec.container
         sources = tuple(m.local_data for m in spec.mounts if m.local_data and not spec.behaviour.shares(m.source))
         if sources:
-            self.host.trace.record(
-                DataMounted(self.host.name, container.task, container.name, sources), self.env.now, cause
-            )
+            self.record(DataMounted(self.host.name, container.task, container.name, sources), cause)
 
     # -- health checks: only the probe that decides is simulated, unless the container has a `Program` --
     def _probe(self, container: Container, cause: int) -> None:
@@ -316,7 +323,7 @@ class Engine:
         fact = ContainerHealthChanged(
             self.host.name, container.task, container.name, container.service, container.health.value
         )
-        return self.host.trace.record(fact, self.env.now, cause)
+        return self.record(fact, cause)
 
     def _tell_watchers(self, container: Container, cause: int) -> None:
         watchers, container.watchers = container.watchers, []
@@ -407,7 +414,7 @@ class Engine:
     def end(self, container: Container, code: int, why: str, cause: int) -> None:
         container.exit_code = code
         fact = ContainerExited(self.host.name, container.task, container.name, container.service, code, why)
-        seq = self.host.trace.record(fact, self.env.now, cause)
+        seq = self.record(fact, cause)
         self._tell_watchers(container, seq)
         if container.ended is not None:
             fire(container.ended, code, seq)

@@ -67,7 +67,7 @@ class Memory:
 
     def _kill(self, c: Container, scope: str, size: int, cause: int) -> None:
         event = OutOfMemory(c.node, c.task, c.name, c.service, scope, size)
-        self.engine.kill(c.task, cause=self.engine.host.trace.record(event, self.engine.host.env.now, cause))
+        self.engine.kill(c.task, cause=self.engine.record(event, cause))
 
 
 def _limit(container: Container) -> int:

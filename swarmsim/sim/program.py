@@ -51,7 +51,7 @@ class Program:
         elif reaction == UNHEALTHY and self._probes is not None:
             within = self._probes.longest_to_notice
         event = ContainerFailing(c.node, c.task, c.name, c.service, needs, reaction, within)
-        seq = self.engine.host.trace.record(event, self.env.now, cause)
+        seq = self.engine.record(event, cause)
         self._problems[key] = (reaction, seq)
         if reaction == EXIT:
             self.env.timeout(within).callbacks.append(lambda _: self._give_up(key, seq))
@@ -67,7 +67,7 @@ class Program:
         del self._problems[key]
         if c.running and not self._problems and c.health is not Health.UNHEALTHY:
             event = ContainerRecovered(c.node, c.task, c.name, c.service, needs)
-            self._cause = self.engine.host.trace.record(event, self.env.now, cause)
+            self._cause = self.engine.record(event, cause)
 
     def _give_up(self, key: str, seq: int) -> None:
         if self._problems.get(key) == (EXIT, seq) and self.container.running and not self.container.stopping:

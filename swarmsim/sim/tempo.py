@@ -60,6 +60,10 @@ class Tempo:
         self.host.network.held_up(self._free_at)
 
     # -- frozen --
+    @property
+    def frozen(self) -> bool:
+        return self._freezes > 0
+
     def freeze(self, cause: int) -> None:
         """All its machines stop where they stand."""
         self._freezes += 1

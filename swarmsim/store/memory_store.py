@@ -7,7 +7,7 @@ order of their random ids; readers whose result depends on that use `api.ids.by_
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from ..api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
@@ -26,6 +26,10 @@ SlotKey = tuple[str, int | str]
 def slot_key(task: Task) -> SlotKey:
     """(service, slot) of a replicated service's task, (service, node) of a global one's (orchestrator/slot.go)."""
     return (task.service_id, task.slot or task.node_id)
+
+
+#: Hears of each commit from outside the simulation. Unlike a watcher, it causes no simulated message.
+Observer = Callable[[list[Change]], None]
 
 
 class MemoryStore:
@@ -52,6 +56,7 @@ class MemoryStore:
             Volume: self.volumes,
         }
         self.watchers = WatchQueue()
+        self.observer: Observer | None = None
         self._names: dict[type, dict[str, str]] = {kind: {} for kind in NAMED}
         self._by_service: dict[str, dict[str, None]] = {}
         self._by_node: dict[str, dict[str, None]] = {}
@@ -86,6 +91,8 @@ class MemoryStore:
         assert index > self.index, f"the store went back: {self.index} -> {index}"
         changes = [self._apply_one(kind, new, cause) for kind, new, cause in actions]
         self.index = index
+        if self.observer is not None:
+            self.observer(changes)
         if self.watchers:
             self.watchers.publish(changes, version)
         return changes

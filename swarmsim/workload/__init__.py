@@ -3,6 +3,7 @@
 Steps go over the control API and may be refused. To add one: its file, and its line in `STEPS`.
 """
 
+from .api_request import ApiRequest
 from .availability import Activate, Drain, Pause
 from .base import Book, Order, Step
 from .create import Create, CreateObject
@@ -60,6 +61,7 @@ STEPS: tuple[type[Step], ...] = (
     RotateCa,
     UnlockKey,
     UnlockSwarm,
+    ApiRequest,
     Propose,
     ChangeMembers,
     Read,

@@ -97,6 +97,8 @@ class Book:
         first = self.services.get(now.name)
         sent = [Written(first, self.stack, {})] if first is not None else []
         sent += self._sent.get(now.name, [])
+        if not sent:
+            raise ClientError(f"{now.name} was created through the API and has no Compose keys; use `api` to update it")
         return next((written for written in reversed(sent) if _file_words(written.spec) == _file_words(now)), sent[-1])
 
     def specs(self, service: str) -> list[ServiceSpec]:
@@ -137,6 +139,7 @@ class Order:
     cause: int = 0
     error: str = ""  # what the client was told, once it was answered
     others: dict[str, tuple[str, ...]] = field(default_factory=dict)  # the nodes that its settings name
+    answer: Any = None  # what `ask` returned, or the `ApiError` that it raised
 
 
 class Step(BaseModel):
@@ -168,20 +171,23 @@ class Step(BaseModel):
         """The node whose engine the client speaks to."""
         return order.via or first_up(cluster)
 
+    def sent(self, cluster: Cluster, order: Order) -> StepSent:
+        """The event with which it begins."""
+        target, via = ", ".join(order.targets), self.asked(cluster, order)
+        nodes = order.targets if self.aims.get(self.verb) in ("nodes", "host") else ()
+        return StepSent(order.entry, self.verb, target, self.detail(order), via, nodes, self.stops, self.updates)
+
     def carry_out(self, cluster: Cluster, order: Order) -> Asking:
         """Send it and wait for the answer, with both facts in the trace."""
         trace, env = cluster.trace, cluster.env
-        target = ", ".join(order.targets)
-        via = self.asked(cluster, order)
-        nodes = order.targets if self.aims.get(self.verb) in ("nodes", "host") else ()
-        sent = StepSent(order.entry, self.verb, target, self.detail(order), via, nodes, self.stops, self.updates)
+        sent = self.sent(cluster, order)
         order.cause = trace.record(sent, int(env.now), order.cause)
         order.error = ""
         try:
-            yield from self.ask(cluster, order)
+            order.answer = yield from self.ask(cluster, order)
         except ApiError as error:
-            order.error = self.refusal(order, error)
-        answered = StepAnswered(order.entry, self.verb, target, order.error)
+            order.answer, order.error = error, self.refusal(order, error)
+        answered = StepAnswered(order.entry, sent.verb, sent.target, order.error)
         trace.record(answered, int(env.now), order.cause)
 
 

@@ -1,7 +1,7 @@
 """`init_swarm`: as `docker swarm init` on a computer that is in no swarm (docs/scenarios.md#steps).
 
 moby daemon/cluster/swarm.go `Init`. The node makes its own root and certificate, and is a Raft group of one; the client
-has its answer when it is ready. A run follows one swarm: another one beside it, or after it, cannot be begun.
+has its answer when it is ready. A run follows one swarm at a time: the next can begin once all managers have left.
 """
 
 from __future__ import annotations
@@ -10,18 +10,13 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import StrictBool
 
-from ..errors import LOCKED, ClientError, EngineError
+from ..errors import ClientError
 from .base import Aim, Asking, DirectStep, Order
-from .join import awaited, check_free
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 ANOTHER = "swarmsim follows one swarm in a run, and there was one already"
-
-
-#: daemon/cluster/errors.go `errSwarmNotManager`.
-NOT_PARTICIPATING = "This node is not participating as a swarm manager"
 
 
 class InitSwarm(DirectStep):
@@ -38,24 +33,14 @@ class InitSwarm(DirectStep):
         return "force new cluster" if self.force_new_cluster else ""
 
     def ask(self, cluster: Cluster, order: Order) -> Asking:
-        name = order.targets[0]
-        yield from cluster.await_engine(name)
-        node = cluster.nodes[name]
-        if self.force_new_cluster and node.in_swarm and cluster.hosts[name].up:
-            if node.is_locked:
-                raise EngineError(LOCKED)
-            if not node.is_manager:
-                raise EngineError(NOT_PARTICIPATING)
-            yield from cluster.force_new_cluster(name, order.cause)
-            yield from awaited(cluster, (name,), order.cause, clears=False)
+        from .daemon import Daemon
+
+        daemon = Daemon(cluster, order.targets[0], order.cause)
+        yield from cluster.await_engine(daemon.name)
+        if self.force_new_cluster and daemon.node.in_swarm and daemon.host.up:
+            yield from daemon.force_new_cluster()
             return
-        try:
-            check_free(cluster, name)
-            if cluster.founder:
-                raise ClientError(ANOTHER)
-            cluster.founder = name
-            cluster.nodes[name].init(order.cause)
-            yield from awaited(cluster, (name,), order.cause)
-        finally:
-            if not cluster.begun.triggered:  # also what cannot be created is heard of
-                cluster.begun.succeed()
+        if cluster.founder and cluster.managers:
+            daemon.check_free()
+            raise ClientError(ANOTHER)
+        yield from daemon.init()

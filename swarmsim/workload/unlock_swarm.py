@@ -5,9 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api import messages
-from ..errors import NO_DAEMON, ClientError
 from .base import Aim, Asking, DirectStep, Order, Text
-from .join import awaited
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -26,11 +24,9 @@ class UnlockSwarm(DirectStep):
         return f"key of {self.key}" if self.key in order.book.printed else "another key" * bool(self.key)
 
     def ask(self, cluster: Cluster, order: Order) -> Asking:
+        from .daemon import Daemon
+
         for name in order.targets:
-            if not cluster.hosts[name].up:
-                raise ClientError(NO_DAEMON)
-            node = cluster.nodes[name]
-            needed = messages.UnlockKey(node.lock.key, 0).shown
+            needed = messages.UnlockKey(cluster.nodes[name].lock.key, 0).shown
             given = order.book.printed.get(self.key, self.key) if self.key is not None else needed
-            node.unlock(given, order.cause)
-            yield from awaited(cluster, (name,), order.cause, clears=False)
+            yield from Daemon(cluster, name, order.cause).unlock(given)

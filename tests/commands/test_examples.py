@@ -22,7 +22,10 @@ def test_all_scenarios_and_notebooks_are_copied_with_their_side_files() -> None:
 
     copied = {path.relative_to("my demo") for path in Path("my demo").rglob("*") if path.is_file()}
     wanted = [*(shipped.FOLDER / "scenarios").rglob("*.*"), *(shipped.FOLDER / "notebooks").glob("*.ipynb")]
-    assert copied == {*(path.relative_to(shipped.FOLDER) for path in wanted), Path("examples/autoscaler.py")}
+    scripts = [
+        Path("examples", name) for name in ("autoscaler.py", "deploy-script/deploy.sh", "deploy-script/test_deploy.py")
+    ]
+    assert copied == {*(path.relative_to(shipped.FOLDER) for path in wanted), *scripts}
     assert all((Path("my demo") / path).read_bytes() == (shipped.FOLDER / path).read_bytes() for path in copied)
 
 

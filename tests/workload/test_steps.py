@@ -61,7 +61,8 @@ def refusal(cluster: FakeCluster) -> str:
 def test_every_file_of_the_folder_is_registered() -> None:
     folder = Path(swarmsim.workload.__file__).parent
 
-    files = {p.stem for p in folder.glob("*.py")} - {"__init__", "base", "resolve"}
+    shared = {"__init__", "base", "resolve", "proxy", "daemon", "local_networks", "api_writes", "api_filters"}
+    files = {p.stem for p in folder.glob("*.py")} - shared
 
     assert files == {step.__module__.rsplit(".", 1)[1] for step in STEPS}
 

@@ -50,6 +50,12 @@ class ControlApi(Machine):
         for room in rooms:
             self._serve |= room.serve
 
+    def read(self, request: Any) -> Any:
+        """Answer a request that writes nothing, without leaving a trace. Raises `ApiError`."""
+        result = self._serve[type(request)](request, None)  # type: ignore[arg-type]
+        assert not isinstance(result, Generator), f"{request!r} is not a read"
+        return result
+
     def on_call(self, call: Call, out: Outbox) -> Handler:
         out.start(self._answer(call, out))
         return None

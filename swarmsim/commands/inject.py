@@ -1,0 +1,145 @@
+"""`swarmsim env` and `swarmsim inject`: the commands that talk to a running `swarmsim serve` (docs/serve.md)."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from typing import Annotated, Any
+
+import typer
+
+from ..errors import SwarmsimError
+from .output import room_for_new, say, write_new
+
+SocketDir = Annotated[
+    str | None, typer.Option(metavar="DIR", help="The server's socket folder; only needed if several are running.")
+]
+#: The fault's own options are not declared, so the parser has to let them pass.
+ANY_OPTIONS = {"allow_extra_args": True, "ignore_unknown_options": True}
+#: The actions that are not faults, with their argument.
+CONTROLS = {
+    "heal": "[HOST]",
+    "pause": "",
+    "resume": "",
+    "step": "DURATION",
+    "speed": "FACTOR",
+    "status": "",
+    "report": "",
+    "save": "FILE",
+}
+
+
+def env(
+    host: Annotated[str | None, typer.Argument(metavar="[HOST]", help="Default: the first host.")] = None,
+    socket_dir: SocketDir = None,
+) -> int:
+    """Print shell commands that point Docker's clients at a served host: eval "$(swarmsim env m1)"."""
+    from ..engine_api.discovery import CONFLICTING, call, find_server
+
+    try:
+        url = call(find_server(socket_dir), "endpoint", host=host)
+    except SwarmsimError:
+        # `eval` ignores the exit code. Without this, the next `docker` command would reach the user's real daemon.
+        print("export DOCKER_HOST=unix:///swarmsim-env-failed; false")
+        raise
+    print(f"export DOCKER_HOST={shlex.quote(url)}")
+    print(f"unset {' '.join(CONFLICTING)}")
+    return 0
+
+
+def inject(
+    ctx: typer.Context,
+    action: Annotated[str, typer.Argument(metavar="ACTION [TARGET] [--SETTING VALUE]...", help="See above.")],
+    socket_dir: SocketDir = None,
+) -> int:
+    """Inject a fault into a served swarm, or control its clock.
+
+    Every fault of `swarmsim list faults` is an action, and its settings are options:
+
+    \b
+      swarmsim inject crash w2 --for 30s
+      swarmsim inject partition m1,m2 --from m3
+      swarmsim inject kill web.1
+
+    The other actions are:
+
+    \b
+      heal [HOST]     End the faults that have no --for.
+      pause, resume   Stop and restart the clock.
+      step DURATION   Let simulated time pass at once.
+      speed FACTOR    Set the simulated seconds per real second.
+      status          Show the time, the leader and the faults in force.
+      report          Print the report so far; fail unless all checks pass.
+      save FILE       Save what happened as a scenario.
+    """
+    from ..engine_api.discovery import call, find_server
+
+    if action not in CONTROLS:
+        words = _fault(action, ctx.args)
+        say(call(find_server(socket_dir), "inject", words=words))
+        return 0
+    takes = CONTROLS[action]
+    if len(ctx.args) > bool(takes) or (not ctx.args and takes.isalpha()):
+        raise SwarmsimError(f"usage: swarmsim inject {action} {takes}".rstrip())
+    server, value = find_server(socket_dir), next(iter(ctx.args), None)
+    if action == "save" and value is not None:
+        room_for_new(value)
+        exported = call(server, "export", file=os.path.abspath(value))
+        write_new(value, exported["text"])
+        say(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shlex.quote(value)}")
+    elif action == "report":
+        report = call(server, "report")
+        say(report["text"].rstrip("\n"))
+        return int(report["exit_code"])
+    elif action == "speed":
+        try:
+            speed = float(value or "")
+        except ValueError:
+            raise SwarmsimError(f"speed: `{value}` is not a number; write for instance 10") from None
+        say(call(server, action, speed=speed))
+    else:
+        arguments = {"heal": {"host": value}, "step": {"duration": value}}
+        say(call(server, action, **arguments.get(action, {})))
+    return 0
+
+
+def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
+    """`crash w1 --for 30s --torn` as the timeline entry `{crash: w1, for: 30s, torn: true}`."""
+    from ..faults import BY_VERB
+    from ..scenario.words import did_you_mean
+
+    known = [*BY_VERB, "push", *CONTROLS]
+    if verb not in known:
+        close = did_you_mean(verb, known)
+        raise SwarmsimError(
+            f"unknown action `{verb}`; " + (f"did you mean `{close}`?" if close else f"there are {', '.join(known)}")
+        )
+    parts: dict[str, list[str]] = {verb: []}
+    key = verb
+    for argument in arguments:
+        if argument.startswith("--"):
+            name, equals, value = argument[2:].partition("=")
+            key = name.replace("-", "_")
+            if key in parts:
+                raise SwarmsimError(f"--{name} is given twice")
+            parts[key] = [value] if equals else []
+        else:
+            parts[key].append(argument)
+    if not parts[verb]:
+        raise SwarmsimError(f"the target is missing; write it after the fault, as in: swarmsim inject {verb} TARGET")
+    return {key: _value(" ".join(words)) if words else True for key, words in parts.items()}
+
+
+def _value(text: str) -> Any:
+    is_list = "," in text and not text.startswith(("[", "{"))
+    return read_value(f"[{text}]" if is_list else text)
+
+
+def read_value(text: str) -> Any:
+    """The value that the text would be in a scenario file; the text itself if it is not YAML."""
+    from ruamel.yaml import YAML
+
+    try:
+        return YAML(typ="safe", pure=True).load(text)
+    except Exception:  # the parser also raises built-in errors, for example for an impossible date
+        return text

@@ -1,0 +1,111 @@
+"""The logs of services, tasks and containers. No program runs, so the lines describe each container's life."""
+
+from __future__ import annotations
+
+import struct
+from collections import defaultdict
+from collections.abc import AsyncGenerator, Callable, Iterable
+from datetime import UTC, datetime
+from urllib.parse import quote_plus
+
+from ..api import docker_json as dj
+from ..api.messages import GetService, GetTask
+from ..api.objects import Task
+from ..api.specs import TaskSpec
+from ..errors import EngineError
+from ..sim.container import Container
+from ..trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted
+from ..trace.recorder import Recorded
+from ..workload.api_filters import flag
+from .containers import command_of, find_container
+from .protocol import Call, Routes, Stream, unix_time
+
+_EVENTS = (ContainerStarted, ContainerHealthChanged, ContainerExited)
+
+
+async def service_logs(call: Call) -> Stream:
+    service = (await call.view()).ask(GetService(call.id))
+    return _logs(call, lambda task: task.service_id == service.id, service.spec.task)
+
+
+async def task_logs(call: Call) -> Stream:
+    found = (await call.view()).ask(GetTask(call.id))
+    return _logs(call, lambda task: task.id == found.id, found.spec)
+
+
+async def container_logs(call: Call) -> Stream:
+    found = find_container(call).spec
+    return _logs(call, lambda task: task.id == found.id, found.spec)
+
+
+def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec) -> Stream:
+    if not flag(call.query, "stdout") and not flag(call.query, "stderr"):
+        raise EngineError("Bad parameters: you must choose at least one stream", "Unknown")
+    tail, since = _tail(call.query.get("tail") or "all"), unix_time(call.query, "since") or 0
+    cluster, trace = call.daemon.cluster, call.server.simulation.trace
+    framed = not spec.container.options.get("tty")
+
+    def select(events: Iterable[Recorded]) -> list[tuple[Recorded, Container]]:
+        """A log is on its node, and is deleted with its container."""
+        found = []
+        for recorded in events if flag(call.query, "stdout") else ():
+            event = recorded.event
+            if type(event) in _EVENTS and cluster.hosts[event.node].up and call.clock(recorded.at) >= since:
+                container = cluster.engines[event.node].containers.get(event.task)
+                if container is not None and selects(container.spec):
+                    found.append((recorded, container))
+        return found
+
+    async def frames() -> AsyncGenerator[bytes, None]:
+        lines, seen = select(trace.of(*_EVENTS)), len(trace)
+        yield b""
+        if tail is not None:
+            by_task = defaultdict(list)
+            for line in lines:
+                by_task[line[1].task].append(line)
+            lines = [line for some in by_task.values() for line in some[max(len(some) - tail, 0) :]]
+        while True:
+            for recorded, container in lines:
+                text = _line(call, recorded, container).encode(errors="replace")
+                yield struct.pack(">BxxxI", 1, len(text)) + text if framed else text
+            if not flag(call.query, "follow"):
+                return
+            await call.pacer.until(lambda seen=seen: len(trace) > seen, drives=False)  # type: ignore[misc]
+            lines, seen = select(trace.events[seen:]), len(trace)
+
+    kind = "multiplexed" if framed and call.version >= (1, 42) else "raw"
+    return Stream(frames(), f"application/vnd.docker.{kind}-stream")
+
+
+def _tail(text: str) -> int | None:
+    if text == "all":
+        return None
+    if not text.removeprefix("-").isdecimal() or len(text) > 18:
+        raise EngineError('tail value must be a positive integer or "all"', "Unknown")
+    if int(text) < 0:
+        raise EngineError("negative tail values not supported", "Unknown")
+    return int(text)
+
+
+def _line(call: Call, recorded: Recorded, container: Container) -> str:
+    event, task, parts = recorded.event, container.spec, []
+    if flag(call.query, "timestamps"):
+        seconds, nanos = divmod(call.clock(recorded.at), 10**9)
+        parts.append(f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}.{nanos:09d}Z")
+    if flag(call.query, "details"):
+        ids = {"node": dj.docker_id(task.node_id), "service": task.service_id, "task": task.id}
+        parts.append(",".join(f"com.docker.swarm.{kind}.id={quote_plus(id)}" for kind, id in ids.items()))
+    if type(event) is ContainerStarted:
+        text = f"started: {task.spec.container.image.partition('@')[0]} {command_of(container)}"
+    elif type(event) is ContainerExited:
+        text = f"exited with code {event.code}"
+    else:
+        text = f"health: {event.health}"
+    return " ".join([*parts, "[simulated] container", *text.split()]) + "\n"
+
+
+ROUTES: Routes = {
+    "GET /services/{id}/logs": service_logs,
+    "GET /tasks/{id}/logs": task_logs,
+    "GET /containers/{id}/logs": container_logs,
+}

@@ -1,0 +1,228 @@
+"""What all routes share: API versions, headers, the form of errors, limits and streams (moby api/server)."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
+from contextlib import aclosing
+from typing import TYPE_CHECKING, Any
+
+from starlette.requests import ClientDisconnect, Request
+from starlette.responses import Response
+from starlette.routing import Route, Router
+from starlette.types import Message, Receive, Scope, Send
+
+from ..api.objects import DOCKER_VERSION
+from ..api.values import Micros
+from ..bugs import bug_said
+from ..errors import ApiError, EngineError, SwarmsimError
+from ..loopback import is_own
+from ..workload.api_filters import invalid
+from ..workload.base import CLIENT_TIMEOUT
+from ..workload.daemon import Daemon, View, deadline_exceeded
+
+if TYPE_CHECKING:
+    from .server import Server
+
+API_VERSION, MIN_API_VERSION = "1.50", "1.24"
+#: The largest valid body is a config of 1,000 KiB in base64.
+MAX_BODY = 4 << 20
+
+STATUS = {
+    "InvalidArgument": 400,
+    "FailedPrecondition": 400,
+    "OutOfRange": 400,
+    "Unauthenticated": 401,
+    "PermissionDenied": 403,
+    "NotFound": 404,
+    "AlreadyExists": 409,
+    "TooLarge": 413,
+    "Unimplemented": 501,
+    "Unavailable": 503,
+}
+HEADERS = [
+    (b"api-version", API_VERSION.encode()),
+    (b"docker-experimental", b"false"),
+    (b"ostype", b"linux"),
+    (b"server", f"Docker/{DOCKER_VERSION} (linux)".encode()),
+]
+_VERSION = re.compile(r"/v([0-9.]{1,20})(/.*)", re.DOTALL)
+
+
+class Call:
+    """A request to the daemon of one host."""
+
+    def __init__(self, server: Server, request: Request) -> None:
+        self.server = server
+        self.request = request
+        self.pacer = server.pacer
+        self.clock = server.pacer.timestamp
+        self.daemon = Daemon(server.simulation.cluster, request.state.host)
+        self.version: tuple[int, ...] = request.state.version
+        self.id: str = request.path_params.get("id", "")
+        self.query = dict(reversed(request.query_params.multi_items()))  # the first value of a key counts
+
+    async def view(self, within: Micros = CLIENT_TIMEOUT) -> View:
+        """The swarm as its leader has it. Use it before the next `await`."""
+        limit = self.server.simulation.now + within
+        while (view := self.daemon.view()) is None:
+            if self.server.simulation.now >= limit:
+                raise deadline_exceeded()
+            await self.pacer.until(self._is_decided, limit - self.server.simulation.now)
+        return view
+
+    def _is_decided(self) -> bool:
+        try:
+            return self.daemon.view() is not None
+        except ApiError:
+            return True
+
+
+Handler = Callable[[Call], Awaitable[Any]]
+#: By method and path, such as `GET /nodes/{id}`. A handler returns a `Response`, or what to send as JSON.
+Routes = Mapping[str, Handler]
+
+
+class EngineApi:
+    """The ASGI application of all hosts. The state of a connection names its host, and its port if it is TCP."""
+
+    def __init__(self, server: Server, routes: Routes) -> None:
+        self.server = server
+        table: list[Any] = []
+        for line, handler in routes.items():
+            methods, path = line.split()
+            table.append(Route(path, self._endpoint(handler), methods=methods.split(",")))
+        table.append(Route("/{rest:path}", error_response(404, "page not found")))  # also for a wrong method
+        self.router = Router(table, redirect_slashes=False, default=error_response(404, "page not found"))
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        async def with_headers(message: Message) -> None:
+            if message["type"] == "http.response.start":
+                message = {**message, "headers": [*message["headers"], *HEADERS]}
+            await send(message)
+
+        versioned = _VERSION.fullmatch(scope["path"])
+        version, scope["path"] = versioned.groups() if versioned else (API_VERSION, scope["path"])
+        scope["state"]["version"] = _numbers(version)
+        await (_refusal(scope, version) or self.router)(scope, receive, with_headers)
+
+    def _endpoint(self, handler: Handler) -> Callable[[Request], Awaitable[Response]]:
+        async def endpoint(request: Request) -> Response:
+            try:
+                self.server.pacer.sync()
+                call = Call(self.server, request)
+                await call.pacer.until(lambda: not call.daemon.frozen, drives=False)
+                answer = await handler(call)
+                return answer if isinstance(answer, Response) else json_response(answer)
+            except ApiError as error:
+                return error_response(STATUS.get(error.code, 500), str(error))
+            except SwarmsimError as error:
+                return error_response(500, f"swarmsim: {error}")
+            except ClientDisconnect:
+                return error_response(400, "unexpected EOF")
+            except Exception as error:
+                self.server.bugs.append(error)
+                text = f"a bug in swarmsim, in {request.method} {request.scope['path']}: {bug_said(error)}"
+                self.server.warn(text)
+                return error_response(500, text)
+
+        return endpoint
+
+
+def _numbers(version: str) -> tuple[int, ...]:
+    return tuple(int(part or 0) for part in version.split("."))
+
+
+def _refusal(scope: Scope, version: str) -> Response | None:
+    headers, port = Request(scope).headers, scope["state"].get("port")
+    from_page = "origin" in headers or headers.get("sec-fetch-site", "none") != "none"
+    if from_page or (port is not None and not is_own(headers, port)):
+        return error_response(403, "swarmsim refuses requests from web pages, and requests for another host name")
+    if _numbers(version) > _numbers(API_VERSION):
+        text = f"client version {version} is too new. Maximum supported API version is {API_VERSION}"
+        return error_response(400, text)
+    if _numbers(version) < _numbers(MIN_API_VERSION):
+        text = f"client version {version} is too old. Minimum supported API version is {MIN_API_VERSION}"
+        return error_response(400, f"{text}, please upgrade your client to a newer version")
+    return None
+
+
+def encode(data: Any) -> bytes:
+    return json.dumps(data, ensure_ascii=False, separators=(",", ":")).encode(errors="replace") + b"\n"
+
+
+def json_response(data: Any, status: int = 200) -> Response:
+    """The CLI compares the content type as a string, so it must not name a charset."""
+    return Response(encode(data), status, media_type="application/json")
+
+
+def error_response(status: int, message: str) -> Response:
+    return json_response({"message": message}, status)
+
+
+def not_simulated(what: str) -> EngineError:
+    return EngineError(
+        f"{what} is not simulated: swarmsim runs no containers, only a swarm's control plane", "Unimplemented"
+    )
+
+
+async def read_body(request: Request) -> bytes:
+    too_large = EngineError(f"the request body is larger than {MAX_BODY >> 20} MiB", "TooLarge")
+    if int(request.headers.get("content-length") or 0) > MAX_BODY:
+        raise too_large
+    body = bytearray()
+    async for part in request.stream():
+        body += part
+        if len(body) > MAX_BODY:
+            raise too_large
+    return bytes(body)
+
+
+def check_content_type(request: Request, body: bytes) -> None:
+    given = request.headers.get("content-type", "")
+    if (body or given) and given.partition(";")[0].strip().lower() != "application/json":
+        if not given:
+            raise invalid("malformed Content-Type header (): mime: no media type")
+        raise invalid(f"unsupported Content-Type header ({given}): must be 'application/json'")
+
+
+def unix_time(query: Mapping[str, str], key: str) -> int | None:
+    """`since` or `until`, as nanoseconds."""
+    text = query.get(key, "")
+    found = re.fullmatch(r"(-?[0-9]{1,19})(?:\.([0-9]+))?", text)
+    if text and not found:
+        raise invalid(f'invalid value for {key}: strconv.ParseInt: parsing "{text}": invalid syntax')
+    return int(found[1]) * 10**9 + int((found[2] or "").ljust(9, "0")[:9]) if found else None
+
+
+class Stream(Response):
+    """A chunked response. Its headers go out at once, and it ends as soon as the client hangs up."""
+
+    def __init__(self, chunks: AsyncGenerator[bytes, None], media_type: str) -> None:
+        self.chunks = chunks
+        self.raw_headers = [(b"content-type", media_type.encode())]
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        async def write() -> None:
+            async with aclosing(self.chunks):
+                # A generator yields b"" first, once it is sure not to miss anything that the client then does.
+                await anext(self.chunks)
+                await send({"type": "http.response.start", "status": 200, "headers": self.raw_headers})
+                async for chunk in self.chunks:
+                    await send({"type": "http.response.body", "body": chunk, "more_body": True})
+            await send({"type": "http.response.body"})
+
+        async def hang_up() -> None:
+            while (await receive())["type"] != "http.disconnect":
+                pass
+
+        tasks = [asyncio.ensure_future(write()), asyncio.ensure_future(hang_up())]
+        try:
+            done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+            for task in done:
+                task.result()
+        finally:
+            for task in tasks:
+                task.cancel()

@@ -1,0 +1,192 @@
+"""A live simulation with its clock, its sockets and its routes."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import secrets
+import tempfile
+from collections.abc import Awaitable, Callable, Mapping
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from starlette.routing import Router
+
+from ..errors import SwarmsimError
+from ..loopback import HOST
+from ..runner.live import Simulation
+from ..scenario.loader import Scenario
+from ..trace.events import HostCrashed
+from ..trace.recorder import Recorded
+from . import containers, events, logs, reads, system, writes
+from .control import Control
+from .discovery import CONTROL, answers, runtime_folder
+from .pacer import Pacer
+from .protocol import EngineApi
+from .sockets import Listener, allow_open_files, configure
+
+if TYPE_CHECKING:
+    from ..play.viewer import Viewer
+
+T = TypeVar("T")
+
+ROUTES = {
+    **reads.ROUTES,
+    **writes.ROUTES,
+    **system.ROUTES,
+    **events.ROUTES,
+    **logs.ROUTES,
+    **containers.ROUTES,
+    **system.REFUSED,
+}
+
+
+class Server:
+    """Make it, then `await run(...)`.
+
+    Hosts listen on `socket_dir/NAME.sock`, or with `port` on that port and the following ones (0: any free ports).
+    Without `socket_dir`, it makes a temporary one. If it is `listed`, `swarmsim env` finds it without being told where.
+    `images` has `x-sim` settings by image. With `view`, the live viewer is at `view_url`.
+    """
+
+    def __init__(
+        self,
+        scenario: Scenario,
+        seed: int | None = None,
+        *,
+        warn: Callable[[str], None],
+        speed: float = 1,
+        paused: bool = False,
+        socket_dir: str | None = None,
+        port: int | None = None,
+        listed: bool = True,
+        view: bool = False,
+        images: Mapping[str, Mapping[str, Any]] | None = None,
+    ) -> None:
+        self.warn = warn
+        self.images = {image: dict(settings) for image, settings in (images or {}).items()}
+        self.simulation = Simulation(scenario, seed)
+        self._viewer = _viewer_of(self.simulation) if view else None
+        self.view_url = ""
+        self.pacer = Pacer(self.simulation, speed, warn)
+        self.pacer.paused = paused
+        self.control = Control(self)
+        self.stand_ins = writes.StandIns()
+        self.bugs: list[Exception] = []  # raised by routes
+        self.listeners: dict[str, Listener] = {}
+        self.events: dict[str, events.EventLog] = {}
+        self.folder = Path(os.path.abspath(socket_dir)) if socket_dir else None
+        self._port = port
+        self._listed = listed
+        self._config = configure(EngineApi(self, ROUTES))
+        self._cleanup = ExitStack()
+        self._down: dict[str, bool] = {}  # hosts that crashed: are their sockets closed yet?
+
+    async def run(self, meanwhile: Callable[[], Awaitable[T]]) -> T:
+        """Serve until `meanwhile` returns. However it ends, the sockets are removed."""
+        with self._cleanup:
+            self._open()
+            pacing = asyncio.ensure_future(self.pacer.run())
+            work = asyncio.ensure_future(self._started(meanwhile))
+            try:
+                await asyncio.wait([pacing, work], return_when=asyncio.FIRST_COMPLETED)
+                if pacing.done():
+                    pacing.result()
+                return work.result()
+            finally:
+                for task in (pacing, work):
+                    task.cancel()
+                await asyncio.wait([pacing, work])
+
+    async def _started(self, meanwhile: Callable[[], Awaitable[T]]) -> T:
+        """The scenario's own services exist before anybody is told that the server is ready."""
+        await self.pacer.step(1)
+        if self.simulation.cluster.founder:
+            await self.pacer.step(60_000_000, lambda: self.simulation.timeline.created)
+        return await meanwhile()
+
+    def _open(self) -> None:
+        names, cleanup = self.simulation.cluster.names, self._cleanup
+        runtime = runtime_folder()
+        if self._port and self._port + len(names) > 65_536:
+            raise SwarmsimError(f"--port: {len(names)} hosts need the ports up to {self._port + len(names) - 1}")
+        allow_open_files(len(names))
+        if self.folder is None:
+            self.folder = Path(tempfile.mkdtemp(prefix="", dir=runtime))
+            cleanup.callback(_remove_if_empty, self.folder)
+        elif not self.folder.is_dir():
+            try:
+                self.folder.mkdir(mode=0o700, parents=True)
+            except OSError as error:
+                raise SwarmsimError(f"--socket-dir: {self.folder} cannot be created: {error.strerror}") from None
+            cleanup.callback(_remove_if_empty, self.folder)
+        if answers(self.folder / CONTROL):
+            raise SwarmsimError(f"a server is already running in {self.folder}; choose another --socket-dir")
+        self._listen(Listener(self.folder / CONTROL, configure(self.control)))
+        self._follow_hosts()
+        if self._viewer is not None:
+            self._open_viewer(self._viewer)
+        if self._listed:
+            link = runtime / f"{secrets.token_hex(6)}.server"
+            link.symlink_to(self.folder)
+            cleanup.callback(link.unlink, missing_ok=True)
+        self.simulation.trace.listeners.append(self._hear)
+        self.pacer.after_advance.append(self._follow_hosts)
+        cleanup.callback(self.pacer.after_advance.clear)
+
+    def _open_viewer(self, viewer: Viewer) -> None:
+        from ..play.server import routes
+
+        async def call(function: Callable[[], Any]) -> Any:
+            self.pacer.sync()
+            try:
+                return function()
+            finally:
+                self.pacer.wake()
+
+        router, secret = Router(), secrets.token_urlsafe(16)
+        port = self._listen(Listener(0, configure(router))).state["port"]
+        router.routes += routes(viewer, f"/{secret}", port, call)
+        self.view_url = f"http://{HOST}:{port}/{secret}/"
+
+    def _listen(self, listener: Listener) -> Listener:
+        self._cleanup.callback(listener.close)
+        listener.open()
+        return listener
+
+    # -- a host listens while its daemon runs --
+    def _hear(self, recorded: Recorded) -> None:
+        if type(recorded.event) is HostCrashed:
+            self._down[recorded.event.node] = False
+
+    def _follow_hosts(self) -> None:
+        assert self.folder is not None, "the server is not open"
+        cluster = self.simulation.cluster
+        for name in cluster.names[len(self.listeners) :]:
+            where: Path | int = self.folder / f"{name}.sock"
+            if self._port is not None:
+                where = self._port and self._port + len(self.listeners)
+            self.listeners[name] = self._listen(Listener(where, self._config, host=name))
+            self.events[name] = events.EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
+            if not cluster.hosts[name].up:
+                self._down[name] = False
+        for name, closed in list(self._down.items()):
+            if not closed:
+                self.listeners[name].refuse()
+                self.events[name].past.clear()
+                self._down[name] = True
+            if cluster.hosts[name].up:
+                self.listeners[name].open()
+                del self._down[name]
+
+
+def _viewer_of(simulation: Simulation) -> Viewer:
+    from ..play.viewer import Viewer
+
+    return Viewer(simulation)
+
+
+def _remove_if_empty(folder: Path) -> None:
+    with suppress(OSError):
+        folder.rmdir()

@@ -1,0 +1,173 @@
+"""The listening sockets of a server, and their connections. uvicorn speaks HTTP on each connection.
+
+`uvicorn.Server` cannot close and reopen one of its sockets, which a crashed host needs, so it is not used.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+import socket
+import stat
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from starlette.types import ASGIApp
+from uvicorn import Config
+from uvicorn.protocols.http.h11_impl import H11Protocol
+from uvicorn.server import ServerState
+
+from ..errors import SwarmsimError
+from ..loopback import HOST, bind
+from .discovery import answers
+
+BACKLOG = 512
+#: Open files besides the listening sockets: connections, mostly.
+SPARE_FILES = 256
+#: The lower of the limits of Linux and macOS.
+MAX_PATH = 103
+
+
+class Http(H11Protocol):
+    def send_400_response(self, msg: str) -> None:
+        """For a request that is not HTTP. It gets Docker's error form too."""
+        body = b'{"message":"malformed HTTP request"}\n'
+        head = b"HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\nConnection: close\r\n"
+        self.transport.write(head + b"Content-Length: %d\r\n\r\n" % len(body) + body)
+        self.transport.close()
+
+
+def configure(app: ASGIApp) -> Config:
+    config = Config(
+        app,
+        interface="asgi3",
+        http=Http,
+        ws="none",
+        lifespan="off",
+        proxy_headers=False,
+        log_config=None,
+        log_level="critical",
+        access_log=False,
+        timeout_keep_alive=86_400,  # like the daemon, it does not close a connection that a client may be about to use
+        h11_max_incomplete_event_size=1 << 20,
+    )
+    config.load()
+    return config
+
+
+class Listener:
+    """A Unix socket at a path, or a loopback TCP port (0: any). Requests find `state` in their scope."""
+
+    def __init__(self, where: Path | int, config: Config, **state: Any) -> None:
+        self.where = where
+        self.config = config
+        self.state = state
+        self._socket: socket.socket | None = None
+        self._listening = False
+        self._created = False
+        self._http = ServerState()
+        self._starting: set[asyncio.Task[Any]] = set()
+
+    @property
+    def url(self) -> str:
+        return f"unix://{self.where}" if isinstance(self.where, Path) else f"tcp://{HOST}:{self.where}"
+
+    def open(self) -> None:
+        if self._listening:
+            return
+        try:
+            self._socket = self._socket or self._bind()
+            self._socket.listen(BACKLOG)
+        except OSError as error:
+            advice = "; choose another --port" if error.errno == errno.EADDRINUSE else ""
+            raise SwarmsimError(f"cannot listen on {self.url}: {error.strerror or error}{advice}") from None
+        self._socket.setblocking(False)
+        self._listening = True
+        self._watch()
+
+    def _bind(self) -> socket.socket:
+        if isinstance(self.where, int):
+            made = bind(self.where)
+            self.where = self.state["port"] = made.getsockname()[1]
+            return made
+        path = self.where
+        if len(os.fsencode(path)) > MAX_PATH:
+            raise SwarmsimError(
+                f"{path}: the path of a socket may have {MAX_PATH} bytes; choose a shorter --socket-dir"
+            )
+        if os.path.lexists(path):
+            if not stat.S_ISSOCK(path.lstat().st_mode) or answers(path):
+                raise SwarmsimError(f"{path}: exists and is not replaced; choose another --socket-dir")
+            path.unlink()  # a server that was killed left it behind
+        made = socket.socket(socket.AF_UNIX)
+        try:
+            made.bind(str(path))
+            self._created = True
+            path.chmod(0o600)  # nobody can connect before `listen`
+        except OSError:
+            made.close()
+            raise
+        return made
+
+    def _watch(self) -> None:
+        if self._listening and self._socket is not None:
+            asyncio.get_running_loop().add_reader(self._socket, self._accept, self._socket)
+
+    def _accept(self, listening: socket.socket) -> None:
+        loop = asyncio.get_running_loop()
+        try:
+            connection, _ = listening.accept()
+        except OSError as error:
+            if error.errno in (errno.EMFILE, errno.ENFILE):  # until other clients have hung up
+                loop.remove_reader(listening)
+                loop.call_later(0.1, self._watch)
+            return
+        make = partial(Http, self.config, self._http, self.state)
+        task = loop.create_task(loop.connect_accepted_socket(make, connection))
+        self._starting.add(task)
+        task.add_done_callback(self._starting.discard)
+
+    def refuse(self) -> None:
+        """Drop all connections and refuse new ones, as when the daemon is not running. The address stays reserved."""
+        self._hang_up()
+        if isinstance(self.where, int):
+            with suppress(OSError):
+                self._socket = self._bind()
+
+    def close(self) -> None:
+        self._hang_up()
+        if self._created and isinstance(self.where, Path):
+            self.where.unlink(missing_ok=True)
+
+    def _hang_up(self) -> None:
+        if self._socket is not None:
+            asyncio.get_running_loop().remove_reader(self._socket)
+            self._socket.close()
+        self._socket, self._listening = None, False
+        for connection in list(self._http.connections):
+            connection.transport.abort()
+        for task in (*self._starting, *self._http.tasks):
+            task.cancel()
+
+
+def allow_open_files(sockets: int) -> None:
+    """Raise this process's limit on open files, as far as it may."""
+    import resource
+
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    wanted = sockets + 16 * SPARE_FILES
+    if soft == resource.RLIM_INFINITY or soft >= wanted:
+        return
+    with suppress(ValueError, OSError):
+        resource.setrlimit(
+            resource.RLIMIT_NOFILE, (wanted if hard == resource.RLIM_INFINITY else min(wanted, hard), hard)
+        )
+    limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if limit < sockets + min(SPARE_FILES, 20 + sockets // 50):
+        raise SwarmsimError(
+            f"{sockets} hosts need more than the limit of {limit} open files; "
+            f"raise it with `ulimit -n {sockets + SPARE_FILES}`, or use fewer hosts"
+        )

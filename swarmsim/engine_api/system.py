@@ -1,0 +1,221 @@
+"""The routes about the daemon itself and its registry, and clear refusals of what is not simulated."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+from uuid import UUID
+
+from starlette.responses import Response
+
+from ..api import docker_json as dj
+from ..api.objects import DOCKER_VERSION
+from ..api.specs import Platform
+from ..compose.images import sent
+from ..errors import ApiError, EngineError
+from ..sim.registry import PATIENCE, repository
+from ..version import __version__
+from ..workload.api_filters import invalid
+from ..workload.daemon import STATS_TIMEOUT, Daemon
+from .protocol import API_VERSION, MIN_API_VERSION, Call, Routes, not_simulated
+
+TWO_MANAGERS = (
+    "WARNING: Running Swarm in a two-manager configuration. This configuration provides\n"
+    "         no fault tolerance, and poses a high risk to lose control over the cluster.\n"
+    "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n"
+    "         Swarm for fault-tolerance."
+)
+KERNEL = "6.8.0-simulated"
+#: Go's names for the architectures that nodes report.
+_GO_ARCH = {"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm"}
+
+
+def go_arch(architecture: str) -> str:
+    return _GO_ARCH.get(architecture, architecture)
+
+
+async def ping(call: Call) -> Response:
+    state = call.daemon.state
+    if state == "active":
+        state += "/manager" if call.daemon.is_manager else "/worker"
+    headers = {
+        "Builder-Version": "1",  # the classic builder, whose request can be refused with a message
+        "Cache-Control": "no-cache, no-store, must-revalidate",
+        "Pragma": "no-cache",
+        "Swarm": state,
+    }
+    return Response("" if call.request.method == "HEAD" else "OK", headers=headers, media_type="text/plain")
+
+
+async def version(call: Call) -> Any:
+    platform = call.daemon.node.description.platform
+    details = {
+        "ApiVersion": API_VERSION,
+        "MinAPIVersion": MIN_API_VERSION,
+        "GitCommit": "swarmsim",
+        "GoVersion": "go1.24.3",
+        "Os": platform.os,
+        "Arch": go_arch(platform.architecture),
+        "KernelVersion": KERNEL,
+        "BuildTime": "2025-05-30T00:00:00.000000000+00:00",
+    }
+    return {
+        "Platform": {"Name": f"swarmsim {__version__} (simulated Docker Engine)"},
+        "Components": [{"Name": "Engine", "Version": DOCKER_VERSION, "Details": {**details, "Experimental": "false"}}],
+        "Version": DOCKER_VERSION,
+        **details,
+    }
+
+
+async def info(call: Call) -> Any:
+    swarm = await _swarm_info(call)
+    about, engine = call.daemon.node.description, call.daemon.node.engine
+    running = len(engine.running())
+    plugins = {kind: [name for of, name in about.plugins if of == kind] for kind in ("Volume", "Network", "Log")}
+    return {
+        "ID": str(UUID(dj.hex_id(f"daemon {about.hostname}")[:32], version=4)),
+        "Name": about.hostname,
+        "Containers": len(engine.containers),
+        "ContainersRunning": running,
+        "ContainersPaused": 0,
+        "ContainersStopped": len(engine.containers) - running,
+        "Images": len({repository(image) for image in engine.images}),
+        "Driver": "overlay2",
+        "DriverStatus": [["Backing Filesystem", "simulated"]],
+        "Plugins": {**plugins, "Authorization": None},
+        **dict.fromkeys(("MemoryLimit", "SwapLimit", "CpuCfsPeriod", "CpuCfsQuota", "CPUShares", "CPUSet"), True),
+        **dict.fromkeys(("PidsLimit", "IPv4Forwarding"), True),
+        **dict.fromkeys(("OomKillDisable", "Debug", "ExperimentalBuild", "LiveRestoreEnabled"), False),
+        **dict.fromkeys(("HttpProxy", "HttpsProxy", "NoProxy", "Isolation", "OSVersion"), ""),
+        "NFd": 0,
+        "NGoroutines": 0,
+        "NEventsListener": len(call.server.events[about.hostname].followers),
+        "SystemTime": dj.format_time(call.pacer.wall()),
+        "LoggingDriver": "json-file",
+        "CgroupDriver": "systemd",
+        "CgroupVersion": "2",
+        "KernelVersion": KERNEL,
+        "OperatingSystem": "swarmsim (simulated)",
+        "OSType": about.platform.os,
+        "Architecture": about.platform.architecture,
+        "IndexServerAddress": "https://index.docker.io/v1/",
+        "RegistryConfig": {"IndexConfigs": {}, "InsecureRegistryCIDRs": [], "Mirrors": []},
+        "NCPU": max(about.resources.nano_cpus // 10**9, 1),
+        "MemTotal": about.resources.memory_bytes,
+        "GenericResources": None,
+        "DockerRootDir": "/var/lib/docker",
+        "Labels": [f"{key}={value}" for key, value in about.engine_labels.items()],
+        "ServerVersion": about.engine_version,
+        "Runtimes": {"runc": {"path": "runc"}},
+        "DefaultRuntime": "runc",
+        "Swarm": swarm,
+        "InitBinary": "docker-init",
+        **{f"{name}Commit": {"ID": "simulated"} for name in ("Containerd", "Runc", "Init")},
+        "SecurityOptions": ["name=seccomp,profile=builtin"],
+        "CDISpecDirs": [],
+        "Warnings": swarm.get("Warnings"),
+    }
+
+
+async def _swarm_info(call: Call) -> dict[str, Any]:
+    daemon, node = call.daemon, call.daemon.node
+    known: dict[str, Any] = {}
+    if daemon.is_manager:
+        try:
+            view = await call.view(STATS_TIMEOUT)
+            nodes = view.all("node")
+            managers = sum(one.id in view.managers for one in nodes)
+            known = {"Nodes": len(nodes), "Managers": managers}
+            known["Cluster"] = dj.swarm_to_json(view.swarm, call.clock, tokens=False)
+            known |= {"Warnings": [TWO_MANAGERS]} if managers == 2 else {}
+        except ApiError as error:
+            known = {"Error": str(error)}
+    identity = node.identity if node.error is None else None
+    others = [Daemon(daemon.cluster, name) for name in identity.managers] if identity else []
+    remote = [
+        {"NodeID": dj.docker_id(one.node.identity.node_id if one.node.identity else one.name), "Addr": one.address}
+        for one in others
+    ]
+    return {
+        "NodeID": dj.docker_id(identity.node_id) if identity else "",
+        "NodeAddr": node.addr if node.in_swarm else "",
+        "LocalNodeState": daemon.state,
+        "ControlAvailable": daemon.is_manager,
+        "Error": "" if node.error is None else str(node.error),
+        "RemoteManagers": remote or None,
+        **known,
+    }
+
+
+def image_name(text: str) -> str:
+    """With its tag and without `docker.io/library/`, as the simulated registry knows it."""
+    try:
+        return sent(text)
+    except ValueError as error:
+        raise invalid(str(error)) from None
+
+
+async def distribution(call: Call) -> Any:
+    cluster, host, image = call.daemon.cluster, call.daemon.name, image_name(call.id)
+    registry = cluster.image_registry
+    if not registry.reaches(host):
+        await call.pacer.until(bool, PATIENCE)
+        raise EngineError(f"the registry of {image} cannot be reached: timeout while waiting for connection", "Unknown")
+    credentials = cluster.env.now if call.request.headers.get("x-registry-auth") else None
+    digest = registry.digest(image)
+    if not digest or registry.denies(host, image, credentials):
+        raise EngineError("errors:\ndenied: requested access to the resource is denied\n", "PermissionDenied")
+    # An image of which the scenario says nothing runs on every node.
+    usual = (Platform("linux", "amd64"), Platform("linux", "arm64"))
+    platforms = registry.platforms(image) or (*usual, *(one.platform for one in cluster.spec.hosts))
+    names = dict.fromkeys((go_arch(one.architecture), one.os) for one in platforms)
+    return {
+        "Descriptor": {"mediaType": "application/vnd.oci.image.index.v1+json", "digest": digest, "size": 1024},
+        "Platforms": [{"architecture": architecture, "os": os} for architecture, os in names],
+    }
+
+
+async def refuse(what: str, call: Call) -> Any:
+    raise not_simulated(what)
+
+
+async def no_volumes(call: Call) -> Any:
+    return {"Volumes": [], "Warnings": None}
+
+
+async def no_such_volume(call: Call) -> Any:
+    raise EngineError(f"get {call.id}: no such volume", "NotFound")
+
+
+async def no_plugins(call: Call) -> Any:
+    return []
+
+
+ROUTES: Routes = {
+    "GET /_ping": ping,
+    "GET /version": version,
+    "GET /info": info,
+    "GET /distribution/{id:path}/json": distribution,
+    "GET /volumes": no_volumes,
+    "GET,DELETE /volumes/{id}": no_such_volume,
+    "GET /plugins": no_plugins,
+}
+
+#: These come after all other routes.
+REFUSED: Routes = {
+    "POST /containers/create": partial(refuse, "`docker run` or `docker create`"),
+    "POST /containers/{id}/exec": partial(refuse, "`docker exec`"),
+    "GET,POST /exec/{rest:path}": partial(refuse, "`docker exec`"),
+    "POST /build{rest:path}": partial(refuse, "`docker build`"),
+    "POST /session": partial(refuse, "`docker build`"),
+    "POST /grpc": partial(refuse, "`docker build`"),
+    "POST /commit": partial(refuse, "`docker commit`"),
+    "POST /auth": partial(refuse, "`docker login`"),
+    "POST /images/create": partial(refuse, "`docker pull`"),
+    "GET,POST,DELETE /images/{rest:path}": partial(refuse, "this operation on images"),
+    "GET,POST,PUT,DELETE /containers/{rest:path}": partial(refuse, "this operation on containers"),
+    "POST /networks/{id}/connect": partial(refuse, "`docker network connect`"),
+    "POST /networks/{id}/disconnect": partial(refuse, "`docker network disconnect`"),
+    "POST,PUT /volumes/{rest:path}": partial(refuse, "this operation on volumes"),
+    "GET,POST,DELETE /plugins/{rest:path}": partial(refuse, "this operation on plugins"),
+}

@@ -1,0 +1,200 @@
+"""A served swarm for tests: the `docker_swarm` fixture (docs/serve.md#test-a-script-with-pytest)."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import threading
+import warnings
+from collections.abc import Coroutine, Mapping
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from typing import Any, Self, TypeVar
+
+from ..errors import SwarmsimError
+from ..files import replace_file
+from ..runner.result import Result
+from ..scenario.loader import Scenario, is_stack, load, load_stack_file
+from .control import scenario_text
+from .discovery import CONFLICTING, SOCKET_DIR
+from .server import Server
+from .start import Hosts, check_images, empty_swarm, servable
+
+T = TypeVar("T")
+
+
+class ServedSwarm:
+    """Runs `swarmsim serve` in a thread until `close()`; it is also a context manager.
+
+    The arguments are the options of that command. `images` has `x-sim` settings by image, and `cluster` the other keys
+    of a scenario's `cluster:`.
+    """
+
+    def __init__(
+        self,
+        scenario: Scenario | str | os.PathLike[str] | None = None,
+        *,
+        managers: Hosts = None,
+        workers: Hosts = None,
+        hosts: Hosts = None,
+        seed: int | None = None,
+        speed: float = 1,
+        paused: bool = False,
+        port: int | None = None,
+        images: Mapping[str, Mapping[str, Any]] | None = None,
+        cluster: Mapping[str, Any] | None = None,
+    ) -> None:
+        check_images(images or {})
+        if scenario is None:
+            start = empty_swarm(managers, workers, hosts, **cluster or {})
+        else:
+            start = _load(scenario, managers, workers, hosts).but(cluster=dict(cluster or {}))
+        self._server = Server(
+            servable(start),
+            seed,
+            warn=warnings.warn,
+            speed=speed,
+            paused=paused,
+            port=port,
+            listed=False,
+            images=images,
+        )
+        self._control = self._server.control
+        self._stop = asyncio.Event()
+        self._ended: Future[None] = Future()
+        ready: Future[asyncio.AbstractEventLoop] = Future()
+        self._thread = threading.Thread(target=self._serve, args=(ready,), name="swarmsim serve", daemon=True)
+        self._thread.start()
+        self._loop = self._await(ready)
+
+    def _serve(self, ready: Future[asyncio.AbstractEventLoop]) -> None:
+        async def until_closed() -> None:
+            ready.set_result(asyncio.get_running_loop())
+            await self._stop.wait()
+
+        try:
+            asyncio.run(self._server.run(until_closed))
+            self._ended.set_result(None)
+        except BaseException as error:
+            self._ended.set_exception(error)
+
+    def _await(self, future: Future[T]) -> T:
+        both: list[Future[Any]] = [future, self._ended]
+        wait(both, return_when=FIRST_COMPLETED)
+        if not future.done() or future.cancelled():
+            self._ended.result()
+            raise SwarmsimError("the server is closed")
+        return future.result()
+
+    def _call(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        if self._ended.done():
+            coroutine.close()
+            return self._await(Future())
+        return self._await(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
+
+    def close(self) -> None:
+        """Stop serving. Raises the error if the simulator itself failed meanwhile."""
+        if not self._ended.done():
+            self._loop.call_soon_threadsafe(self._stop.set)
+        self._thread.join()
+        self._ended.result()
+        if self._server.bugs:
+            raise self._server.bugs.pop(0)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    # -- clients --
+    def docker_host(self, host: str | None = None) -> str:
+        """The value of DOCKER_HOST for a host; by default, for the first one."""
+        return self._call(self._control.endpoint(host))
+
+    def environ(self, host: str | None = None) -> dict[str, str]:
+        """This process's environment, for a subprocess that talks to that host."""
+        kept = {name: value for name, value in os.environ.items() if name not in CONFLICTING}
+        return {**kept, "DOCKER_HOST": self.docker_host(host), SOCKET_DIR: str(self._server.folder)}
+
+    # -- faults --
+    def inject(self, fault: str, target: Any, **settings: Any) -> None:
+        """Begin a fault: `inject("crash", "w1", for_="30s")`."""
+        self._call(self._control.inject({fault: target, **{key.rstrip("_"): value for key, value in settings.items()}}))
+
+    def heal(self, host: str | None = None) -> None:
+        """End the faults that have no duration: all of them, or those that hit one host."""
+        self._call(self._control.heal(host))
+
+    # -- time --
+    @property
+    def now(self) -> float:
+        """Simulated seconds since the start."""
+        self._call(self._control.status())
+        return self._server.simulation.now / 1e6
+
+    def pause(self) -> None:
+        """Stop the clock. Time then passes only in `step`, and while a request waits for its answer."""
+        self._call(self._control.pause())
+
+    def resume(self) -> None:
+        self._call(self._control.resume())
+
+    def step(self, duration: str) -> None:
+        """Let that much simulated time pass at once, such as "30s"."""
+        self._call(self._control.step(duration))
+
+    def set_speed(self, speed: float) -> None:
+        self._call(self._control.speed(speed))
+
+    # -- results --
+    def running(self, service: str) -> list[str]:
+        """The image of each container of the service that really runs, whatever the managers believe."""
+
+        async def images() -> list[str]:
+            self._server.pacer.sync()
+            try:
+                name = self._server.simulation.service_name(service)
+            except ValueError as error:
+                raise SwarmsimError(str(error)) from None
+            return [
+                one.spec.spec.container.image.partition("@")[0]
+                for one in self._server.simulation.cluster.containers(name)
+            ]
+
+        return self._call(images())
+
+    def settle(self) -> Result:
+        """Let time pass until every check is decided, and return the result."""
+        return self._call(self._control.settle())
+
+    def result(self) -> Result:
+        """The result so far, as `swarmsim.run` returns it."""
+        return self._call(self._control.result())
+
+    def report(self, path: str | os.PathLike[str]) -> str:
+        """Save the scenario, and return the text of the report, which ends with the command that replays it."""
+        from ..report.page import lines
+
+        result = self._call(self._control.result(os.fspath(path)))
+        _write_new(os.fspath(path), scenario_text(result))
+        return "\n".join(line.text for line in lines(result))
+
+    def save(self, path: str | os.PathLike[str]) -> str:
+        """Write a scenario that replays all that has happened, and return its digest."""
+        exported = self._call(self._control.export(os.fspath(path)))
+        _write_new(os.fspath(path), exported["text"])
+        return exported["digest"]
+
+
+def _write_new(file: str, text: str) -> None:
+    if os.path.lexists(file):
+        raise SwarmsimError(f"{file} exists; choose another name")
+    replace_file(file, [text])
+
+
+def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:
+    if not isinstance(source, Scenario) and hosts is None and is_stack(os.fspath(source)):
+        return load_stack_file(os.fspath(source), managers, workers)
+    if (managers, workers, hosts) != (None, None, None):
+        raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")
+    return source if isinstance(source, Scenario) else load(source)

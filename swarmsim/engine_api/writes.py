@@ -1,0 +1,145 @@
+"""The routes that change something. Each request becomes an `api` step of the simulation."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections import Counter
+from functools import partial
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from starlette.responses import Response
+
+from ..api import docker_json as dj
+from ..api.objects import Secret
+from ..api.values import Micros
+from ..errors import ApiError
+from ..sim import rng
+from ..workload import api_writes as writes
+from ..workload.local_networks import is_local
+from .protocol import Call, Routes, check_content_type, json_response, read_body
+
+#: An answer is held back this long. Allocation follows a write within milliseconds and changes the object's version,
+#: and a real client is too slow to get in between. Without the delay, its next update would be out of sequence.
+SETTLE: Micros = 30_000
+
+_ADJECTIVES = ("brave", "calm", "eager", "gentle", "happy", "keen", "lucid", "modest", "quirky", "serene", "witty")
+_SURNAMES = ("babbage", "curie", "dijkstra", "euler", "hopper", "knuth", "lamport", "liskov", "noether", "turing")
+
+
+class StandIns:
+    """Keeps the contents of secrets out of the simulation, which needs only their size and whether they are equal."""
+
+    def __init__(self) -> None:
+        self._numbers: dict[bytes, int] = {}
+        self._count: Counter[int] = Counter()
+
+    def of(self, data: bytes) -> dict[str, int]:
+        key = hashlib.sha256(data).digest()
+        if key not in self._numbers:
+            self._numbers[key] = self._count[len(data)]
+            self._count[len(data)] += 1
+        return {"secret_size": len(data), "secret_number": self._numbers[key]} if data else {}
+
+
+async def write(route: str, call: Call) -> Response:
+    kind, server = writes.WRITES[route], call.server
+    raw = await read_body(call.request)
+    body = None
+    if kind.has_body:
+        check_content_type(call.request, raw)
+        body = dj.parse_body(raw)
+    query = {key: call.query[key] for key in kind.parameters if call.query.get(key)}
+    checked = kind(writes.Request(call.id, query, body, images=server.images))  # a malformed request ends here
+    call.pacer.sync()
+    line = route.replace("{id}", quote(call.id, safe="")) + (f"?{urlencode(query)}" if query else "")
+    fate = server.simulation.act({"api": line, "via": call.daemon.name, **_settings(call, checked)})
+    await call.pacer.until(lambda: fate.ended_at is not None)
+    if isinstance(fate.answer, ApiError):
+        raise fate.answer
+    await call.pacer.until(bool, SETTLE)
+    return _response(call, checked, fate.answer)
+
+
+def _settings(call: Call, checked: writes.Write) -> dict[str, Any]:
+    """The body and what else the step needs, without secret contents, private keys or registry passwords."""
+    body, settings = checked.request.body, dict[str, Any]()
+    if isinstance(checked, writes.FileWrite) and checked.kind == "secret":
+        body = dj.secret_spec_to_json(checked.spec)
+        # The secrets of the scenario that the server started from have their real contents.
+        stored = call.daemon.cluster.store().by_name(Secret, checked.spec.name)
+        if not (isinstance(checked, writes.UpdateSecret) and stored and stored.spec.data == checked.spec.data):
+            settings = call.server.stand_ins.of(checked.spec.data)
+    elif isinstance(checked, writes.InitSwarm | writes.UpdateSwarm):
+        body = _without_signing_key(body)
+    elif isinstance(checked, writes.ServiceWrite):
+        if isinstance(checked, writes.CreateService) and not checked.spec.name:
+            body = {key: value for key, value in body.items() if key.lower() != "name"} | {"Name": _new_name(call)}
+        if call.request.headers.get("x-registry-auth") not in (None, "", "e30=", "e30"):  # {} in base64
+            settings["with_registry_auth"] = True
+        if call.server.images:
+            settings["images"] = call.server.images
+    if not body:
+        return settings
+    return {"body": body if _survives_yaml(body) else json.dumps(body), **settings}
+
+
+def _without_signing_key(data: Any, depth: int = 3) -> Any:
+    if not isinstance(data, dict) or not depth:
+        return data
+    return {
+        key: "left out" if key.casefold() == "signingcakey" and value else _without_signing_key(value, depth - 1)
+        for key, value in data.items()
+    }
+
+
+def _survives_yaml(data: Any, depth: int = 12) -> bool:
+    """YAML limits the length of keys, and its versions disagree about exponents."""
+    if isinstance(data, dict):
+        return bool(depth) and all(len(key) < 100 and _survives_yaml(one, depth - 1) for key, one in data.items())
+    if isinstance(data, list):
+        return bool(depth) and all(_survives_yaml(one, depth - 1) for one in data)
+    return not isinstance(data, float) or repr(data).lstrip("-").replace(".", "").isdigit()
+
+
+def _new_name(call: Call) -> str:
+    simulation = call.server.simulation
+    dice = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.lives)))
+    name = f"{dice.choice(_ADJECTIVES)}_{dice.choice(_SURNAMES)}"
+    return f"{name}{len(simulation.timeline.lives)}" if name in simulation.known.services else name
+
+
+def _response(call: Call, done: writes.Write, answer: Any) -> Response:
+    match done:
+        case writes.InitSwarm():
+            return json_response(dj.docker_id(answer.id))
+        case writes.CreateService():
+            return json_response({"ID": answer.id, "Warnings": None}, 201)
+        case writes.UpdateService():
+            return json_response({"Warnings": None})
+        case writes.CreateSecret():
+            return json_response({"ID": answer.id}, 201)
+        case writes.RemoveSecret() | writes.RemoveConfig():
+            return Response(status_code=204)
+        case writes.CreateNetwork():
+            _announce(call, "create", [answer])
+            return json_response({"Id": answer.id, "Warning": ""}, 201)
+        case writes.RemoveNetwork():
+            _announce(call, "destroy", [answer])
+            return Response(status_code=204)
+        case writes.PruneNetworks():
+            _announce(call, "destroy", answer)
+            return json_response({"NetworksDeleted": [network.name for network in answer] or None})
+    return Response()
+
+
+def _announce(call: Call, action: str, networks: list[Any]) -> None:
+    for network in filter(is_local, networks):
+        attributes = {"name": network.name, "type": network.spec.driver}
+        call.server.events[call.daemon.name].publish("network", action, network.id, attributes, "local")
+
+
+ROUTES: Routes = {
+    route.replace("/networks/{id}", "/networks/{id:path}"): partial(write, route) for route in writes.WRITES
+}

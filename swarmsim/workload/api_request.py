@@ -1,0 +1,68 @@
+"""`api`: one request of the Docker Engine API, as `swarmsim serve` records it (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self
+
+from pydantic import Field, StrictBool, StrictInt, StrictStr, WithJsonSchema, model_validator
+
+from ..errors import NO_DAEMON, ApiError, ClientError
+from ..trace.events import StepSent
+from .base import Asking, Order, Step
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+    from .api_writes import Write
+
+Body = Annotated[Any, WithJsonSchema({"type": ["object", "string"], "description": "JSON, as a mapping or as text"})]
+
+
+class ApiRequest(Step):
+    """A request of the Docker Engine API that changes something, such as `POST /services/create`."""
+
+    verb: ClassVar[str] = "api"
+    aims: ClassVar[dict[str, str]] = {"api": "cluster"}
+
+    api: StrictStr
+    body: Body = None
+    # A secret's data is replaced by `secret_size` bytes. Secrets of one size are equal if their numbers are.
+    secret_size: Annotated[StrictInt, Field(ge=0, le=1 << 24)] = 0
+    secret_number: Annotated[StrictInt, Field(ge=0)] = 0
+    with_registry_auth: StrictBool = False
+    images: dict[str, dict[str, Any]] = Field(default_factory=dict)
+
+    @model_validator(mode="after")
+    def _is_well_formed(self) -> Self:
+        try:
+            self.write()
+        except ApiError as error:
+            raise ValueError(error.text) from None
+        except OverflowError:
+            raise ValueError("`secret_number` does not fit into `secret_size` bytes") from None
+        return self
+
+    def write(self) -> Write:
+        from ..api.docker_json import parse_body
+        from .api_writes import Request, find_write
+
+        kind, id, query = find_write(self.api)
+        body = parse_body(self.body.encode()) if isinstance(self.body, str) else self.body or {}
+        data = self.secret_number.to_bytes(self.secret_size)
+        return kind(Request(id, query, body, data, self.with_registry_auth, self.images))
+
+    def sent(self, cluster: Cluster, order: Order) -> StepSent:
+        from .api_writes import Summary
+        from .daemon import Daemon
+
+        via = self.asked(cluster, order)
+        summary = self.write().summary(Daemon(cluster, via)) if via else None
+        verb, target, detail, *more = summary or Summary("api", self.api.partition("?")[0])
+        return StepSent(order.entry, verb, target, detail, via, *more)  # type: ignore[arg-type]
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        from .daemon import Daemon
+
+        via = self.asked(cluster, order)
+        if not via:
+            raise ClientError(NO_DAEMON)
+        return (yield from self.write().run(Daemon(cluster, via, order.cause)))

@@ -1,0 +1,507 @@
+"""The requests of the Docker Engine API that change something (moby daemon/cluster, api/server/router).
+
+Each class reads its request when it is made, and raises `ApiError` if that is malformed. `summary` names the request
+with the verb of the step that does the same, so that reports and checks treat both alike. `run` carries it out.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any, ClassVar, NamedTuple
+from urllib.parse import parse_qsl, unquote
+
+from ..api import docker_json as dj
+from ..api import messages as m
+from ..api.objects import Service
+from ..api.specs import ClusterSpec, Replicated, ReplicatedJob, ServiceSpec
+from ..api.states import Availability, NodeRole
+from ..cluster import NO_SWARM
+from ..errors import ApiError, EngineError
+from . import local_networks as local
+from .api_filters import Filters, Query, boolean, flag, invalid, version
+from .base import Asking
+from .create import describe
+from .daemon import NOT_IN_A_SWARM, POLL, Daemon, View
+from .resolve import keep_credentials, with_credentials
+
+#: One service of more tasks would keep a live simulation busy for minutes.
+MAX_REPLICAS = 100_000
+
+
+class Request(NamedTuple):
+    """`id` is the part of the path that names an object. The other fields are those of the `api` step."""
+
+    id: str
+    query: Query
+    body: Any
+    secret_data: bytes = b""
+    with_registry_auth: bool = False
+    images: Mapping[str, Any] = {}
+
+
+class Summary(NamedTuple):
+    """The fields of the `StepSent` event."""
+
+    verb: str
+    target: str
+    detail: str = ""
+    nodes: tuple[str, ...] = ()
+    stops: bool = False
+    updates: bool = False
+
+
+class Write:
+    """`parameters` are the keys of the query that it reads."""
+
+    parameters: ClassVar[tuple[str, ...]] = ()
+    has_body: ClassVar[bool] = True
+
+    def __init__(self, request: Request) -> None:
+        self.request = request
+
+    def summary(self, daemon: Daemon) -> Summary | None:
+        """None if no other step does the same."""
+        return None
+
+    def run(self, daemon: Daemon) -> Asking:
+        """Returns what the response is made of."""
+        raise NotImplementedError
+
+
+def field(body: Any, key: str) -> Any:
+    """A field of a JSON object, whatever its case."""
+    found = [value for name, value in body.items() if name.lower() == key.lower()] if isinstance(body, dict) else []
+    return found[-1] if found else None
+
+
+def _view_now(daemon: Daemon) -> View | None:
+    try:
+        return daemon.view()
+    except ApiError:
+        return None
+
+
+def _look(daemon: Daemon, request: Any) -> Any:
+    """The object as it is now, or None if it cannot be read."""
+    view = _view_now(daemon)
+    try:
+        return view and (view.node(request.node) if type(request) is m.GetNode else view.ask(request))
+    except ApiError:
+        return None
+
+
+# ---- swarm -----------------------------------------------------------------------------------------------
+
+
+class InitSwarm(Write):
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.force = dj.init_request_from_json(request.body).force_new_cluster
+
+    def summary(self, daemon: Daemon) -> Summary:
+        forced = self.force and daemon.node.in_swarm
+        return Summary("init_swarm", daemon.name, "force new cluster" * forced, (daemon.name,))
+
+    def run(self, daemon: Daemon) -> Asking:
+        yield from daemon.cluster.await_engine(daemon.name)
+        daemon.check_up()
+        asked = dj.init_request_from_json(self.request.body, daemon.cluster.spec.swarm)
+        if self.force and daemon.node.in_swarm:
+            yield from daemon.force_new_cluster()
+        else:
+            yield from daemon.init(asked.spec, asked.advertise_addr, asked.listen_addr)
+        view = yield from daemon.await_view()
+        assert daemon.node.identity is not None, "a manager without a certificate"
+        node = view.ask(m.GetNode(daemon.node.identity.node_id))
+        if asked.availability is not Availability.ACTIVE:
+            yield daemon.cluster.env.timeout(10 * POLL)  # until the new leader has written its node
+            node = yield from daemon.ask(m.GetNode(node.id))
+            spec = replace(node.spec, availability=asked.availability)
+            yield from daemon.ask(m.UpdateNode(node.id, node.version, spec))
+        return node
+
+
+class JoinSwarm(Write):
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.asked = dj.join_request_from_json(request.body)
+
+    def summary(self, daemon: Daemon) -> Summary:
+        swarm = daemon.cluster.chronicle.swarm
+        roles = {swarm.join_token_manager: "as manager", swarm.join_token_worker: "as worker"} if swarm else {}
+        return Summary("join", daemon.name, roles.get(self.asked.token, "another token"), (daemon.name,))
+
+    def run(self, daemon: Daemon) -> Asking:
+        asked = self.asked
+        yield from daemon.cluster.await_engine(daemon.name)
+        yield from daemon.join(
+            asked.remote_addrs[0], asked.token, asked.availability, asked.advertise_addr, asked.listen_addr
+        )
+
+
+class LeaveSwarm(Write):
+    parameters = ("force",)
+    has_body = False
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("leave", daemon.name, "force" * flag(self.request.query, "force"), (daemon.name,), stops=True)
+
+    def run(self, daemon: Daemon) -> Asking:
+        yield from daemon.leave(flag(self.request.query, "force"))
+
+
+class UpdateSwarm(Write):
+    parameters = ("version", "rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey")
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        dj.swarm_spec_from_json(request.body, ClusterSpec())
+        self.version = version(request.query, "swarm")
+        self.rotations = [boolean(request.query, key) for key in self.parameters[1:]]
+
+    def summary(self, daemon: Daemon) -> Summary:
+        names = ("rotate worker token", "rotate manager token", "rotate unlock key")
+        detail = ", ".join(name for name, asked in zip(names, self.rotations, strict=True) if asked)
+        now = _look(daemon, m.GetCluster())
+        if now and dj.swarm_spec_from_json(self.request.body, now.spec).force_rotate > now.spec.force_rotate:
+            return Summary("rotate_ca", "default")
+        return Summary("update_swarm", "default", detail)
+
+    def run(self, daemon: Daemon) -> Asking:
+        view = yield from daemon.await_view()
+        spec = dj.swarm_spec_from_json(self.request.body, view.swarm.spec)
+        yield from daemon.ask(m.UpdateCluster(self.version, spec, *self.rotations))
+
+
+class UnlockSwarm(Write):
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.key = dj.unlock_key_from_json(request.body)
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("unlock_swarm", daemon.name, nodes=(daemon.name,))
+
+    def run(self, daemon: Daemon) -> Asking:
+        if not daemon.node.in_swarm:
+            raise EngineError(NOT_IN_A_SWARM)
+        if not daemon.node.is_locked:
+            daemon.check_manager()
+            raise EngineError("swarm is not locked", "AlreadyExists")
+        yield from daemon.unlock(self.key)
+
+
+# ---- nodes -----------------------------------------------------------------------------------------------
+
+
+class UpdateNode(Write):
+    parameters = ("version",)
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.version = version(request.query, "node")
+        self.spec = dj.node_spec_from_json(request.body)
+
+    def summary(self, daemon: Daemon) -> Summary | None:
+        node, new = _look(daemon, m.GetNode(self.request.id)), self.spec
+        if node is None:
+            return None
+        changed = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
+        changed += [f"without {key}" for key in node.spec.labels if key not in new.labels]
+        verb = "label"
+        if new.availability is not node.spec.availability:
+            verb = ("activate", "pause", "drain")[new.availability]
+        elif new.desired_role is not node.spec.desired_role:
+            verb = "promote" if new.desired_role is NodeRole.MANAGER else "demote"
+        elif not changed:
+            return None
+        return Summary(verb, node.hostname, ", ".join(changed), (node.hostname,), stops=verb == "drain")
+
+    def run(self, daemon: Daemon) -> Asking:
+        node = (yield from daemon.await_view()).node(self.request.id)
+        yield from daemon.ask(m.UpdateNode(node.id, self.version, self.spec))
+
+
+class RemoveNode(Write):
+    parameters = ("force",)
+    has_body = False
+
+    def summary(self, daemon: Daemon) -> Summary | None:
+        node = _look(daemon, m.GetNode(self.request.id))
+        detail = "force" * flag(self.request.query, "force")
+        return None if node is None else Summary("remove_node", node.hostname, detail, (node.hostname,))
+
+    def run(self, daemon: Daemon) -> Asking:
+        node = (yield from daemon.await_view()).node(self.request.id)
+        try:
+            yield from daemon.ask(m.RemoveNode(node.id, flag(self.request.query, "force")))
+        except ApiError as error:
+            text = error.text.replace(f"node {node.id} ", f"node {dj.docker_id(node.id)} ")
+            raise error if text == error.text else ApiError(error.code, text) from None
+
+
+# ---- services --------------------------------------------------------------------------------------------
+
+
+class ServiceWrite(Write):
+    """`spec` is the body by itself; its references are checked when the request runs."""
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.spec = dj.service_spec_from_json(request.body, images=request.images)
+        mode = self.spec.mode
+        count = mode.replicas if isinstance(mode, Replicated) else 0
+        count = min(mode.max_concurrent or 2**64, mode.total_completions) if isinstance(mode, ReplicatedJob) else count
+        if count > MAX_REPLICAS:
+            raise invalid(f"{count} tasks are too many to simulate; swarmsim takes at most {MAX_REPLICAS} per service")
+
+    def resolved(self, daemon: Daemon, view: View, current: ServiceSpec | None = None) -> ServiceSpec:
+        swarm = {name for network in view.directory.networks.values() for name in (network.id, network.name)}
+        for attachment in self.spec.task.networks:
+            for network in local.local_networks(daemon) if attachment.target not in swarm else ():
+                if attachment.target in (network.id, network.name):
+                    raise EngineError(
+                        f"The network {network.name} cannot be used with services. Only networks scoped to the swarm "
+                        "can be used, such as those created with the overlay driver.",
+                        "PermissionDenied",
+                    )
+        spec = dj.service_spec_from_json(self.request.body, view.directory, current, self.request.images)
+        return with_credentials(daemon.cluster, spec, self.request.with_registry_auth)
+
+
+class CreateService(ServiceWrite):
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("create", self.spec.name, describe(self.spec).partition("@")[0])
+
+    def run(self, daemon: Daemon) -> Asking:
+        spec = self.resolved(daemon, (yield from daemon.await_view()))
+        return (yield from daemon.ask(m.CreateService(spec)))
+
+
+class UpdateService(ServiceWrite):
+    parameters = ("version", "rollback", "registryAuthFrom")
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.version = version(request.query, "service")
+        self.rollback = request.query.get("rollback") or "none"
+        self.auth_from = request.query.get("registryAuthFrom") or "spec"
+        if self.rollback not in ("none", "previous"):
+            raise EngineError(f"unrecognized rollback option {self.rollback}", "Unknown")
+        if self.auth_from not in ("spec", "previous-spec") and not request.with_registry_auth:
+            raise EngineError("unsupported registryAuthFrom value", "Unknown")
+
+    def summary(self, daemon: Daemon) -> Summary:
+        service, view = _look(daemon, m.GetService(self.request.id)), _view_now(daemon)
+        if self.rollback == "previous":
+            return Summary("rollback", service.name if service else self.spec.name)
+        try:
+            new = self.resolved(daemon, view, service.spec) if service and view else None
+        except ApiError:
+            new = None
+        if new is None:
+            return Summary("update", self.spec.name, stops=True, updates=True)
+        old = service.spec
+        if isinstance(new.mode, Replicated) and new.mode != old.mode and replace(new, mode=old.mode) == old:
+            return Summary("scale", service.name, f"to {new.mode.replicas}", stops=True)
+        image = new.task.container.image
+        changes = [f"image {image.partition('@')[0]}"] * (image != old.task.container.image)
+        changes += ["force"] * (new.task.force_update != old.task.force_update)
+        return Summary("update", service.name, ", ".join(changes), stops=True, updates=True)
+
+    def run(self, daemon: Daemon) -> Asking:
+        view = yield from daemon.await_view()
+        service: Service = view.ask(m.GetService(self.request.id))
+        spec = self.resolved(daemon, view, service.spec)
+        source = service.spec if self.auth_from == "spec" or self.request.with_registry_auth else service.previous_spec
+        if source is None:
+            raise EngineError("service does not have a previous spec", "Unknown")
+        spec = keep_credentials(spec, source)
+        yield from daemon.ask(m.UpdateService(service.id, self.version, spec, self.rollback == "previous"))
+
+
+class RemoveService(Write):
+    has_body = False
+
+    def summary(self, daemon: Daemon) -> Summary:
+        service = _look(daemon, m.GetService(self.request.id))
+        return Summary("remove", service.name if service else self.request.id, stops=True)
+
+    def run(self, daemon: Daemon) -> Asking:
+        yield from daemon.ask(m.RemoveService(self.request.id))
+
+
+# ---- secrets and configs ---------------------------------------------------------------------------------
+
+
+class FileWrite(Write):
+    kind: ClassVar[str]
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.spec: Any = getattr(dj, f"{self.kind}_spec_from_json")(request.body)
+        if request.secret_data:
+            self.spec = replace(self.spec, data=request.secret_data)
+
+
+class CreateSecret(FileWrite):
+    kind = "secret"
+    message: ClassVar[Any] = m.CreateSecret
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("create", self.spec.name, self.kind)
+
+    def run(self, daemon: Daemon) -> Asking:
+        return (yield from daemon.ask(self.message(self.spec)))
+
+
+class CreateConfig(CreateSecret):
+    kind = "config"
+    message = m.CreateConfig
+
+
+class UpdateSecret(FileWrite):
+    kind = "secret"
+    message: ClassVar[Any] = m.UpdateSecret
+    parameters = ("version",)
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.version = version(request.query, self.kind)
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("api", f"update {self.kind} {self.spec.name}")
+
+    def run(self, daemon: Daemon) -> Asking:
+        yield from daemon.ask(self.message(self.request.id, self.version, self.spec))
+
+
+class UpdateConfig(UpdateSecret):
+    kind = "config"
+    message = m.UpdateConfig
+
+
+class RemoveSecret(Write):
+    has_body = False
+
+    def run(self, daemon: Daemon) -> Asking:
+        yield from daemon.ask(m.RemoveSecret(self.request.id))
+
+
+class RemoveConfig(Write):
+    has_body = False
+
+    def run(self, daemon: Daemon) -> Asking:
+        yield from daemon.ask(m.RemoveConfig(self.request.id))
+
+
+# ---- networks --------------------------------------------------------------------------------------------
+
+
+class CreateNetwork(Write):
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.spec = dj.network_spec_from_json(request.body)
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("create_network", self.spec.name)
+
+    def run(self, daemon: Daemon) -> Asking:
+        spec = self.spec
+        daemon.check_up()
+        if spec.name in (*local.PREDEFINED, "default"):
+            raise EngineError(f"operation is not permitted on predefined {spec.name} network ", "PermissionDenied")
+        in_swarm = spec.driver == "overlay" or field(self.request.body, "Scope") == "swarm"
+        if in_swarm and not daemon.node.runs_manager:
+            raise EngineError(NO_SWARM, "PermissionDenied")
+        view = (yield from daemon.await_view()) if in_swarm else _view_now(daemon)
+        if any(one.name == spec.name for one in (*local.local_networks(daemon), *local.swarm_networks(daemon, view))):
+            raise EngineError(f"network with name {spec.name} already exists", "AlreadyExists")
+        if not in_swarm:
+            return local.create_local(daemon, spec)
+        return (yield from daemon.ask(m.CreateNetwork(replace(spec, driver=spec.driver or "bridge"))))
+
+
+class RemoveNetwork(Write):
+    has_body = False
+
+    def summary(self, daemon: Daemon) -> Summary:
+        network = _look(daemon, m.GetNetwork(self.request.id)) or daemon.node.engine.networks.get(self.request.id)
+        return Summary("remove_network", network.name if network else self.request.id)
+
+    def run(self, daemon: Daemon) -> Asking:
+        daemon.check_up()
+        own = local.local_networks(daemon)
+        is_own = any(self.request.id in (network.id, network.name) for network in own)
+        view = (yield from daemon.await_view()) if daemon.is_manager and not is_own else None
+        network = local.find_network([*own, *local.swarm_networks(daemon, view)], self.request.id)
+        if local.is_local(network):
+            local.remove_local(daemon, network)
+        else:
+            yield from daemon.ask(m.RemoveNetwork(network.id))
+        return network
+
+
+class PruneNetworks(Write):
+    parameters = ("filters",)
+    has_body = False
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.filters = Filters(request.query, ("label", "label!", "until"))
+        if self.filters["until"]:
+            raise EngineError("the until filter of network prune is not simulated by swarmsim", "Unimplemented")
+
+    def run(self, daemon: Daemon) -> Asking:
+        daemon.check_up()
+        view = (yield from daemon.await_view()) if daemon.is_manager else None
+        removed = []
+        for network in [*daemon.node.engine.networks.values(), *(local.swarm_networks(daemon, view) if view else ())]:
+            labels = network.spec.labels
+            spared = self.filters["label!"] and self.filters.has_labels(labels, "label!")
+            if network.spec.ingress or spared or not self.filters.has_labels(labels):
+                continue
+            try:
+                if local.is_local(network):
+                    local.remove_local(daemon, network)
+                else:
+                    yield from daemon.ask(m.RemoveNetwork(network.id))
+            except ApiError:
+                continue  # it is in use
+            removed.append(network)
+        return removed
+
+
+#: By method and path.
+WRITES: dict[str, type[Write]] = {
+    "POST /swarm/init": InitSwarm,
+    "POST /swarm/join": JoinSwarm,
+    "POST /swarm/leave": LeaveSwarm,
+    "POST /swarm/update": UpdateSwarm,
+    "POST /swarm/unlock": UnlockSwarm,
+    "POST /nodes/{id}/update": UpdateNode,
+    "DELETE /nodes/{id}": RemoveNode,
+    "POST /services/create": CreateService,
+    "POST /services/{id}/update": UpdateService,
+    "DELETE /services/{id}": RemoveService,
+    "POST /secrets/create": CreateSecret,
+    "POST /secrets/{id}/update": UpdateSecret,
+    "DELETE /secrets/{id}": RemoveSecret,
+    "POST /configs/create": CreateConfig,
+    "POST /configs/{id}/update": UpdateConfig,
+    "DELETE /configs/{id}": RemoveConfig,
+    "POST /networks/create": CreateNetwork,
+    "POST /networks/prune": PruneNetworks,
+    "DELETE /networks/{id}": RemoveNetwork,
+}
+
+
+def find_write(line: str) -> tuple[type[Write], str, Query]:
+    """The class, the object's ID and the query of a line such as `DELETE /nodes/w1?force=1`. Raises `ValueError`."""
+    route, _, query = line.partition("?")
+    for pattern, kind in WRITES.items():
+        found = re.fullmatch(pattern.replace("{id}", "([^/]+)"), route)
+        if found:
+            return kind, unquote("".join(found.groups())), dict(parse_qsl(query))
+    raise ValueError(f"`{line}` is not a request that changes a swarm; the routes are {', '.join(WRITES)}")

@@ -1,0 +1,111 @@
+"""The networks that belong to one daemon, such as `bridge` (moby daemon/network.go). Tasks never use them."""
+
+from __future__ import annotations
+
+import ipaddress
+from dataclasses import replace
+
+from ..api.docker_json import hex_id
+from ..api.objects import Network, Node, Subnet
+from ..api.specs import IpamConfig, NetworkSpec
+from ..errors import EngineError
+from .daemon import Daemon, View
+
+#: The networks of every daemon, with their drivers and subnets.
+PREDEFINED = {"bridge": ("bridge", "172.17.0.0/16"), "host": ("host", ""), "none": ("null", "")}
+GATEWAY_BRIDGE = "docker_gwbridge"
+#: The subnets that a daemon gives to new bridge networks, after those of `bridge` and `docker_gwbridge`.
+POOL = (*(f"172.{i}.0.0/16" for i in range(19, 32)), *(f"192.168.{i}.0/20" for i in range(0, 256, 16)))
+
+
+def local_networks(daemon: Daemon) -> list[Network]:
+    built_in = PREDEFINED | ({GATEWAY_BRIDGE: ("bridge", "172.18.0.0/16")} if daemon.node.in_swarm else {})
+    found = [
+        _network(hex_id(f"network {daemon.name} {name}"), NetworkSpec(name, driver=driver), [IpamConfig(subnet)])
+        for name, (driver, subnet) in built_in.items()
+    ]
+    return [*found, *daemon.node.engine.networks.values()]
+
+
+def swarm_networks(daemon: Daemon, view: View | None) -> list[Network]:
+    """A manager lists all networks of the swarm. Other nodes know only those that they are attached to."""
+    if view is not None:
+        return [network for network in view.all("network") if not network.predefined]
+    identity, chronicle = daemon.node.identity, daemon.cluster.chronicle
+    if identity is None or chronicle.swarm is None or chronicle.swarm.id != identity.organisation:
+        return []
+    node = chronicle.told(Node, identity.node_id)
+    found = [chronicle.told(Network, one.network_id) for one in node.attachments] if node else []
+    return [network for network in found if network is not None]
+
+
+def is_local(network: Network) -> bool:
+    return len(network.id) == 64
+
+
+def find_network(networks: list[Network], wanted: str) -> Network:
+    """By ID, else by name, else by ID prefix."""
+    for how, found in (
+        ("ID", [network for network in networks if network.id == wanted]),
+        ("name", [network for network in networks if network.name == wanted]),
+        ("ID prefix", [network for network in networks if wanted and network.id.startswith(wanted)]),
+    ):
+        if len(found) > 1:
+            text = f"network {wanted} is ambiguous ({len(found)} matches found based on {how})"
+            raise EngineError(text, "InvalidArgument")
+        if found:
+            return found[0]
+    raise EngineError(f"network {wanted} not found", "NotFound")
+
+
+def create_local(daemon: Daemon, spec: NetworkSpec) -> Network:
+    driver, existing = spec.driver or "bridge", local_networks(daemon)
+    if not spec.name.strip():
+        raise EngineError("invalid name: name is empty", "InvalidArgument")
+    if driver in ("host", "null"):
+        raise EngineError(f'only one instance of "{driver}" network is allowed', "PermissionDenied")
+    if ("Network", driver) not in daemon.node.description.plugins:
+        raise EngineError(f'plugin "{driver}" not found', "NotFound")
+    if spec.ingress:
+        raise EngineError("Ingress network can only be global scope network", "PermissionDenied")
+    taken = [
+        ipaddress.ip_network(subnet)
+        for network in existing
+        for subnet in (network.subnet, *(one.subnet for one in network.more_subnets))
+        if subnet
+    ]
+
+    def is_free(subnet: str) -> bool:
+        return not any(ipaddress.ip_network(subnet, strict=False).overlaps(other) for other in taken)
+
+    if not all(is_free(pool.subnet) for pool in spec.ipam):
+        raise EngineError(
+            "invalid pool request: Pool overlaps with other one on this address space", "PermissionDenied"
+        )
+    pools = list(spec.ipam) or [IpamConfig(subnet) for subnet in POOL if is_free(subnet)][:1]
+    if not pools:
+        raise EngineError("all predefined address pools have been fully subnetted", "InvalidArgument")
+    now = daemon.cluster.env.now
+    id = hex_id(f"network {daemon.name} {spec.name} {now}")
+    network = _network(id, replace(spec, driver=driver), pools).evolve(created_at=now)
+    daemon.node.engine.networks[id] = network
+    return network
+
+
+def remove_local(daemon: Daemon, network: Network) -> None:
+    if network.name == GATEWAY_BRIDGE and network.id not in daemon.node.engine.networks:
+        text = f"error while removing network: network {network.name} id {network.id} has active endpoints"
+        raise EngineError(text, "PermissionDenied")
+    if daemon.node.engine.networks.pop(network.id, None) is None:
+        raise EngineError(f"{network.name} is a pre-defined network and cannot be removed", "PermissionDenied")
+
+
+def _network(id: str, spec: NetworkSpec, pools: list[IpamConfig]) -> Network:
+    subnets = []
+    for pool in pools:
+        if pool.subnet:
+            subnet = ipaddress.ip_network(pool.subnet, strict=False)
+            first = subnet[min(1, subnet.num_addresses - 1)]
+            subnets.append(Subnet(str(subnet), pool.gateway or str(first), 0))
+    first_subnet, gateway, _ = subnets[0] if subnets else ("", "", 0)
+    return Network(id, spec, first_subnet, gateway, more_subnets=tuple(subnets[1:]))
