@@ -78,9 +78,8 @@ def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch
 
 def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
     scenario = swarmsim.load(ROOT / "scenarios/limitations/known-managers-gone.yaml")
-    result = swarmsim.run(
-        scenario.but(cluster={"probes": "exact", "workers": 3}, expect=[{"leader": "any", "until": "200s"}])
-    )
+    lasts = [{"node": "w1", "state": "ready", "from": "190s", "until": "200s"}]
+    result = swarmsim.run(scenario.but(cluster={"probes": "exact", "workers": 3}, expect=lasts))
 
     result.cluster.hosts["w3"].halt("agent", 0)
     result.cluster.run(result.ended_at + 30_000_000)

@@ -152,6 +152,7 @@ def test_quiet_says_what_is_not_pass_and_the_last_lines() -> None:
         "FAIL",
         "UNKNOWN",
         "UNKNOWN",
+        "outcome",
         "FAIL",
         "again:",
     ]
