@@ -35,8 +35,10 @@ def smaller(base: Scenario | None, find: Find) -> tuple[Find, Words]:
     if find.cause in (TIMED_OUT, PROCESS_DIED):
         return find, _judged_alike(words)
 
+    is_refused = find.judgement.name == REFUSED
+
     def fails(less: Words) -> bool:
-        if find.cause == REFUSED and {**less, "timeline": words["timeline"]} != words:
+        if is_refused and {**less, "timeline": words["timeline"]} != words:
             return False  # the refusal would hide that something is missing
         return judged(less, file).cause == find.cause
 

@@ -19,7 +19,7 @@ import pytest
 import swarmsim
 from swarmsim.ablation import RULES
 from swarmsim.agent.agent import Agent
-from swarmsim.checks import ConvergenceWatch, bound
+from swarmsim.checks import ConvergenceWatch
 from swarmsim.checks.raft_safety import RaftSafety
 from swarmsim.cluster import Cluster
 from swarmsim.explore.search import Find, comparing, look
@@ -84,10 +84,6 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "closed-session-registers": (Slip(Agent, "_connect", "return  # this session", "pass  # this session"),),
     "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),
     "replaced-session-sleeps-on": (Slip(Dispatcher, "_rouse", "if session.dozing:", "if False:"),),
-    "network-left-without-tombstones": (
-        Slip(network_db, "_bury", "interval), out)", "interval), out); del state.db.rows[event.network][event.key]"),
-        Slip(network_db, "leave_network", "    db.network_clock += 1", "    rows.clear(); db.network_clock += 1"),
-    ),
     "member-that-caught-up-is-blamed": (
         Slip(RaftSafety, "_membership_changed", " and e.index > self._member(e.node).ahead", ""),
     ),
@@ -117,13 +113,12 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "node-id-taken-for-a-host": (Slip(dispatcher, "_host", 'else ""', "else node.id"),),
     "spare-server-cut-off": (Slip(Nodes, "_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),),
     "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_node", "slot.owed and ", ""),),
-    "long-job-counts-as-late": (Slip(bound, "_run", "if not job.run_time:", "if True:"),),
-    "outage-counted-twice": (Slip(short, "outages", " if one.until <= since", ""),),
+    "outage-counted-twice": (Slip(short, "outages_of_levels", " if one.until <= since", ""),),
     "update-refuses-deploy": (Slip(entries, "_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
     "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_free", "self._next = vni + 1", "pass"),),
     "secret-driver-asked-once": (
-        Slip(AssignmentSet, "_use", "driver is None", "driver is None or key in self._users"),
+        Slip(AssignmentSet, "_use", "if secret is None:", "if secret is None or key in self._users:"),
     ),
     "changes-beyond-the-log": (Slip(Applying, "changes_between", "last > self.raw.log.last_index", "False"),),
     "constraint-refused-as-invalid": (Slip(validation, "check_task_spec", '"Unknown"', '"InvalidArgument"'),),

@@ -36,7 +36,7 @@ def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
     [
         pytest.param("cut-conflicts-only", id="of a Raft group"),
         pytest.param("restart-delay", id="at an event"),
-        pytest.param("network-left-without-tombstones", id="at the end"),
+        pytest.param("subnet-never-freed", id="at the end"),
         pytest.param("draw-among-hosts-to-come", id="a crash"),
         pytest.param("update-refuses-deploy", id="a refusal"),
         pytest.param("own-address-keeps-its-weight", id="an entry that another only waits for"),

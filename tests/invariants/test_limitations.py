@@ -81,6 +81,7 @@ def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
     lasts = [{"node": "w1", "state": "ready", "from": "190s", "until": "200s"}]
     result = swarmsim.run(scenario.but(cluster={"probes": "exact", "workers": 3}, expect=lasts))
 
+    result.trace.listeners.clear()  # so that only the state at the end is judged
     result.cluster.hosts["w3"].halt("agent", 0)
     result.cluster.run(result.ended_at + 30_000_000)
 
