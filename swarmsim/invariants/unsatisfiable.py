@@ -143,7 +143,10 @@ def _restart_policy(problem: Violation, now: Snapshot) -> bool:
     spec = next((spec for spec in reversed(specs) if spec.template == last.template), specs[-1])
     if spec.condition == "none" or (spec.condition == "on-failure" and last.now is TaskState.COMPLETE):
         return True
-    return bool(0 < spec.max_attempts < sum(task.template == last.template for task in tasks.values()))
+    # The restart of an older task counts for the spec of its replacement. A new leader counts the tasks instead.
+    same = {id for id, task in tasks.items() if task.template == last.template}
+    restarts = sum(r.event.replacement in same for r in now.events(RestartScheduled))
+    return bool(0 < spec.max_attempts <= max(restarts, len(same) - 1))
 
 
 def _job_never_ends(problem: Violation, now: Snapshot) -> bool:

@@ -43,6 +43,7 @@ class Update:
     replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
     replaced_by: dict[str, str] = field(default_factory=dict)
     failed: str = ""  # the name of the task that should end it
+    ended: set[str] = field(default_factory=set)  # its tasks that have failed or finished
     under_way: int = 0  # so many more may have been decided before that
 
 
@@ -103,7 +104,8 @@ class Updates(Monitor):
         elif action is not update.config.failure_action:
             wanted = update.config.failure_action.name.lower()
             self.report("wrong-failure-action", did + ", though its failure action is {action}", task, action=wanted)
-        elif is_next and task.slot and task.desired_state is TaskState.RUNNING:
+        elif is_next and task.slot and task.desired_state is TaskState.RUNNING and update.ended == {blamed}:
+            # An updater that still has earlier failures to judge is awake already, and writes first.
             self.report("update-stopped-before-restart", did + " before {name}, which failed, was restarted", task)
 
     def _task(self, old: Task | None, new: Task | None) -> None:
@@ -146,6 +148,7 @@ class Updates(Monitor):
         config, now, tasks = update.config, self._stored.now, self._stored.tasks
         if task.id in update.started and task.state >= TaskState.RUNNING:
             since = update.started[task.id] = min(update.started[task.id], now)
+            update.ended |= {task.id} if task.state > TaskState.RUNNING else set()
             if task.state > TaskState.RUNNING and not update.failed and self._must_stop(config, now - int(since)):
                 update.failed, update.under_way = task.name, config.parallelism
         if old.desired_state is task.desired_state or self._moved.get(slot_key(task)) == self._stored.index:

@@ -50,7 +50,7 @@ def _is_retried(problem: Violation, now: Snapshot) -> bool:
     )
     since = now.at - spec.update_delay - spec.monitor - spec.start_time - 2 * MOVING
     lately = (r.event for r in now.slot_changes(problem.service, None) if r.at >= since)
-    return starts_first and any(e.template == spec.template and e.now >= TaskState.FAILED for e in lately)
+    return starts_first and any(e.template == spec.template and e.now > TaskState.RUNNING >= e.desired for e in lately)
 
 
 def _was_repeated(problem: Violation, now: Snapshot) -> bool:
@@ -92,7 +92,7 @@ LIMITATIONS = (
     Limitation(
         "start-first-retries-forever",
         "a start-first update whose new tasks fail starts over again and again",
-        "The order is `start-first`, and a task with the new spec failed within the last round of the update.",
+        "The order is `start-first`, and a task with the new spec ended within the last round of the update.",
         "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
         derived("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
         _is_retried,
