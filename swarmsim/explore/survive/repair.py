@@ -29,6 +29,9 @@ ROUNDS, THOROUGH_ROUNDS = 4, 2
 #: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
 LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
 
+#: Causes that lie in a service's own settings. A fix can bring them to light by moving tasks, but cannot create them.
+_LATENT = (Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.EMPTY_VOLUME, Cause.NO_ROLLBACK)
+
 #: What a problem has become when it is gone, unless the downtime of the service says it.
 _GONE = {
     Cause.EMPTY_VOLUME: "it keeps its data",
@@ -83,6 +86,7 @@ class _Search:
         self.load = load
         self.path = path
         self.known = dict(before.hits)  # the findings that no fix has caused
+        self.uncovered: set[Key] = set()  # latent findings that showed only with the fixes; they are fixed, too
         self.unfixed = before  # the survey in which they were found
         self.latest = before  # for each kind of failure, its last runs
         self.applied: list[Fix] = []
@@ -107,6 +111,7 @@ class _Search:
     def _improve(self, rounds: int, everything: bool) -> None:
         kinds: set[str] = set()
         for remaining in range(rounds, -1, -1):
+            self.uncovered |= {hit.key for hit in self._unexpected() if hit.problem.cause in _LATENT}
             harmful = self._harmful()
             if harmful:
                 self.applied = [fix for fix in self.applied if fix not in harmful]
@@ -123,7 +128,8 @@ class _Search:
     def _apply_next(self) -> set[str]:
         """Apply the next fix for each finding that remains. Returns the kinds of failure that test them."""
         kinds, new = set(), set()
-        for hit in (hit for key, hit in self.latest.hits.items() if key in self.known or key in self._trade_offs):
+        wanted = {*self.known, *self.uncovered, *self._trade_offs}
+        for hit in (hit for key, hit in self.latest.hits.items() if key in wanted):
             for fix in proposals(hit.problem, self.before.scenario, self.latest.scenario):
                 if not fix.is_written:
                     break
@@ -153,6 +159,8 @@ class _Search:
         """For each unexpected finding the service's last fix; if it has none, the fixes that take more resources."""
         found: list[Fix] = []
         for hit in self._unexpected() if self.unfixed.ready_after is not None else ():
+            if hit.key in self.uncovered:
+                continue
             own = [fix for fix in self.applied if fix.service == hit.problem.service]
             greedy = [fix for fix in self.applied if _adds_containers(fix)]
             if hit.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
