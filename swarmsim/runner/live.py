@@ -121,6 +121,21 @@ class Simulation:
         took = self._took + time.perf_counter() - began
         return Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, observer, _run)
 
+    def run_until_steady(self) -> bool:
+        """Returns False if `steady` does not come within the bound of convergence."""
+        bound = self._watch.bound
+        try:
+            while self.timeline.steady_at is None and not self._watch.ended.triggered:
+                self.env.step()
+        except StopSimulation:  # an endless loop
+            return False
+        return self.timeline.steady_at is not None and self.now <= bound.last + bound.total
+
+    def continue_as(self, scenario: Scenario) -> None:
+        """After `run_until_steady`: go on as if the run had been of `scenario`, which adds entries after `steady`."""
+        self.scenario = self._watch.scenario = scenario
+        self.timeline.adopt(scenario)
+
     def _run_until(self, conditions: Sequence[Callable[[Recorded], bool]]) -> tuple[Micros, str]:
         """Returns when the run ended, and why."""
         env, duration = self.env, self.scenario.duration

@@ -113,6 +113,18 @@ class Timeline:
         for entry in self.scenario.timeline:
             self.env.process(self._live(entry))
 
+    def adopt(self, scenario: Scenario) -> None:
+        """At `steady`, an empty timeline takes the entries of a scenario that is otherwise the same."""
+        assert not self.lives, "the timeline has entries of its own"
+        assert self.steady_at == self.env.now, "entries can be added only at steady"
+        self.scenario = scenario
+        self.book.deploys.update(scenario.deploys)
+        self.lives = {entry.label: Fate(self.env, entry) for entry in scenario.timeline}
+        self.open = OpenEntries(scenario.timeline, self._anchored_to)
+        self.open.steady()
+        for entry in scenario.timeline:
+            self.env.process(self._live(entry))
+
     # -- what is created at 0s --
     def _create(self) -> Life:
         begins = any(isinstance(entry.what, InitSwarm) for entry in self.scenario.timeline)

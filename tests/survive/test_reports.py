@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import gc
 import re
 import shlex
+import sys
 import tempfile
 from contextlib import chdir
 from functools import partial
@@ -17,7 +19,8 @@ from hypothesis import strategies as st
 
 from swarmsim.commands.run_options import RunOptions
 from swarmsim.commands.stack_options import StackOptions
-from swarmsim.explore.failures import Group, failures
+from swarmsim.explore.failures import Group, chosen, failures
+from swarmsim.explore.survive import branch
 from swarmsim.explore.survive.findings import Survey, Surveyor
 from swarmsim.explore.survive.report import Report
 from swarmsim.explore.survive.trial import Policy
@@ -119,3 +122,21 @@ def test_the_matrix_leads_to_the_worst_run_and_text_stays_text(survive: Survive)
     assert "| db ×1 | down forever |" in markdown
     assert f"`{found.hits['one-node', 'db']['again']}`" in markdown
     assert shlex.split(found.hits["one-node", "db"]["again"])[-4:] == ["--failure", "gone:w1", "--seed", "1"]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="runs branch only on Linux")
+@pytest.mark.parametrize("name", ["off:m1", "reboots", "update", "deploy", "late-crash", "unhealthy"])
+def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
+    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(branch, "_can_fork", lambda: True)  # other tests may have left threads
+    scenario = StackOptions().load(
+        write_stack({"db": {"x-sim": {"listen": "3s"}}, "app": {"x-sim": {"needs": "db"}}}), []
+    )
+    failing = scenario.then(chosen(scenario, [name])[0].entries)
+
+    digest = branch.Deployment(scenario).branch(failing, 4, lambda result: result.digest)
+
+    gc.unfreeze()
+    assert digest == run_scenario(failing, 4).digest

@@ -6,6 +6,7 @@ The failure cases are in `explore/failures.py`. From there:
     impact.py     what a run did to each service, read from `History.downtime`
     diagnose.py   from an impact to its cause; the causes are listed in `compose/findings.py`
     runs.py       runs the trials in parallel; `patience.py` stops a run whose outcome is certain
+    branch.py     simulates the deployment only once per seed
     findings.py   groups the problems of all trials by cause, worst first
     fixes.py      the changes that are proposed for each cause; `facts.py` has what they depend on
     experiment.py the fixes that an override cannot express

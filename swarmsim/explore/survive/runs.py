@@ -15,12 +15,13 @@ from ...runner.run import Result, run
 from ...scenario.loader import Scenario
 from ..failures import Failure, kind_of
 from ..in_order import DIED, InOrder
+from .branch import Deployment
 from .diagnose import diagnose
 from .impact import Impact, impacts
 from .patience import Patience
 from .trial import Policy, Row, Trial
 
-_loaded: list[Scenario] = []
+_loaded: list[Deployment] = []
 
 
 def run_patiently(scenario: Scenario, seed: int) -> Result:
@@ -75,10 +76,16 @@ def _note_worst(trial: Trial, short: Callable[[str], str], within: Micros | None
 def try_one(failure: Failure, seed: int, within: Policy | Micros | None) -> Trial:
     """In a worker process. Never raises: a bug of ours is an outcome, too."""
     started = time.perf_counter()
-    scenario = _loaded[0]
+    scenario = _loaded[0].scenario
     trial = Trial(scenario.file, seed, "PASS", failure=failure.name)
+
+    def judged(result: Result) -> Trial:
+        judge(trial, result, within)
+        return trial
+
     try:
-        judge(trial, run_patiently(scenario.then(failure.entries), seed), within)
+        failing = scenario.then(failure.entries)
+        trial = _loaded[0].branch(failing, seed, judged) or judged(run_patiently(failing, seed))
     except SwarmsimError as error:
         trial.state, trial.lines = "ERROR", str(error).splitlines()
     except Exception as error:
@@ -97,12 +104,12 @@ def try_all(
     jobs: int | None = None,
 ) -> Iterator[Row]:
     """A row for each failure, in order. `command` gives the one that repeats a failure under a seed."""
-    runs = [(failure, seed) for failure in failures for seed in seeds]
+    runs = [(failure, seed) for seed in seeds for failure in failures]  # a worker keeps the deployment of one seed
     rows = [Row(failure) for failure in failures]
     prepare = partial(_prepare, load)
     tried = InOrder(partial(_tried, within), runs, partial(_died, load), jobs, prepare=prepare, loads=[load])
     for done, trial in enumerate(tried, 1):
-        row = rows[(done - 1) // len(seeds)]
+        row = rows[(done - 1) % len(rows)]
         trial.command = command(trial.failure, trial.seed)
         row.trials.append(trial)
         progress(done, len(runs))
@@ -111,7 +118,7 @@ def try_all(
 
 
 def _prepare(load: Callable[[], Scenario]) -> None:
-    _loaded[:] = [load()]
+    _loaded[:] = [Deployment(load())]
 
 
 def _tried(within: Policy | Micros | None, one: tuple[Failure, int]) -> Trial:
