@@ -34,7 +34,7 @@ class Cause(StrEnum):
     NO_MANAGER = "no-manager", Category.OUTAGE, "no manager can replace lost tasks"
     PINNED = "pinned", Category.OUTAGE, "pinned to the node with its data"
     ONE_NODE = "one-node", Category.OUTAGE, "the constraints allow only one node"
-    NO_ROOM = "no-room", Category.OUTAGE, "the remaining nodes have no room"
+    NO_ROOM = "no-room", Category.OUTAGE, "no other node has room"
     RESTART_POLICY = "restart-policy", Category.OUTAGE, "the restart policy gives up"
     RESTART_DELAY = "restart-delay", Category.OUTAGE, "long restart delay"
     CRASH_LOOP = "crash-loop", Category.OUTAGE, "the containers keep crashing"

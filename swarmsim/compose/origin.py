@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from . import schema
 from .loader import Stack
+from .reader import STANDARD_INPUT
 from .source import KeyPath
 
 
@@ -28,7 +29,7 @@ def locate(stack: Stack, path: KeyPath) -> Location:
     depth = source.depth(path)
     line = source.line(path[:depth]) if depth else 0
     # A key that comes from a YAML anchor has the anchor's line, which is where it has to be changed.
-    name = Path(source.file).name
+    name = "stdin" if source.file == STANDARD_INPUT else Path(source.file).name
     is_unique = all(other.file == source.file or Path(other.file).name != name for other in sources)
     return Location(source.file, line, name if is_unique else source.file)
 

@@ -316,7 +316,7 @@ KINDS: tuple[Kind, ...] = (
 )
 #: The kinds that have one failure for each node: those that are tried on any node, those that need tasks on it, and
 #: those that resemble one of the others so much that one node is enough.
-_ANY_NODE, _BUSY_NODE, _ONE_NODE = ("off", "gone"), ("drain", "isolate", "registry"), ("credentials", "memory")
+_ANY_NODE, _BUSY_NODE, _ONE_NODE = ("off", "gone"), ("drain", "isolate", "credentials"), ("registry", "memory")
 
 
 def failures(scenario: Scenario, placement: Placement | None = None) -> list[Failure]:

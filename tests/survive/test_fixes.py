@@ -113,3 +113,19 @@ def test_the_override_does_what_it_claims_and_docker_accepts_it(stack: Path, sur
         deploy = yaml.load(merged.stdout)["services"][name]["deploy"]
         assert keys.get("deploy", {}).get("replicas") in (None, deploy.get("replicas"))
         assert keys.get("deploy", {}).get("update_config", {}).keys() <= deploy.get("update_config", {}).keys()
+
+
+def test_a_disabled_health_check_gets_advice_because_an_override_cannot_enable_it(survive: Survive) -> None:
+    found = survive({"app": {"healthcheck": {"disable": True}}}, "--failure unhealthy")
+
+    assert "advice site.yml:5 enable the healthcheck" in found.text
+
+
+@pytest.mark.slow
+def test_a_stack_that_does_not_come_up_is_fixed_and_then_surveyed(survive: Survive) -> None:
+    app = {"x-sim": {"needs": "db"}, "deploy": {"restart_policy": {"max_attempts": 2}}}
+
+    found = survive({"db": {"x-sim": {"listen": "30s"}}, "app": app}, "--failure update --fix fix.yml")
+
+    assert found.hits["restart-policy", "app"]["fixes"][0]["after"] == "it starts"
+    assert "ran 1 failure case with it" in found.text

@@ -66,7 +66,7 @@ class _Diagnosis:
                 causes += [self._temporary(facts, impact, too_long)] * self._lost_its_only_task(facts)
             elif matters:
                 causes = [self._temporary(facts, impact, too_long)]
-            effect = str(impact)
+            effect = "update paused" if impact.paused and not lasting else str(impact)
             if too_long and not lasting and self.within is not None and impact.down <= self.within:
                 effect = impact.in_full if impact.down else f"degraded {seconds(impact.degraded)}"
             detail = impact.why or (impact.stuck and f"the update {impact.stuck}")

@@ -66,7 +66,7 @@ def proposals(problem: Problem, original: Scenario, current: Scenario) -> Iterat
         needed = origin.required_version(original.stack, as_mapping(fix.settings)) if fix.is_written else ""
         if problem.service and original.stack.of(problem.service).name != original.stack.name:
             # The override is for the first stack only.
-            change = f"{fix.change} (run survive with this stack as FILE to test it)" if fix.settings else fix.change
+            change = f"{fix.change} (in another stack, so not tested)" if fix.settings else fix.change
             experiment = fix.experiment if fix.experiment is not None and not fix.experiment.settings else None
             fix = replace(fix, change=change, settings=(), experiment=experiment)
         elif needed:
@@ -144,7 +144,10 @@ class _Service:
             yield self._set("deploy.placement.max_replicas_per_node", 1, trade_off, () if spare else (Cause.NO_ROOM,))
 
     def healthcheck(self) -> Iterator[Fix]:
-        if not self.now.has_healthcheck:
+        given = self.now.container.healthcheck
+        if given is not None and given.test[:1] == ("NONE",):  # another file cannot undo that
+            yield self._advice("enable the healthcheck", "healthcheck")
+        elif not self.now.has_healthcheck:
             start_period = f"{self.behaviour.listen[1] // S + 10}s"
             check = {"test": ["CMD", "probe"], "interval": "5s", "start_period": start_period}
             experiment = Experiment(settings=(((*self.path, "healthcheck"), check),))
@@ -300,7 +303,7 @@ class _Service:
     # -- releases --
     def no_rollback(self) -> Iterator[Fix]:
         if self.now.update.failure_action is not FailureAction.ROLLBACK:
-            introduces = (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR)
+            introduces = (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS)
             yield self._set("deploy.update_config.failure_action", "rollback", introduces=introduces)
         yield self._advice("remove max_failure_ratio", "deploy.update_config.max_failure_ratio")
 
@@ -309,7 +312,10 @@ class _Service:
         if (self.now.update.monitor or 0) < monitor * S:
             trade_off = "an update is reported as complete that much later"
             yield self._set(
-                "deploy.update_config.monitor", f"{monitor}s", trade_off, (Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK)
+                "deploy.update_config.monitor",
+                f"{monitor}s",
+                trade_off,
+                (Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK, Cause.ROLLBACK_FAILS),
             )
         yield from self.no_rollback()
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ...api.states import UpdateState
 from ...api.values import Micros
 from ...checks.convergence import UNDER_WAY
 from ...scenario.loader import Scenario
@@ -14,7 +15,8 @@ from .impact import PAUSED
 #: quiet wait for a long restart delay is simulated to its end, and a crash loop beside it is not.
 PATIENCE: Micros = 600_000_000
 MAX_LATE_EVENTS = 2_000
-MARGIN: Micros = 5_000_000
+#: For the agent to notice, and for the load balancers to withdraw a task before it is stopped.
+MARGIN: Micros = 4_000_000
 
 
 class Patience:
@@ -46,7 +48,10 @@ class Patience:
     def _when_settled(self, recorded: Recorded) -> Micros | None:
         if recorded.event.update is None or recorded.event.update in UNDER_WAY:
             return None
-        states = [e.update for e in self._services.values() if e.update is not None]
+        states: list[UpdateState | None] = [e.update for e in self._services.values() if e.update is not None]
+        states += [
+            None for e in self._services.values() if e.update is None and e.mode == "replicated" and not e.replicas
+        ]
         if len(states) != self._updates or any(state in UNDER_WAY for state in states):
             return None
         if not any(state in PAUSED for state in states):
@@ -58,4 +63,4 @@ class Patience:
         behaviour = self._scenario.services[e.service].task.container.behaviour
         crash = e.run_time if e.run_time < PATIENCE else 0
         delay = 0 if e.update in PAUSED else e.restart_delay
-        return crash + e.stop_grace + delay + e.start_time + behaviour.listen[1]
+        return crash + min(e.stop_grace, behaviour.stop[1]) + delay + e.start_time + behaviour.listen[1]

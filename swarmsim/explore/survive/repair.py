@@ -9,12 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from ...compose import origin
 from ...compose.findings import Category, Cause
+from ...errors import SwarmsimError
 from ...scenario.loader import Scenario
 from ..failures import Failure, Placement, failures, kind_of
 from .experiment import Experiment
@@ -23,8 +25,10 @@ from .fixes import Fix, proposals
 from .impact import Impact
 from .override import as_text
 
-#: How often further fixes are tried on some kinds of failure, and on all failures.
+#: How often further fixes are tried if `thorough`: on some kinds of failure, and then on all failures.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
+#: How often otherwise; in a stack with more than `MANY_SERVICES`, only once.
+QUICK_ROUNDS, MANY_SERVICES = 2, 20
 
 #: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
 LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
@@ -66,6 +70,7 @@ class Repair:
     after: Survey | None = None
     unexpected: list[Hit] = field(default_factory=list)  # findings of `after` that are new and no trade-off
     runs: int = 0
+    error: str = ""  # why the fixes could not be tested
 
 
 def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
@@ -76,7 +81,17 @@ def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
 
 def repair(before: Survey, surveyor: Surveyor, load: LoadFixed, thorough: bool) -> Repair:
     with TemporaryDirectory(prefix="swarmsim-") as folder:
-        return _Search(before, surveyor, load, str(Path(folder) / "override.yml")).run(thorough)
+        try:
+            return _Search(before, surveyor, load, str(Path(folder) / "override.yml")).run(thorough)
+        except SwarmsimError as error:
+            if thorough:
+                raise SwarmsimError(f"--fix: the stack cannot be loaded with the fixes: {error}") from None
+            untested = {key: _untested(hit, before.scenario) for key, hit in before.hits.items()}
+            return Repair(untested, error=str(error))
+
+
+def _untested(hit: Hit, scenario: Scenario) -> list[Remedy]:
+    return [Remedy((fix,), hit.problem.effect) for fix in islice(proposals(hit.problem, scenario, scenario), 1)]
 
 
 class _Search:
@@ -94,7 +109,8 @@ class _Search:
         self.runs = 0
 
     def run(self, thorough: bool) -> Repair:
-        self._improve(ROUNDS, everything=False)
+        is_large = len(self.before.scenario.services) > MANY_SERVICES
+        self._improve(ROUNDS if thorough else 1 if is_large else QUICK_ROUNDS, everything=False)
         if thorough and self.before.ready_after is None and self.latest.ready_after is not None:
             self.latest = self.unfixed = self._survey(None)
             self.known |= self.latest.hits
@@ -156,15 +172,15 @@ class _Search:
         return [hit for hit in new if not named.isdisjoint(hit.failures)]
 
     def _harmful(self) -> list[Fix]:
-        """For each unexpected finding the service's last fix; if it has none, the fixes that take more resources."""
+        """The fixes that may have caused the unexpected findings."""
         found: list[Fix] = []
         for hit in self._unexpected() if self.unfixed.ready_after is not None else ():
             if hit.key in self.uncovered:
                 continue
-            own = [fix for fix in self.applied if fix.service == hit.problem.service]
+            own = [fix for fix in self.applied if fix.service == hit.problem.service and _changes_placement(fix)]
             greedy = [fix for fix in self.applied if _adds_containers(fix)]
             if hit.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
-                found += [fix for fix in greedy if fix in own] or greedy or own[-1:]
+                found += [fix for fix in greedy if fix in own] or own[-1:] or greedy
             else:
                 found += own[-1:]
         return found
@@ -196,7 +212,8 @@ class _Search:
         direct = [fix for fix in own if fix.cause is cause] or [fix for fix in own if fix.change in proposed]
         introduced = {one for fix in direct for one in fix.introduces if (one, service) not in self.known}
         fixes = direct + [fix for fix in own if fix.cause in introduced and fix not in direct]
-        final = {fix.settings[0][0]: fix for fix in fixes}  # `replicas: 3` replaces `replicas: 2`
+        # `replicas: 3` replaces `replicas: 2`.
+        final = {tuple(path for path, _ in fix.settings): fix for fix in fixes}
         return [_measured(tuple(final.values()), hit, self.latest)] if fixes else []
 
     # -- the fixes that are left to the user --
@@ -233,6 +250,11 @@ class _Search:
 
 def _adds_containers(fix: Fix) -> bool:
     return any(path[-1] == "replicas" or value == "start-first" for path, value in fix.settings)
+
+
+def _changes_placement(fix: Fix) -> bool:
+    """Only fixes that change how many containers run, or where, can do harm; the others only allow more time or tries."""
+    return any("placement" in path or path[-1] in ("replicas", "order") for path, _ in fix.settings)
 
 
 def _measured(fixes: tuple[Fix, ...], hit: Hit, survey: Survey) -> Remedy:

@@ -115,7 +115,7 @@ class Report:
 
     def notes(self) -> list[str]:
         """What the table of services leaves out."""
-        notes = []
+        notes = [f"the fixes could not be tested: {self.repair.error}"] * bool(self.repair.error)
         for row in self.survey.rows:
             back = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(back) and all(impact.recovered for impact in back):
@@ -203,4 +203,4 @@ def trade_off(remedy: Remedy) -> str:
 
 def verb(remedy: Remedy) -> str:
     """`fix` goes into the override, `manual fix` was tested but is left to the user, `advice` was not tested."""
-    return "fix" if remedy.is_written else "manual fix" if remedy.after else "advice"
+    return "advice" if not remedy.after else "fix" if remedy.is_written else "manual fix"
