@@ -56,7 +56,10 @@ def survive(
         typer.Option(metavar="FILE", help="Write the fixes as a new Compose override, and run all failures with it."),
     ] = None,
     all_: Annotated[bool, typer.Option("--all", help="Show every fix, and a table of all failures.")] = False,
-    seeds: Annotated[str, typer.Option(metavar="A..B", help="Seeds that each failure is tried with.")] = "1..3",
+    seeds: Annotated[
+        str | None,
+        typer.Option(metavar="A..B", help="Seeds for each failure; default: 1..3, and 1 for those that only warn."),
+    ] = None,
     failure: Annotated[
         list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
     ] = None,
@@ -85,7 +88,7 @@ def survive(
 
     started = time.perf_counter()
     called, file = file, found(file, stack=True)
-    wanted = parse_seeds(seeds)
+    wanted = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
     if fix is not None and not is_stack(file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
@@ -103,7 +106,8 @@ def survive(
         return f"swarmsim run {' '.join(words)} --seed {seed}"
 
     with progress_bar() as progress:
-        surveyor = Surveyor(wanted, policy, functools.partial(_failures, failure or []), progress, jobs)
+        all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
+        surveyor = Surveyor(wanted, policy, functools.partial(_failures, failure or []), progress, jobs, all_seeds)
         with runs_on(dask, jobs):
             survey = surveyor.survey(functools.partial(_load, given, file, more.entries()), command, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.

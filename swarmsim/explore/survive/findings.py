@@ -125,6 +125,7 @@ class Surveyor:
     choose: Callable[[Scenario, Placement], list[Failure]]
     progress: Callable[[int, int], None] = lambda done, total: None
     jobs: int | None = None
+    all_seeds: bool = True  # False: the kinds that only warn are tried with the first seed only
 
     def survey(
         self, load: Callable[[], Scenario], command: Callable[[str, int], str], scenario: Scenario | None = None
@@ -139,7 +140,9 @@ class Surveyor:
             start.lines = _why_not_up(start, first)
             return Survey(scenario, start, None)
         tried = self.choose(scenario, _placement(first))
-        rows = list(try_all(load, tried, self.seeds, command, self.policy, self.progress, self.jobs)) if tried else []
+        once = () if self.all_seeds else {one.name for one in tried if not kind_of(one.name).decides}
+        runs = try_all(load, tried, self.seeds, command, self.policy, self.progress, self.jobs, once)
+        rows = list(runs) if tried else []
         serving = (times[0].since for times in first.history.services.served.values())
         return Survey(scenario, start, max(first.history.entries.steady_at, *serving, 0), rows)
 

@@ -253,7 +253,7 @@ def _adds_containers(fix: Fix) -> bool:
 
 
 def _changes_placement(fix: Fix) -> bool:
-    """Only fixes that change how many containers run, or where, can do harm; the others only allow more time or tries."""
+    """Only a change of how many containers run, or where, can do harm; other fixes allow more time or tries."""
     return any("placement" in path or path[-1] in ("replicas", "order") for path, _ in fix.settings)
 
 

@@ -46,7 +46,9 @@ class Report:
         title = f"{scenario.stack.name or scenario.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
         if self.survey.ready_after is None:
             return title
-        tried = f"{count_of(len(self.survey.rows), 'failure case')} with {count_of(len(self.seeds), 'seed')} each"
+        up_to = "up to " * any(len(row.trials) < len(self.seeds) for row in self.survey.rows)
+        seeds = f"{up_to}{count_of(len(self.seeds), 'seed')}"
+        tried = f"{count_of(len(self.survey.rows), 'failure case')} with {seeds} each"
         return f"{title}; {tried}"
 
     @property

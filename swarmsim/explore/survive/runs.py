@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 
 from ...api.values import Micros
@@ -102,19 +102,22 @@ def try_all(
     within: Policy | Micros | None,
     progress: Callable[[int, int], None],
     jobs: int | None = None,
+    once: Collection[str] = (),
 ) -> Iterator[Row]:
-    """A row for each failure, in order. `command` gives the one that repeats a failure under a seed."""
-    runs = [(failure, seed) for seed in seeds for failure in failures]  # a worker keeps the deployment of one seed
-    rows = [Row(failure) for failure in failures]
+    """A row for each failure, in order. `command` gives the one that repeats a failure under a seed.
+
+    The failures named in `once` are tried with the first seed only.
+    """
+    # Seed by seed, because a worker keeps the deployment of one seed.
+    runs = [(one, seed) for i, seed in enumerate(seeds) for one in failures if not i or one.name not in once]
+    rows = {failure.name: Row(failure) for failure in failures}
     prepare = partial(_prepare, load)
     tried = InOrder(partial(_tried, within), runs, partial(_died, load), jobs, prepare=prepare, loads=[load])
     for done, trial in enumerate(tried, 1):
-        row = rows[(done - 1) % len(rows)]
         trial.command = command(trial.failure, trial.seed)
-        row.trials.append(trial)
+        rows[trial.failure].trials.append(trial)
         progress(done, len(runs))
-        if len(row.trials) == len(seeds):
-            yield row
+    yield from rows.values()
 
 
 def _prepare(load: Callable[[], Scenario]) -> None:
