@@ -85,6 +85,7 @@ def verbs() -> tuple[Verb, ...]:
     faults = [fault for fault in faults if fault.generated]
     known = ("nodes", "service", "host", "cluster")
     steps = [step for step in STEPS if not issubclass(step, RaftStep) and step.aims.get(step.verb) in known]
+    steps = [step for step in steps if step.generated]
     return *faults, *steps, *2 * [step for step in steps if step.verb in NEW_PARTS]
 
 

@@ -39,7 +39,7 @@ AFTER_AN_EVENT = 0.35
 
 
 class Phases(Entries):
-    not_drawn: ClassVar[tuple[str, ...]] = ("port",)  # there is only one
+    not_drawn: ClassVar[tuple[str, ...]] = ("port", "value")  # there is only one port, and values change nothing
     extras: ClassVar[float] = 0.5
     span = SHORTEST  # of the phase
     trouble: Any = None  # whom its fault befalls

@@ -13,11 +13,11 @@ from pydantic import Field, StrictInt
 from ..api.messages import RaftEnvelope
 from ..api.values import Micros
 from ..machine import Address
-from ..sim.network import Packet
 from .base import Aim, Fault, Hit
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
+    from ..sim.network import Packet
 
 
 class DropMessage(Fault):

@@ -21,6 +21,9 @@ from .result import Result
 #: Three rounds of NetworkDB's bulk sync, which repairs what gossip lost.
 REPAIRED: Micros = 90_000_000
 
+# Kinds of violation. Their fact `host` is where the container runs or ran.
+STALE, MISSING = "stale-endpoint", "missing-endpoint"
+
 
 def wrong_endpoints(result: Result) -> Iterator[Violation]:
     """One violation for each endpoint that a node still has at the end of the run, or still lacks."""
@@ -43,7 +46,7 @@ def wrong_endpoints(result: Result) -> Iterator[Violation]:
             if task in ended and _takes_part(node, result):
                 template = "{node} still sends traffic to {name}, whose container ended long ago"
                 about = {"service": last[task].event.service, "task": task, "name": name, "at": last[task].at}
-                yield violation("stale-endpoint", template, node=node, **about)
+                yield violation(STALE, template, node=node, host=last[task].event.node, **about)
     settled = {
         r.event.task: r.event.node
         for r in last.values()
@@ -71,7 +74,7 @@ def _missing(
         for node in dict.fromkeys(settled[task.id] for task in tasks):
             lacks = [task for task in tasks if (task.id, network) not in known.get(node, {})]
             template = "{node} sends no traffic to {name}, which has long been running"
-            yield from (violation("missing-endpoint", template, task, node=node) for task in lacks)
+            yield from (violation(MISSING, template, task, node=node, host=settled[task.id]) for task in lacks)
 
 
 __all__ = ["wrong_endpoints"]

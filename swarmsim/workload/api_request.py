@@ -22,6 +22,7 @@ class ApiRequest(Step):
 
     verb: ClassVar[str] = "api"
     aims: ClassVar[dict[str, str]] = {"api": "cluster"}
+    generated: ClassVar[bool] = False
 
     api: StrictStr
     body: Body = None

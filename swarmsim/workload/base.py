@@ -149,6 +149,7 @@ class Step(BaseModel):
 
     verb: ClassVar[str]
     aims: ClassVar[dict[str, str]]
+    generated: ClassVar[bool] = True  # does `explore` use it?
     stops: ClassVar[bool] = False  # may running containers be stopped because of it?
     updates: ClassVar[bool] = False  # may it begin rolling updates?
 

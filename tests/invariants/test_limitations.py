@@ -52,7 +52,11 @@ def test_an_unrelated_bug_in_the_same_run_is_still_reported(
     if limitation.name != "allocation-not-retried":  # that one is a race with the first deployment
         timeline = [{**entry, "at": format_duration(parse_duration(entry["at"]) + 120_000_000)} for entry in timeline]
     timeline = [*timeline, {"at": "10s", "create": "bystander"}]
-    scenario = scenario.but(services={"bystander": {"image": "bystander:1"}}, timeline=timeline, duration=None)
+    scenario = scenario.but(
+        services={"bystander": {"image": "bystander:1"}},
+        timeline=timeline,
+        duration="400s" if limitation.name == "gossip-split" else None,
+    )
 
     runs = (swarmsim.run(scenario, seed) for seed in range(1, 21))
     result = next(result for result in runs if limitation.name in names(result))

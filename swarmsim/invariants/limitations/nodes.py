@@ -14,6 +14,7 @@ from ...api.values import Micros
 from ...checks import roles, slots
 from ...checks.violation import Violation
 from ...cluster import Cluster
+from ...gossip.swim import Gossip
 from ...node.body import SwarmNode
 from ...raft.quorum import VoteResult, joint_vote
 from ...trace.events import (
@@ -25,6 +26,7 @@ from ...trace.events import (
     SessionFailed,
     TaskAccepted,
 )
+from .. import endpoints
 from ..ends import NODE_DOWN
 from ..rest import MEMBER_BEHIND
 from ..snapshot import MOVING, Snapshot
@@ -172,6 +174,21 @@ def _is_disowned(problem: Violation, now: Snapshot) -> bool:
     return moved and any(r.event.node == name and r.at >= now.at - MOVING for r in now.events(SessionFailed))
 
 
+def _gossip_is_split(problem: Violation, now: Snapshot) -> bool:
+    """Do the two hosts belong to separate gossip groups, and has neither a reason to look for the other group?"""
+    if problem.kind != endpoints.MISSING:
+        return False
+    drivers = [now.cluster.hosts[name].drivers.get("gossip") for name in (problem.node, problem.facts["host"])]
+    states = [driver.machine.state for driver in drivers if driver is not None and isinstance(driver.machine, Gossip)]
+    if len(states) != 2:
+        return False
+    for own, other in (states, states[::-1]):
+        contacts = [name for name in own.bootstrap if name != own.node]
+        if own.live(other.node) or (any(map(other.live, contacts)) and not any(map(own.live, contacts))):
+            return False
+    return True
+
+
 # -- a change of role does not finish --
 def _joined_again(host: str, now: Snapshot) -> bool:
     changes: dict[int, tuple[Micros, bool]] = {}  # by index, because a restarted manager applies them again
@@ -254,6 +271,15 @@ LIMITATIONS = (
         f"{_REJOIN} Replace managers only while all nodes are up.",
         derived("node/node.go learns of managers only through an open session"),
         _cuts_off(_knows_no_manager),
+    ),
+    Limitation(
+        "gossip-split",
+        "a restarted manager does not rejoin the gossip of the other nodes, so they do not route to each other's tasks",
+        "The node and the task's node do not see each other in gossip, and each of them either sees one of the "
+        "managers that it started with, or has none in the other group.",
+        "Restart the engines of the nodes that used to be managers, one at a time.",
+        derived("`rejoinClusterBootStrap` in libnetwork's networkdb rejoins only if no bootstrap node is active"),
+        _gossip_is_split,
     ),
     Limitation(
         "join-left-unfinished",
