@@ -86,7 +86,7 @@ def short_runs(repeats: int) -> list[str]:
         measure("idle hour, 3 managers + 5 workers", idle_hour("lazy"), repeats),
         measure("the same, every heartbeat and probe sent", idle_hour("exact"), few),
     ]
-    return table(("run", "SimPy events", "bare timeouts", "seconds here"), map(cells, rows))
+    return table(("run", "SimPy events", "bare timeouts", "CPU seconds"), map(cells, rows))
 
 
 def services(repeats: int) -> list[str]:
@@ -101,7 +101,15 @@ def services(repeats: int) -> list[str]:
         used = peak(__file__, str(workers), str(tasks), kind)
         rate = f"{row.events / row.seconds:,.0f}"
         lines.append([*cells(row), rate, f"{row.units / base.units:.2f}", f"{used:,}"])
-    head = ("run", "SimPy events", "bare timeouts a task", "seconds here", "events a second", "times", "peak MiB")
+    head = (
+        "run",
+        "SimPy events",
+        "bare timeouts per task",
+        "CPU seconds",
+        "events per second",
+        "relative cost",
+        "peak MiB",
+    )
     return table(head, lines)
 
 

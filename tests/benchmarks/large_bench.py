@@ -65,7 +65,7 @@ def rows(repeats: int) -> list[str]:
         each = row.units / nodes
         times = each / first.setdefault(kind, each)
         lines.append([*cells(row), f"{times:.2f}", f"{peak(__file__, kind, str(nodes)):,}"])
-    return table(("run", "SimPy events", "bare timeouts", "seconds here", "times", "peak MiB"), lines)
+    return table(("run", "SimPy events", "bare timeouts", "CPU seconds", "relative cost", "peak MiB"), lines)
 
 
 if __name__ == "__main__":

@@ -118,4 +118,4 @@ def rows(repeats: int) -> list[str]:
     for run, name, counted, most in ROWS:
         row = measure(name, run, min(repeats, most))
         found.append([name, f"{row.events:,} {counted}", *cells(row)[2:]])
-    return table(("run", "counted", "bare timeouts", "seconds here"), found)
+    return table(("run", "counted", "bare timeouts", "CPU seconds"), found)

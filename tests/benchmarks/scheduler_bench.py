@@ -141,10 +141,10 @@ def line(shape: Shape, row: Row, first: dict[str, float]) -> list[str]:
     each = row.units / shape.tasks
     times = each / first.setdefault(shape.name, each)
     used = f"{peak(__file__, str(SHAPES.index(shape))):,}" if shape.tasks >= 100_000 else ""
-    against = f"{row.seconds / shape.go:.2f} × {shape.go} s" if shape.go else ""
+    against = (f"{shape.go}", f"{row.seconds / shape.go:.2f}") if shape.go else ("", "")
     return [
         *(shape.name, f"{shape.nodes:,}", f"{shape.tasks:,}"),
-        *(f"{row.seconds:.2f}", against, f"{row.units:,.0f}", f"{each:.0f}", f"{times:.2f}", used),
+        *(f"{row.seconds:.2f}", *against, f"{row.units:,.0f}", f"{each:.0f}", f"{times:.2f}", used),
     ]
 
 
@@ -152,7 +152,18 @@ def passes(repeats: int) -> list[str]:
     """The grid; with few repeats without the rows of 100,000 tasks."""
     first: dict[str, float] = {}
     shapes = [shape for shape in SHAPES if shape.tasks < 100_000 or repeats > 3]
-    head = ("pass", "nodes", "tasks", "seconds here", "Go", "bare timeouts", "per task", "times", "peak MiB")
+    head = (
+        "pass",
+        "nodes",
+        "tasks",
+        "CPU seconds",
+        "Go seconds",
+        "ratio to Go",
+        "bare timeouts",
+        "per task",
+        "relative cost",
+        "peak MiB",
+    )
     return table(head, [line(shape, row_of(shape), first) for shape in shapes])
 
 

@@ -133,4 +133,8 @@ def rows(repeats: int) -> list[str]:
             a_second = f"{1 / seconds:,.1f}" if name.startswith("one seed") else ""
             lines.append([name, f"{seconds:.4f}", f"{units:,.0f}", a_second, times])
         jobs = f"By the clock, 400 runs of `explore` are {two_jobs(out):.2f} times as fast with two jobs as with one."
-    return [*table(("what", "seconds here", "bare timeouts", "a second and core", "times"), lines), "", jobs]
+    return [
+        *table(("what", "CPU seconds", "bare timeouts", "runs per second and core", "relative cost"), lines),
+        "",
+        jobs,
+    ]

@@ -29,4 +29,4 @@ def rows(repeats: int) -> list[str]:
         seconds, peak = (median(costs[n][part] for costs in rounds) for part in (0, 1))
         ratio = f"{median(costs[n][0] / costs[0][0] for costs in rounds):.2f}" if runs == COMMANDS[0][1] else ""
         cells.append([f"`{command}` of worker-crash, {runs} seeds", f"{seconds:.1f}", ratio, f"{peak:.0f}"])
-    return table(["command", "seconds here", "times", "peak MiB"], cells)
+    return table(["command", "CPU seconds", "relative cost", "peak MiB"], cells)

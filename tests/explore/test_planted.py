@@ -5,7 +5,7 @@ To be quick each search begins at its find. `python -m tests.explore.mutants` se
 
 from __future__ import annotations
 
-import re
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -13,15 +13,23 @@ import pytest
 from swarmsim.ablation import RULES
 from swarmsim.explore.search import look
 
-from .mutants import MUTANTS, NEUTRAL, found, planted
+from .mutants import MADE_UP, MUTANTS, NEUTRAL, PUT_BACK, found, planted
 
-_MANUAL = (Path(__file__).parents[2] / "docs" / "performance.md").read_text(encoding="utf-8")
-FIRST = {name: int(seed.replace(",", "")) for name, seed in re.findall(r"`([a-z-]+)` (\d[\d,]*)", _MANUAL)}
+FIRST = tomllib.loads(Path(__file__).with_name("first_seeds.toml").read_text(encoding="utf-8"))
 NAMES = [*RULES, *MUTANTS]
 
 
+def test_the_manual_counts_the_bugs_of_the_table() -> None:
+    page = (Path(__file__).parents[2] / "docs" / "performance.md").read_text(encoding="utf-8")
+
+    assert sorted(FIRST) == sorted(NAMES)
+    for names in (RULES, PUT_BACK, MADE_UP):
+        counts = [len(names), *(sum(FIRST[name] <= runs for name in names) for runs in (10, 100, 1000, 2000))]
+        assert f"| {' | '.join(map(str, counts))} |" in page
+
+
 @pytest.mark.parametrize("name", NAMES)
-def test_a_planted_bug_is_found_at_the_seed_that_the_manual_names(name: str) -> None:
+def test_a_planted_bug_is_found_at_the_seed_that_the_table_names(name: str) -> None:
     with planted(name) as base:
         assert look(base.words, base.file, FIRST[name]).wrong
 
