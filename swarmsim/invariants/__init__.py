@@ -19,9 +19,9 @@ from ..checks import FAIL, PASS, Convergence, Timeline, Verdict
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
 from ..checks.verdict import Broken
-from .ends import PROBE
 from .judge import judge
 from .observer import Observer
+from .rest import PROBE
 from .result import Result
 
 NAME, STRICT = "invariants", "strict"

@@ -26,14 +26,12 @@ from .endpoints import wrong_endpoints
 from .leaks import leaks
 from .logs import wrong_replays
 from .placement import misplaced
-from .rest import at_rest, behind
+from .rest import PROBE, at_rest, behind, creates_probe
 from .result import Result
 from .snapshot import MOVING, UNDISTURBED, Snapshot
 from .updates import unfinished
 from .volumes import kept_volumes
 
-#: The name of the last entry of a generated scenario: it creates a service, or proposes an entry of a Raft log.
-PROBE = "probe"
 #: All other entries must have begun this long before it.
 HEALS: Micros = 30_000_000
 
@@ -48,10 +46,7 @@ def moving_tasks(result: Result) -> set[str]:
 def is_healed(end: Snapshot) -> bool:
     """Has the swarm had time to recover: is there a probe long after all else, or did all faults end long ago?"""
     begun = list(end.events(StepSent, FaultStarted))
-    short = end.result.scenario.stack.short  # a stack's services have its name before theirs
-    probes = [
-        r for r in begun if type(r.event) is StepSent and r.event.verb == "create" and short(r.event.target) == PROBE
-    ]
+    probes = [r for r in begun if creates_probe(r, end.result)]
     probes += [r for r in (*begun, *end.events(EntryNotFired)) if r.event.entry == PROBE]  # of a Raft-only cluster
     if probes and all(r is probes[-1] or r.at <= probes[-1].at - HEALS for r in begun):
         return True

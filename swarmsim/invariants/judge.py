@@ -10,12 +10,12 @@ from ..checks import PASS, UNKNOWN, Timeline, Verdict, slots
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.verdict import seconds
 from ..checks.violation import Violation, violation
-from ..trace.events import TaskChanged
+from ..trace.events import StepSent, TaskChanged
 from .blame import attributed
 from .conduct import WAITS
 from .ends import end_problems, is_healed
 from .limitations import LIMITATIONS
-from .rest import problems_at_rest
+from .rest import creates_probe, problems_at_rest
 from .result import Result
 from .scope import Scope, changes_of
 from .snapshot import MOVING, Snapshot
@@ -94,8 +94,11 @@ def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
         yield Finding(violation("undecided", "{seen}", seen=convergence.seen), Outcome.NOT_JUDGED, *early)
     if by_invariants and result.cluster.leader() is not None:
         yield from (_explained(problem, end, early) for problem in end_problems(end))
+        # If the last command is an operator's fix for a limitation, the swarm has recovered. A probe fixes by luck.
+        is_probed = any(creates_probe(recorded, result) for recorded in end.events(StepSent))
+        counted = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
         at_rest = (_explained(problem, rest, None) for problem, rest in problems_at_rest(result))
-        yield from (finding for finding in at_rest if finding.outcome in (Outcome.VIOLATION, Outcome.LIMITATION))
+        yield from (finding for finding in at_rest if finding.outcome in counted)
 
 
 def _doubt(convergence: Verdict, end: Snapshot, healed: bool) -> Doubt | None:

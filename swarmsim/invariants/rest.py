@@ -28,10 +28,13 @@ from ..trace.events import (
     StepSent,
     TaskChanged,
 )
+from ..trace.recorder import Recorded
 from .conduct import HELD_UP
 from .result import Result
 from .snapshot import Snapshot
 
+#: The name of the last entry of a generated scenario: it creates a service, or proposes an entry of a Raft log.
+PROBE = "probe"
 #: Everything must be in order this long after the last disturbance.
 REST: Micros = 60_000_000
 #: Events that show that packets were delayed for longer than a fault lasted.
@@ -40,6 +43,11 @@ LATE = (BecameCandidate, LeadershipGained, NodeRegistered)
 SPREAD: Micros = 5_000_000
 
 MEMBER_BEHIND = "member-behind"
+
+
+def creates_probe(recorded: Recorded, result: Result) -> bool:
+    event, short = recorded.event, result.scenario.stack.short  # a stack's services have its name before theirs
+    return type(event) is StepSent and event.verb == "create" and short(event.target) == PROBE
 
 
 def at_rest(result: Result) -> Snapshot | None:
@@ -98,4 +106,4 @@ def behind(now: Snapshot) -> Iterator[Violation]:
             yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=old, at=now.at)
 
 
-__all__ = ["MEMBER_BEHIND", "REST", "at_rest", "behind", "problems_at_rest"]
+__all__ = ["MEMBER_BEHIND", "PROBE", "REST", "at_rest", "behind", "creates_probe", "problems_at_rest"]

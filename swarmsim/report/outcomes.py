@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ..checks.outcome import Finding, Judgement, Outcome, Tally
+from ..checks.verdict import Verdict
 
 #: How many problems of one limitation or reason a report lists.
 EXAMPLES = 3
 
 
-def outcome_lines(judgement: Judgement) -> list[str]:
+def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str]:
     """The outcome, then each reason with the problems that it explains. Violations appear in the verdicts instead."""
     explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
     for finding in judgement.findings:
@@ -20,7 +23,8 @@ def outcome_lines(judgement: Judgement) -> list[str]:
         texts = list(dict.fromkeys(finding.problem.text for finding in findings))
         lines += [f"  {name}: {reason}{more}", *(f"    {text}" for text in texts[:EXAMPLES])]
         lines += [f"    and {len(texts) - EXAMPLES} more"] if len(texts) > EXAMPLES else []
-    blamed = [problem for problem in judgement.violations[:1] if problem.component]
+    shown = {problem for verdict in verdicts for problem in verdict.violations}  # these name their component already
+    blamed = [problem for problem in judgement.violations[:1] if problem.component and problem not in shown]
     return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
 
 

@@ -108,7 +108,8 @@ def quiet_lines(result: Result, figure: str | None = None) -> list[Line]:
 
 
 def outcome(result: Result) -> list[Line]:
-    indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in outcome_lines(result.judgement))
+    texts = outcome_lines(result.judgement, result.verdicts)
+    indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in texts)
     return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
 
 

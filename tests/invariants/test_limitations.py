@@ -65,6 +65,44 @@ def test_an_unrelated_bug_in_the_same_run_is_still_reported(
     assert ("wrong-replica-count", "bystander") in {(found.kind, found.service) for found in result.violations}
 
 
+def _forced(service: str) -> list[dict[str, Any]]:
+    return [{"update": service, "force": True}]
+
+
+def _rejoined(node: str) -> list[dict[str, Any]]:
+    return [{"leave": node, "force": True}, {"demote": node}, {"remove_node": node, "force": True}, {"join": node}]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "commands"),
+    [
+        ("update-paused", [{"rollback": "web"}]),
+        ("update-waits-forever", [{"rollback": "web"}]),
+        ("start-first-retries-forever", [{"rollback": "web"}]),
+        ("update-repeated", _forced("web")),
+        ("ports-not-updated", _forced("web")),
+        ("pending-task-not-retried", [{"scale": "web", "replicas": 1}, *_forced("web")]),
+        ("job-waits-for-node", _forced("batch")),
+        ("global-task-waits-for-node", _forced("agent")),
+        ("attempts-used-up", _forced("agent")),
+        ("job-runs-twice", [{"stop_engine": "leader", "for": "5s"}, *_forced("batch")]),
+        ("no-quorum", [{"init_swarm": "m1", "force_new_cluster": True}]),
+        ("known-managers-gone", _rejoined("w2")),
+        ("demoted-before-joining", _rejoined("w1")),
+        ("demoted-manager-rejoins", _rejoined("m1")),
+        ("gossip-split", [{"stop_engine": "m2", "for": "5s"}, {"stop_engine": "m3", "for": "5s"}]),
+    ],
+)
+def test_the_advice_of_a_limitation_makes_the_swarm_recover(name: str, commands: list[dict[str, Any]]) -> None:
+    scenario = swarmsim.load(ROOT / f"scenarios/limitations/{name}.yaml")
+    fix = [{"at": f"{250 + 40 * i}s", **command} for i, command in enumerate(commands)]
+
+    result = swarmsim.run(scenario.but(timeline=[*scenario.words["timeline"], *fix], duration="600s"))
+
+    assert result.judgement.summary == "recovered"
+
+
 def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch: pytest.MonkeyPatch) -> None:
     handle = GlobalOrchestrator.handle
 

@@ -22,6 +22,7 @@ from ...trace.events import (
     LeaderUnknown,
     MembershipChanged,
     NewClusterForced,
+    RaftRestarted,
     RoleTaken,
     SessionFailed,
     TaskAccepted,
@@ -90,6 +91,14 @@ def _members(cluster: Cluster) -> tuple[str, ...]:
 
 
 # -- the swarm has no leader --
+def _promotion_was_interrupted(problem: Violation, now: Snapshot) -> bool:
+    """Is a member missing from the quorum although its host is up, because it never started its Raft node?"""
+    started = {r.event.node for r in now.events(RaftRestarted)}
+    absent = [now.cluster.nodes[name] for name in _members(now.cluster) if name not in started]
+    is_up = any(node.host.up and node.identity is not None for node in absent)
+    return is_up and _quorum_is_lost(problem, now)
+
+
 def _quorum_is_lost(problem: Violation, now: Snapshot) -> bool:
     """A host that left and joined again is listed twice, and only its new self runs."""
     members = _members(now.cluster)
@@ -221,9 +230,18 @@ def _demotion_is_blocked(problem: Violation, now: Snapshot) -> bool:
 
 
 _RECOVER = "run `docker swarm init --force-new-cluster` on the manager with the newest state"
-_REJOIN = "Run `docker swarm leave --force` on the node, remove it with `docker node rm`, and join it again."
+_REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
 
 LIMITATIONS = (
+    Limitation(
+        "promotion-interrupted",
+        "a new manager that stops while it joins counts for the quorum, and cannot join again without a leader",
+        "There is no leader and no quorum, and a member of the Raft group whose host is up has never started Raft.",
+        f"{_RECOVER[0].upper()}{_RECOVER[1:]}, then let the node leave and join again. "
+        "Do not restart a node during its promotion, least of all as the second manager.",
+        derived("`Join` in manager/state/raft/raft.go adds the member before it answers, and needs a leader"),
+        _promotion_was_interrupted,
+    ),
     Limitation(
         "no-quorum",
         "managers that are permanently gone still count, so no leader can be elected",
@@ -311,7 +329,7 @@ LIMITATIONS = (
         "a demoted manager joins the Raft group again before it has a worker's certificate",
         "The node is a worker and a member of the Raft group, which it joined again with its manager's certificate. "
         "If such members are half of the group, the whole swarm is affected.",
-        f"Promote the node and demote it again. If there is no quorum, {_RECOVER}.",
+        f"{_REJOIN} Do not promote it: it would come back without its log. If there is no quorum, {_RECOVER}.",
         derived("`superviseManager` in node/node.go starts the manager again after 32 s"),
         _demoted_manager_rejoined,
     ),

@@ -218,7 +218,7 @@ LIMITATIONS = (
         "job-runs-twice",
         "a manager that leads for the second time runs two job orchestrators, which undo each other's work",
         "A task of the job's slot was created by a manager that had already been the leader since its engine started.",
-        "Restart the engine of the leader.",
+        "Restart the engine of the leader, then start the job again with `docker service update --force`.",
         "Reported on a real swarm (moby#53632); `becomeFollower` in manager/manager.go does not stop the orchestrator.",
         _job_runs_twice,
     ),
