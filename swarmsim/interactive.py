@@ -36,9 +36,12 @@ from .scenario.selectors import flat, nodes
 from .scenario.words import VERBS, did_you_mean, listed
 from .scenario.writer import as_file, moved
 from .sim.links import Normal
+from .trace.events import StepSent
+from .workload.base import DirectStep
 
 if TYPE_CHECKING:
     from .raft.raft import RawNode
+    from .runner.timeline import Fate
     from .web import Page
 
 STEP: Micros = 10_000
@@ -174,8 +177,19 @@ class Cluster:
         if not fate.entry.is_fault:
             yield fate.ended
             if fate.error:
-                raise SwarmsimError(fate.error)
+                raise SwarmsimError(fate.error + self._via_hint(fate))
         return simulation.timeline.targets.get(fate.entry.label, ())
+
+    def _via_hint(self, fate: Fate) -> str:
+        """A manager that is cut off finds no leader, while the others may well have one."""
+        trace, leader = self.simulation.trace, self.simulation.cluster.leader()
+        asked = [one.event.via for one in trace.of(StepSent) if one.event.entry == fate.entry.label][-1:]
+        if not asked or leader is None or isinstance(fate.entry.what, DirectStep):
+            return ""
+        raft = self.simulation.cluster.nodes[asked[0]].raft if asked[0] else None
+        if raft is None or raft.leader_host() == leader:
+            return ""
+        return f'\n{asked[0]} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
 
     def _from_scenario_folder(self, path: Any) -> Any:
         """A caller's paths start at the working directory, and a scenario's at its file."""

@@ -274,3 +274,13 @@ def test_a_refusal_that_a_process_ignores_is_raised_by_run_for(swarm: swarmsim.C
 
     with pytest.raises(SwarmsimError, match="unknown service `wbe`"):
         swarm.run_for("2s")
+
+
+def test_a_refusal_by_a_partitioned_manager_points_to_the_leader(swarm: swarmsim.Cluster) -> None:
+    swarm.partition("m1")
+    swarm.simulation.advance(30_000_000)
+    leader = swarm.simulation.cluster.leader()
+
+    with pytest.raises(SwarmsimError, match=f'm1 was asked.*add via="{leader}"'):
+        swarm.scale("web", 5)
+    swarm.scale("web", 5, via=leader)

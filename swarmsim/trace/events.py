@@ -846,7 +846,7 @@ class OutOfMemory(NamedTuple):
 
 
 class PullDenied(NamedTuple):
-    """The registry refuses a node an image; `why` is `no credentials` or `expired credentials`. Emitted by sim/engine."""
+    """The registry refuses a node an image, for `no credentials` or `expired credentials`. Emitted by sim/engine."""
 
     node: str
     image: str

@@ -17,7 +17,7 @@ from collections import Counter
 from heapq import heappop, heappush
 from typing import Any, NamedTuple
 
-from ..api.messages import HeartbeatRequest, RaftEnvelope
+from ..api.messages import HeartbeatRequest, KeepAlive, RaftEnvelope
 from ..api.values import Micros
 from ..cluster import Cluster
 from ..gossip import Gossip
@@ -27,7 +27,7 @@ from ..manager.raft_node import RaftNode
 from ..raft.membership import ConfChange, ConfChangeV2
 from ..raft.messages import AppendEntries, Entry, InstallSnapshot
 from ..raft.state import LEADER
-from ..sim.network import Packet
+from ..sim.network import ANSWER, Packet
 from ..store.actions import Proposal
 from ..trace.events import HostCrashed, NodeLeft, PeerDeclaredDead, PeerRecovered, PeerSuspected, RaftRestarted
 
@@ -202,12 +202,17 @@ def _content(entry: Entry) -> str:
 
 
 def _describe(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
-    """The protocol, the kind and the fields of a message that the picture shows."""
+    """The protocol, the kind and the fields of a message that the picture shows. `call` marks calls and answers."""
     body = packet.body
+    between_servers = packet.src.machine == packet.dst.machine == "raft"
     if type(body) is Call:
-        body = body.request
-        if type(body) is HeartbeatRequest and packet.src.machine == "agent":
+        if type(body.request) is HeartbeatRequest and packet.src.machine == "agent":
             return "agent", "Heartbeat", {}
+        if type(body.request) is RaftEnvelope:
+            return "raft", "InstallSnapshot", _raft_fields(body.request.message) | {"call": True}
+        return ("raft", "HealthCheck", {"call": True}) if between_servers and type(body.request) is KeepAlive else None
+    if packet.kind == ANSWER:
+        return ("raft", "Answer", {"call": True}) if between_servers and body[1] is True else None
     if type(body) is RaftEnvelope:
         return "raft", type(body.message).__name__, _raft_fields(body.message)
     if packet.dst.machine == "gossip" and packet.src.machine == "gossip" and packet.src != packet.dst:

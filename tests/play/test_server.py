@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import socket
 import threading
 import time
@@ -14,6 +15,7 @@ import pytest
 import uvicorn
 
 import swarmsim
+from swarmsim import cli
 from swarmsim.play.server import HOST, app
 from swarmsim.play.session import EXAMPLE, Session
 
@@ -85,3 +87,25 @@ def test_another_sites_page_is_refused(browser: Browser, headers: dict[str, str]
 
 def test_without_the_secret_there_is_nothing(browser: Browser) -> None:
     assert browser.ask("")[0] == browser.ask("other/")[0] == 404
+
+
+def test_several_targets_may_be_written_without_brackets(browser: Browser) -> None:
+    _, page = browser.ask("secret/act", at=10_000_000, verb="crash", target="w2, w3")
+
+    assert "{at: 10s, crash: [w2, w3]}" in page
+
+
+def test_a_port_that_is_taken_is_the_users_to_change(browser: Browser, capsys: pytest.CaptureFixture[str]) -> None:
+    assert cli.main(["play", "--no-browser", "--port", str(browser.port)]) == 2
+    assert f"cannot listen on port {browser.port}" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("headers", [{"Origin": "http://elsewhere.example"}, {"Host": "elsewhere.example"}])
+def test_another_sites_page_cannot_send_requests(browser: Browser, headers: dict[str, str]) -> None:
+    assert browser.ask("secret/api", headers, op="open")[0] == 403
+
+
+def test_a_request_that_is_no_json_is_answered_in_json(browser: Browser) -> None:
+    status, answer = browser.ask("secret/api", op="open")
+
+    assert (status, json.loads(answer)["ok"]) == (200, False)

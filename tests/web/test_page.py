@@ -200,3 +200,36 @@ def test_a_trace_is_not_overwritten_by_its_page(tmp_path: Path, capsys: pytest.C
     assert code == 2
     assert "is an input of this command and is not overwritten" in capsys.readouterr().err
     assert trace.read_text().startswith("{")
+
+
+def test_broken_raft_is_headed_as_violated_and_correct_raft_as_safe() -> None:
+    scenario = swarmsim.load("commit-own-term")
+    broken = swarmsim.run(scenario).html()
+    scenario.switch([], ["commit-own-term"])
+
+    badges = [re.findall(r'class="badge (\w+)"[^>]*>(\w+)', page) for page in (broken, swarmsim.run(scenario).html())]
+
+    assert badges == [[("FAIL", "VIOLATED")], [("PASS", "SAFE")]]
+
+
+def test_terms_and_containers_have_different_signs_in_the_timeline() -> None:
+    raft, swarm = (
+        set(re.findall(r'"cell">(L[^<]*)', swarmsim.run(name).html())) for name in ("one-vote", WORKER_CRASH)
+    )
+
+    assert "L T2" in raft
+    assert "L ▪2" in swarm
+
+
+def test_the_timeline_of_joining_tells_of_the_token_and_the_certificate() -> None:
+    text = Elements(swarmsim.run("from-nothing").html()).text
+
+    assert text.index("the CA accepts the worker join token of w1") < text.index("w1 receives a worker certificate")
+
+
+def test_a_report_has_the_messages_of_its_own_run_or_none() -> None:
+    whole = swarmsim.run(WORKER_CRASH)
+    stopped_early = swarmsim.run(WORKER_CRASH, until=lambda recorded: recorded.at > 10_000_000)
+
+    assert data(whole.html())["picture"]["recording"]["rows"]  # type: ignore[index]
+    assert data(stopped_early.html())["picture"]["recording"] is None  # type: ignore[index]

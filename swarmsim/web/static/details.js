@@ -29,6 +29,8 @@ export class Details {
     this.due = 0;
     this.explained = -1;
     this.isVisible = false;
+    /** Whether the tables are updated only while they are in sight. */
+    this.isLazy = false;
     new IntersectionObserver(
       (changes) => {
         this.isVisible = Boolean(changes.at(-1)?.isIntersecting);
@@ -59,7 +61,7 @@ export class Details {
     other?.lanes.move(page.time);
     this.why();
     const began = performance.now();
-    if (page.playing && (began < this.due || !this.isVisible)) return;
+    if (this.isVisible ? page.playing && began < this.due : page.playing || this.isLazy) return;
     this.lines();
     this.events();
     if (!page.model.raft) {

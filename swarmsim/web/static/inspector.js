@@ -22,6 +22,8 @@ const MESSAGE_PURPOSES = {
   Heartbeat: "The leader says that it is alive, which resets the follower's election timer.",
   HeartbeatResponse: "The follower confirms that it has heard the leader.",
   InstallSnapshot: "The follower needs entries that the leader no longer keeps, so it gets the whole state.",
+  HealthCheck: "Before a SwarmKit manager considers a vote request, it checks that it can reach the candidate.",
+  Answer: "The answer to a health check, or the receipt for a snapshot.",
   Ping: "A probe: is the target alive?",
   IndirectPing: "A direct probe got no ack, so another node is asked to try.",
   Ack: "The target of a probe is alive.",
@@ -77,7 +79,7 @@ const INSPECTORS = {
     const message = recording.messages[id];
     if (!message) return null;
     const { kind, src, dst, sent, due, lost, discarded, fields } = message;
-    const { count: _, entries, news, ...plain } = fields;
+    const { count: _count, call: _call, entries, news, ...plain } = fields;
     const arrival = due > time ? ["arrives", `in ${duration(due - time)}`] : ["arrived", `${duration(time - due)} ago`];
     return [
       `${kind}: ${src} → ${dst}`,

@@ -321,7 +321,7 @@ export class Lanes {
     for (const message of this.recording.around("raft", this.last, this.last - this.from)) {
       const { src, dst, sent, due, kind, fields } = message;
       const arrives = !message.lost && message.discarded === null && due <= this.last;
-      if (!arrives || sent < this.from || kind.startsWith("Heartbeat") || !middles.has(src) || !middles.has(dst)) continue;
+      if (!arrives || sent < this.from || kind.startsWith("Heartbeat") || fields.call || !middles.has(src) || !middles.has(dst)) continue;
       const answer = fields.vote_granted ?? fields.success;
       const ink = answer === false ? "fault" : fields.vote_granted ? "good" : /Vote$/.test(kind) ? "candidate" : "step";
       this.sent.push([this.x(sent), middles.get(src), this.x(due), middles.get(dst), ink, kind.endsWith("Response")]);

@@ -36,7 +36,9 @@ export async function openLive(transport) {
 
 /** What `swarmsim play` starts: it plays at once, unless the address names a moment or the reader wants no motion. */
 export async function openLocal() {
+  const formError = find("violation").textContent; // of a form that was posted to the server
   const page = await openLive(httpTransport("api"));
+  page.notify(formError, true);
   const hash = window.location.hash;
   const asked = Number(new URLSearchParams(hash.slice(1)).get("t")) * 1e6;
   for (let before = -1; !page.setup.driven && before < page.model.end && page.model.end < asked; ) {
@@ -63,10 +65,12 @@ export class LivePage extends Page {
     /** @type {Promise<any>} */
     this.queue = Promise.resolve();
     this.pending = 0;
+    this.scaling = Promise.resolve();
     this.polled = 0;
     this.detailsOf = "";
     this.detailsDue = 0;
     this.detailsCost = 0;
+    this.details.isLazy = true;
     this.actions = new Actions(this);
     setInterval(() => this.refreshDetails(), 300);
   }
@@ -277,11 +281,13 @@ export class LivePage extends Page {
     super.dismiss();
   }
 
-  async scale(name, by) {
-    await this.queue; // the click before this one may still be on its way
-    const service = this.model.services.find((one) => one.name === name);
-    const replicas = Math.max(0, service.wanted.at(this.following ? this.model.end : this.time) + by);
-    await this.act({ scale: name, replicas, ...this.actions.via() });
+  /** Each click waits for the one before it, so that quick clicks add up. */
+  scale(name, by) {
+    this.scaling = this.scaling.then(() => {
+      const service = this.model.services.find((one) => one.name === name);
+      const wanted = service?.wanted.at(this.following ? this.model.end : this.time) ?? 0;
+      return this.act({ scale: name, replicas: Math.max(0, wanted + by), ...this.actions.via() });
+    });
   }
 
   /** Take an action at the cursor: any entry of a timeline, without `at`. */

@@ -121,7 +121,10 @@ export class Picture {
       this.kept.clear();
       this.explanation = VIEWS[view].explain(scene);
     }
-    const before = hasChanged && view === "pipeline" && !prefersReducedMotion() ? this.places() : null;
+    const before =
+      hasChanged && this.element.querySelector(".pipeline-view") && view === "pipeline" && !prefersReducedMotion()
+        ? this.places()
+        : null;
     patch(this.element, VIEWS[view].draw(scene));
     if (before) this.glide(before);
     return hasChanged;

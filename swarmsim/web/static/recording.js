@@ -90,9 +90,11 @@ export class Recording {
     return recent.filter((one) => one.protocol === protocol && one.due + linger >= time);
   }
 
-  /** The messages that are on their way and will arrive, in the order of their arrival. */
+  /** The messages on their way that `drop_message` can drop, in the order of their arrival. */
   inFlight(protocol, time) {
-    const arriving = this.around(protocol, time, 0).filter((one) => !one.lost && (one.discarded ?? Infinity) > time);
+    const arriving = this.around(protocol, time, 0).filter(
+      (one) => !one.lost && !one.fields.call && (one.discarded ?? Infinity) > time,
+    );
     return arriving.sort((a, b) => a.due - b.due);
   }
 

@@ -36,9 +36,9 @@ export function taskChip(scene, task, name, state, note = "") {
   );
 }
 
-/** Chips, and the number of those for which there is no room. */
-export function limited(chips, most) {
-  return chips.length <= most ? chips : [...chips.slice(0, most), h("span.more", null, `+${chips.length - most}`)];
+/** The first items as `draw` shows them, and the number of those for which there is no room. */
+export function limited(items, most, draw) {
+  return [...items.slice(0, most).map(draw), items.length > most && h("span.more", null, `+${items.length - most}`)];
 }
 
 function byName(tasks) {
@@ -109,7 +109,7 @@ function nodeCard(scene, node, tasks) {
     ? "not in the swarm"
     : [state, availability === "ACTIVE" ? "" : availability].filter(Boolean).join(", ");
   const isMistaken = state === "READY" ? !on : state === "DOWN" && on;
-  const chips = byName(tasks).map((one) => taskChip(scene, one.task, one.name, one.doing));
+  const chips = limited(byName(tasks), MAX_CHIPS, (one) => taskChip(scene, one.task, one.name, one.doing));
   const { onclick, ...pick } = scene.pick({ kind: "node", name }, `${name}: ${title}, ${on ? "on" : "off"}, ${belief}`);
   return h(
     `section.node.${title}${on ? "" : ".off"}`,
@@ -121,11 +121,11 @@ function nodeCard(scene, node, tasks) {
       h("span", { class: on ? "good" : "bad" }, on ? "● on" : "✕ off"),
       h(
         "span",
-        { class: belief === "READY" || !state ? "" : "bad" },
+        { class: state === "READY" || !state ? "" : "bad" },
         state ? `${isMistaken ? "but " : ""}listed ${belief}` : belief,
       ),
     ),
-    h("div.chips", null, limited(chips, MAX_CHIPS)),
+    h("div.chips", null, chips),
   );
 }
 
@@ -176,10 +176,8 @@ function clusterBoard(scene) {
       ),
     );
   };
-  const waiting = byName(tasks.get("") ?? []).map((one) => taskChip(scene, one.task, one.name, one.doing));
-  const faults = model
-    .linkFaults(time)
-    .map((act) => h("span.bad", { title: model.network.at(time).join("\n") }, `✕ ${act.text}`));
+  const waiting = tasks.get("") ?? [];
+  const faults = model.linkFaults(time).map((act) => h("span.bad", null, `✕ ${act.text}`));
   const sample = (state, words) => h("span", null, h(`i.chip.service-0.${state}`), words);
   return h(
     "div.cluster-view",
@@ -203,7 +201,11 @@ function clusterBoard(scene) {
           "section.service.waiting",
           { key: "" },
           h("h3", null, "Waiting for a node"),
-          h("div.chips", null, limited(waiting, 8)),
+          h(
+            "div.chips",
+            null,
+            limited(waiting, 8, (one) => taskChip(scene, one.task, one.name, one.doing)),
+          ),
         ),
     ),
     h("div.sides", null, sides.map(side)),
@@ -211,6 +213,7 @@ function clusterBoard(scene) {
       "p.legend",
       null,
       faults,
+      model.network.at(time).map((text) => h("span.bad", null, text)),
       present.length > shown.length && h("span", null, `${present.length - shown.length} more nodes are not shown`),
       sample("running", "running"),
       sample("starting", "starting"),

@@ -93,13 +93,16 @@ function gossipState(scene) {
 }
 
 /** @param {Scene} scene */
-function gossiper(scene, ring, node, { news, opinions }) {
+function gossiper(scene, ring, node, { news, opinions, present }) {
   const { name } = node;
   const isOn = node.on.at(scene.time);
   const held = [...opinions.get(name).values()];
   const status = held.includes("dead") ? "dead" : held.length ? "suspect" : "";
   const heard = isOn ? news?.heard.get(name) : undefined;
   const isSmall = ring.radius < 27;
+  const observers = present.filter((other) => other !== node && other.on.at(scene.time)).length;
+  const badge = isSmall ? status : `${status} ${held.filter((one) => one === status).length}/${observers}`;
+  const width = 12 + 8.2 * badge.length;
   const label = `${name}: ${isOn ? "on" : "off"} ${status}`;
   return h(
     `g.server.gossiper${isOn ? "" : ".down"}${heard === undefined ? "" : ".informed"}${status && `.${status}`}`,
@@ -121,8 +124,8 @@ function gossiper(scene, ring, node, { news, opinions }) {
       h(
         "g.caption",
         { transform: `translate(0 ${ring.radius + 8})` },
-        h("rect", { x: -34, y: -10, width: 68, height: 20, rx: 10 }),
-        h("text", null, status),
+        h("rect", { x: -width / 2, y: -10, width, height: 20, rx: 10 }),
+        h("text", null, badge),
       ),
   );
 }
@@ -254,12 +257,14 @@ export const gossipView = {
     const unnoticed = present.find((node) => !node.on.at(time) && !opinions.get(node.name)?.size);
     if (unnoticed)
       return `${unnoticed.name} is off, but gossip has not noticed. It will when another node happens to probe it and gets no ack.`;
-    const suspect = present.find(({ name }) => [...(opinions.get(name)?.values() ?? [])].includes("suspect"));
-    if (suspect)
-      return `${suspect.name} is suspected, because a probe got no ack. Unless it refutes that in time, it is declared dead.`;
-    const dead = present.find((node) => opinions.get(node.name)?.size && node.state.at(time) === "READY");
-    if (dead)
-      return `Gossip has declared ${dead.name} dead, while the dispatcher lists it as READY. The two detectors are independent.`;
+    const [doubted] = [...present].sort(
+      (a, b) => (opinions.get(b.name)?.size ?? 0) - (opinions.get(a.name)?.size ?? 0),
+    );
+    const held = [...(opinions.get(doubted?.name)?.values() ?? [])];
+    if (held.includes("suspect"))
+      return `${doubted.name} is suspected, because a probe got no ack. Unless it refutes that in time, it is declared dead.`;
+    if (held.length)
+      return `Gossip has declared ${doubted.name} dead, so it gets no traffic. The dispatcher decides by itself, and lists it as ${doubted.state.at(time)}.`;
     if (news && time - news.since < 5e6)
       return `The news “${news.text}” began to spread at ${seconds(news.since)}. ${informed} of ${audience.length} nodes have heard it.`;
     return "Every node probes one other node each second. There is no leader in gossip, and no node talks to all others at once.";

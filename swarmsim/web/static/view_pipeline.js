@@ -16,6 +16,7 @@ const PIPELINE = [
   ["dispatcher", "tells the node"],
   ["agent", "runs containers"],
 ];
+const MAX_REASONS = 20;
 const ENDED = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
 const FILTER_REASONS = {
   ready: "is not available",
@@ -34,12 +35,11 @@ function tasksInStages(model, time) {
     const held = model.held(task, time);
     if (!held || ENDED.test(held.state) || /SHUTDOWN|REMOVE/.test(held.desired)) return [];
     const runs = Boolean(task.container.at(time));
-    const stages = held.state === "RUNNING" ? ["agent"] : stepsOf(model, task, time).map((seq) => model.stage(seq));
-    const stage = stages.includes("agent")
-      ? 5
-      : Math.max(1, ...stages.map((one) => PIPELINE.findIndex(([name]) => name === one)));
+    const stage = stageOf(model, task, held, time);
     const state = runs ? "running" : held.state === "RUNNING" ? "gone" : "starting";
-    return [{ task, held, stage, state, isStuck: stage < 4 && Boolean(held.error) }];
+    return [
+      { task, held, stage, state, isStuck: held.state === "NEW" ? stage === 2 : stage === 3 && Boolean(held.error) },
+    ];
   });
 }
 
@@ -50,33 +50,50 @@ function stepsOf(model, task, time) {
   const spec = model
     .ofKind("ServiceChanged", task.created)
     .findLast((seq) => seq < created && model.stage(seq) === "API" && model.field(seq, "service") === task.service);
+  const all = new Set([...steps, spec, assignmentMessage(model, task)]);
+  return [...all].filter((seq) => seq && model.time(seq) <= time).sort((a, b) => a - b);
+}
+
+/** The dispatcher's first message to the task's node after it was assigned; 0 if there is none. */
+function assignmentMessage(model, task) {
   const assigned = task.changes.find((seq) => seq > 0 && model.field(seq, "now") === "ASSIGNED");
   const messages = model.byKind.get("AssignmentsSent") ?? [];
-  const sent =
-    assigned && messages.slice(after(messages, assigned)).find((seq) => model.host(seq) === model.host(assigned));
-  return [...new Set([...steps, spec, sent])].filter((seq) => seq && model.time(seq) <= time).sort((a, b) => a - b);
+  for (let i = assigned ? after(messages, assigned) : messages.length; i < messages.length; i++) {
+    if (model.host(messages[i]) === model.host(assigned)) return messages[i];
+  }
+  return 0;
+}
+
+/** The index of the stage that has handled a task last. One that cannot go on is at the stage that refuses it. */
+function stageOf(model, task, { state, error }, time) {
+  const last = model.last(time);
+  const has = (kind) => model.eventsOfTask.get(task.id)?.some((seq) => seq <= last && model.kindOf(seq) === kind);
+  if (state === "NEW") return has("TaskNotAllocated") ? 2 : 1;
+  if (state === "PENDING") return error ? 3 : 2;
+  if (state !== "ASSIGNED" || has("TaskAccepted")) return 5;
+  return (assignmentMessage(model, task) || Infinity) <= last ? 4 : 3;
 }
 
 /** The selected task. Otherwise one that is stuck, or else the newest. */
 function followedTask({ model, selected, time }, tasks) {
   const chosen = selected?.kind === "task" && model.tasksById.get(selected.id);
   if (chosen && chosen.created <= time) return chosen;
-  const newest = Math.max(...tasks.map(({ task }) => task.created));
+  const newest = tasks.reduce((latest, { task }) => Math.max(latest, task.created), 0);
   return (tasks.find(({ isStuck }) => isStuck) ?? tasks.find(({ task }) => task.created === newest))?.task;
 }
 
 /** @param {Scene} scene */
-function stepCard(scene, steps, stage) {
+function stepCard(scene, steps, stage, name) {
   const { model } = scene;
   const own = steps.filter((seq) => model.stage(seq) === stage);
   const writes = own.filter((seq) => model.field(seq, "index") !== "");
   // Later writes of the orchestrator and the dispatcher only follow up on the task's first pass.
   const seq = { orchestrator: writes[0], dispatcher: own[0], agent: own.at(-1) }[stage] ?? writes.at(-1) ?? own.at(-1);
-  if (!seq) return h("div.step.later", null, "not yet");
+  if (!seq) return h("div.step.later", null, `${name} has not been here yet`);
   const report =
     stage === "agent" && steps.findLast((one) => model.stage(one) === "dispatcher" && model.field(one, "index"));
   const index = model.field(report || seq, "index");
-  const name = model.leader.at(scene.time) || model.leader.at(model.time(seq));
+  const server = model.leader.at(scene.time) || model.leader.at(model.time(seq));
   return h(
     "div.step",
     null,
@@ -87,7 +104,7 @@ function stepCard(scene, steps, stage) {
           "button.raft-entry",
           {
             title: report ? "The entry that stores the agent's latest report" : "",
-            onclick: () => scene.showEntry(name, index),
+            onclick: () => scene.showEntry(server, index),
           },
           `Raft entry ${index}`,
         )
@@ -111,8 +128,11 @@ export function schedulerReasons(model, steps) {
     .map((task) => ({ service: task.service, ...model.held(task, time) }))
     .filter(({ desired }) => /^(READY|RUNNING|COMPLETE)$/.test(desired));
   const nodes = model.nodes.filter((node) => node.state.at(time)).sort((a, b) => natural(a.name, b.name));
+  const byNode = new Map(nodes.map(({ name }) => [name, []]));
+  for (const task of active) byNode.get(task.node)?.push(task);
+  if (nodes.length > MAX_REASONS) nodes.sort((a, b) => Number(b.name === chosen) - Number(a.name === chosen));
   return nodes.map(({ name }) => {
-    const here = active.filter((task) => task.node === name);
+    const here = byNode.get(name);
     const load = `had ${here.filter((task) => task.service === service).length} of ${service}, ${here.length} in all`;
     const filter = refused.find(([, , names]) => names.includes(name))?.[0];
     if (name === chosen)
@@ -126,10 +146,10 @@ export function schedulerReasons(model, steps) {
 /** @param {Scene} scene */
 function pipelineBoard(scene) {
   const { model, time } = scene;
-  const tasks = tasksInStages(model, time).sort((a, b) => natural(a.held.name, b.held.name));
+  const tasks = tasksInStages(model, time);
   const followed = followedTask(scene, tasks);
   const steps = followed ? stepsOf(model, followed, time) : [];
-  const specs = currentServices(scene).map((service) =>
+  const specs = limited(currentServices(scene), 5, (service) =>
     h(
       `div.spec.${serviceClass(model, service.name)}`,
       { key: service.name },
@@ -145,8 +165,12 @@ function pipelineBoard(scene) {
     const [stage, does] = PIPELINE[i];
     const here = tasks
       .filter((one) => one.stage === i)
-      .sort((a, b) => Number(a.state === "running") - Number(b.state === "running"));
-    const chips = here.map(({ task, held, state, isStuck }) => {
+      .sort(
+        (a, b) =>
+          Number(b.task === followed) - Number(a.task === followed) ||
+          Number(a.state === "running") - Number(b.state === "running"),
+      );
+    const chips = limited(here, 10, ({ task, held, state, isStuck }) => {
       const classes = `${state}${isStuck ? ".stuck" : ""}${task === followed ? ".followed" : ""}`;
       return taskChip(scene, task, held.name, classes, [held.state, held.node, held.error].filter(Boolean).join(", "));
     });
@@ -154,8 +178,8 @@ function pipelineBoard(scene) {
       "section.stage",
       { key: stage, class: here.some(({ state }) => state === "starting") ? "busy" : "" },
       h("header", null, h("h3", null, stage), h("p", null, does)),
-      h("div.chips", null, i ? limited(chips, 12) : limited(specs, 5)),
-      followed && stepCard(scene, steps, stage),
+      h("div.chips", null, i ? chips : specs),
+      followed && stepCard(scene, steps, stage, name),
     );
   };
   const reasons = schedulerReasons(model, steps);
@@ -183,16 +207,8 @@ function pipelineBoard(scene) {
       h(
         "ul",
         null,
-        limited(
-          reasons.map((one) =>
-            h(
-              `li.${one.verdict}`,
-              { key: one.name },
-              h("b", null, `${marks[one.verdict]} ${one.name}`),
-              ` ${one.text}`,
-            ),
-          ),
-          30,
+        limited(reasons, MAX_REASONS, (one) =>
+          h(`li.${one.verdict}`, { key: one.name }, h("b", null, `${marks[one.verdict]} ${one.name}`), ` ${one.text}`),
         ),
       ),
     ),
@@ -241,7 +257,7 @@ export const pipelineView = {
       .sort((a, b) => a.stage - b.stage);
     if (!first) return "No task is on its way. Click a task to see the steps that it took.";
     const { name, node, desired, error } = first.held;
-    if (first.isStuck) return `${name} cannot go on: ${error}.`;
+    if (first.isStuck) return `${name} cannot go on: ${error || "the allocator has no address for it"}.`;
     return [
       `The orchestrator has created ${name}. It is NEW: it has no address and no node yet.`,
       `The allocator has given ${name} its addresses. It is PENDING, and waits for the scheduler.`,

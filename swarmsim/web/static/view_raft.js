@@ -53,6 +53,10 @@ function raftMessageLook({ kind, fields }) {
       return [`Append ${first}${fields.count > 1 ? `–${first + fields.count - 1}` : ""}`, "append"];
     case "AppendEntriesResponse":
       return fields.success ? [`✓ ${fields.index}`, "append reply"] : [`✗ ${fields.index}`, "refused reply"];
+    case "HealthCheck":
+      return ["Alive?", "beat"];
+    case "Answer":
+      return ["ok", "beat reply"];
     case "Heartbeat":
       return ["♥", "beat"];
     case "HeartbeatResponse":
@@ -261,6 +265,7 @@ export const raftView = {
         "div.beside",
         null,
         scene.still("logs", () => logTable(scene, servers)),
+        scene.model.network.at(scene.time).map((text) => h("p.hint.bad", null, text)),
         note && h("p.hint", null, note),
       ),
     );
