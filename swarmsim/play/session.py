@@ -48,10 +48,10 @@ MAX_NODES_WITH_HEARTBEATS = 30
 #: The name of the download.
 SAVED_AS = "scenario.yaml"
 
-#: What is played if no file is named.
+#: What is played if no file is named. The published port gives the allocator and gossip something to do.
 EXAMPLE = {
     "cluster": {"managers": 3, "workers": 3},
-    "services": {"web": {"image": "nginx:1.27", "deploy": {"replicas": 6}}},
+    "services": {"web": {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}},
 }
 #: `swarmsim play --raft`: Raft as the paper describes it, with the paper's timeouts.
 RAFT = {

@@ -138,12 +138,13 @@ export class Lanes {
   draw() {
     this.layout();
     const scale = window.devicePixelRatio || 1;
-    this.canvas.width = Math.round(this.width * scale);
-    this.canvas.height = Math.round(this.height * scale);
+    const [width, height] = [Math.round(this.width * scale), Math.round(this.height * scale)];
+    if (width !== this.canvas.width || height !== this.canvas.height) Object.assign(this.canvas, { width, height });
     this.canvas.style.height = `${this.height}px`;
     this.ink = inks();
     const c = this.context;
     c.setTransform(scale, 0, 0, scale, 0, 0);
+    c.clearRect(0, 0, this.width, this.height);
     c.font = FONT;
     c.textBaseline = "middle";
     this.axis();

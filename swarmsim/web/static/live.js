@@ -306,7 +306,8 @@ export class LivePage extends Page {
     if (answer.stale || (!answer.ok && reportsError)) this.notify(answer.error, true);
     if (answer.ok) {
       this.seq = 0;
-      this.lanesDrawn = 0;
+      this.clockShown = 0;
+      this.lanes.drawn = false;
       this.following = true;
       this.go(this.playing && !answer.setup ? Math.max(before + 1, this.model.acts.at(-1)?.at ?? 0) : answer.now);
       this.dispatchEvent(new CustomEvent("action", { detail: request }));

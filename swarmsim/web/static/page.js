@@ -10,8 +10,8 @@ import { Picture, VIEWS } from "./picture.js";
 import { Recording } from "./recording.js";
 
 const SPEEDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 500, 1000];
-/** Milliseconds on the wall: how long playing waits at a stage, and the least time between two drawings of the lanes. */
-const [STAGE_WAIT, LANES_PAUSE] = [800, 120];
+/** Milliseconds on the wall: how long playing waits at a stage, and between two updates of the clock and lanes. */
+const [STAGE_WAIT, CLOCK_PAUSE] = [800, 100];
 
 /** Which events make a lane, or a thing in the picture, what it is. */
 const OF_LANE = {
@@ -45,7 +45,7 @@ export class Page extends EventTarget {
     this.frame = 0;
     this.waitUntil = 0;
     this.waited = new Map();
-    this.lanesDrawn = 0;
+    this.clockShown = 0;
     /** A place in the side column for extensions. */
     this.panel = find("panel");
     this.picture = new Picture(find("picture"), this);
@@ -224,7 +224,6 @@ export class Page extends EventTarget {
     this.playing = false;
     this.goal = Infinity;
     find("play").textContent = "Play";
-    this.lanesDrawn = 0;
     this.show();
     this.dispatchEvent(new Event("stop"));
   }
@@ -384,13 +383,19 @@ export class Page extends EventTarget {
   }
 
   show() {
-    const { model, time } = this;
-    this.showLanes();
-    const hasChanged = this.picture.draw(this.recording);
+    const { model, time, lanes, horizon } = this;
     const slider = find("time");
-    slider.max = model.end;
-    slider.value = time;
-    find("now").textContent = `${clock(time)} s`;
+    const now = performance.now();
+    if (!this.playing || now - this.clockShown > CLOCK_PAUSE) {
+      this.clockShown = now;
+      slider.max = model.end;
+      slider.value = time;
+      find("now").textContent = `${clock(time)} s`;
+      lanes.drawn &&= lanes.limit === horizon;
+      lanes.limit = horizon;
+    }
+    lanes.move(time);
+    const hasChanged = this.picture.draw(this.recording);
     const inspected = this.selected && inspect(this.picture.scene(this.recording));
     const close = h("button.close", { "aria-label": "Close", onclick: () => this.dismiss() }, "✕");
     patch(find("inspector"), inspected && [h("header", null, h("h2", null, inspected.title), close), inspected.body]);
@@ -401,16 +406,5 @@ export class Page extends EventTarget {
     }
     this.details.show();
     this.dispatchEvent(new Event("time"));
-  }
-
-  showLanes() {
-    const { lanes, horizon } = this;
-    const now = performance.now();
-    if (lanes.limit !== horizon && (!this.playing || now - this.lanesDrawn > LANES_PAUSE)) {
-      lanes.limit = horizon;
-      lanes.drawn = false;
-      this.lanesDrawn = now;
-    }
-    lanes.move(this.time);
   }
 }

@@ -95,13 +95,13 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
     const [from, to] = [ring.places.get(src), ring.places.get(dst)];
     const isQuick = due - sent < QUICK * speed * 1e6;
     if (!from || !to || from === to || (isQuick && ways.has(`${src} ${dst}`))) continue;
-    const lostAt = message.discarded ?? (message.lost ? (sent + due) / 2 : Infinity);
+    const lostAt = message.discarded ?? (!message.lost ? Infinity : isQuick ? sent : (sent + due) / 2);
     const isLost = time >= lostAt;
     const over = Math.min(due, lostAt);
     const fade = Math.max(0, time - over) / (isQuick ? linger : linger / 2);
     if (fade > 1 || (fade > 0 && !isQuick && !isLost)) continue;
     const way = lane(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);
-    const share = isQuick && !isLost ? 0.66 : (Math.min(time, over) - sent) / Math.max(1, due - sent);
+    const share = isQuick ? (isLost ? 0.4 : 0.66) : (Math.min(time, over) - sent) / Math.max(1, due - sent);
     const [x, y] = way.at(share);
     const isCrowded = spots.length >= labels || spots.some(([a, b]) => Math.abs(a - x) < 56 && Math.abs(b - y) < 22);
     const [label, classes] = look(message);
@@ -113,11 +113,13 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
       { kind: "message", id: message.id },
       `${message.kind} from ${src} to ${dst}`,
     );
+    const opacity = (1 - fade ** 3).toFixed(1);
     const attributes = {
       ...pick,
       key: message.id,
       class: `${classes} ${isLost ? "lost" : ""} ${pick.class}`,
-      opacity: (1 - fade ** 3).toFixed(1),
+      "fill-opacity": opacity, // cheaper to draw than the opacity of a group
+      "stroke-opacity": opacity,
       onpointerdown: onclick, // it may have moved away before a click is complete
     };
     shown.push(h("g.message", attributes, isQuick && h("line", { x1, y1, x2, y2 }), token(way, x, y, text, isLost)));

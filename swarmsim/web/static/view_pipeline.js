@@ -74,12 +74,17 @@ function stageOf(model, task, { state, error }, time) {
   return (assignmentMessage(model, task) || Infinity) <= last ? 4 : 3;
 }
 
-/** The selected task. Otherwise one that is stuck, or else the newest. */
+/** The selected task. Otherwise the one that is least advanced, or else one that is stuck, or else the newest. */
 function followedTask({ model, selected, time }, tasks) {
   const chosen = selected?.kind === "task" && model.tasksById.get(selected.id);
   if (chosen && chosen.created <= time) return chosen;
   const newest = tasks.reduce((latest, { task }) => Math.max(latest, task.created), 0);
-  return (tasks.find(({ isStuck }) => isStuck) ?? tasks.find(({ task }) => task.created === newest))?.task;
+  return (leastAdvanced(tasks) ?? tasks.find(({ task }) => task.created === newest))?.task;
+}
+
+function leastAdvanced(tasks) {
+  const starting = tasks.filter(({ state }) => state === "starting");
+  return starting.sort((a, b) => Number(a.isStuck) - Number(b.isStuck) || a.stage - b.stage)[0];
 }
 
 /** @param {Scene} scene */
@@ -161,6 +166,15 @@ function pipelineBoard(scene) {
       scaleButtons(scene, service),
     ),
   );
+  // Six rows of chips fit above the steps. A chip is about as wide as its name, and wider with a version.
+  const chipWidth = tasks
+    .slice(0, 50)
+    .reduce(
+      (widest, { task, held }) =>
+        Math.max(widest, 0.58 * held.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5)),
+      4,
+    );
+  const most = 6 * Math.max(1, Math.floor((scene.narrow ? scene.width - 12 : scene.width / 6 - 1.2) / chipWidth));
   const column = (_, i) => {
     const [stage, does] = PIPELINE[i];
     const here = tasks
@@ -170,7 +184,7 @@ function pipelineBoard(scene) {
           Number(b.task === followed) - Number(a.task === followed) ||
           Number(a.state === "running") - Number(b.state === "running"),
       );
-    const chips = limited(here, 10, ({ task, held, state, isStuck }) => {
+    const chips = limited(here, most, ({ task, held, state, isStuck }) => {
       const classes = `${state}${isStuck ? ".stuck" : ""}${task === followed ? ".followed" : ""}`;
       return taskChip(scene, task, held.name, classes, [held.state, held.node, held.error].filter(Boolean).join(", "));
     });
@@ -252,15 +266,13 @@ export const pipelineView = {
   explain({ model, time }) {
     if (!model.leader.at(time))
       return "All stages except the agent run on the leader. There is none now, so the pipeline stands still.";
-    const [first] = tasksInStages(model, time)
-      .filter(({ state }) => state === "starting")
-      .sort((a, b) => a.stage - b.stage);
+    const first = leastAdvanced(tasksInStages(model, time));
     if (!first) return "No task is on its way. Click a task to see the steps that it took.";
     const { name, node, desired, error } = first.held;
     if (first.isStuck) return `${name} cannot go on: ${error || "the allocator has no address for it"}.`;
     return [
       `The orchestrator has created ${name}. It is NEW: it has no address and no node yet.`,
-      `The allocator has given ${name} its addresses. It is PENDING, and waits for the scheduler.`,
+      `The allocator has given ${name} the addresses that it needs. It is PENDING, and waits for the scheduler.`,
       `The scheduler has assigned ${name} to ${node}. So far, only the managers know.`,
       `The dispatcher has sent ${name} to the agent on ${node}.`,
       desired === "READY"

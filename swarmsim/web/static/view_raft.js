@@ -92,7 +92,7 @@ function serverGlyph(scene, ring, { name, state, known }) {
         r: radius + 7,
         class: timer.left < timer.length / 5 ? "urgent" : "",
         pathLength: 1,
-        "stroke-dasharray": `${(timer.left / timer.length).toFixed(3)} 1`,
+        "stroke-dasharray": `${(Math.ceil((300 * timer.left) / timer.length) / 300).toFixed(3)} 1`,
         transform: "rotate(-90)",
       }),
     h("circle.body", { r: radius, class: state ? termClass(state.term) : "" }),
