@@ -8,17 +8,18 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test frontend lowest bench notebooks docs/page.png clean
+.PHONY: help demo test test-all frontend lowest bench notebooks docs/page.png clean
 .DELETE_ON_ERROR:
 
 help:
 	@echo 'make demo       run a scenario; its report is in out/'
 	@echo 'make test       lint, types, architecture, tests'
+	@echo 'make test-all   make test and make frontend'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
-	@echo 'make docs/page.png  take the picture of a page anew (needs chromium)'
+	@echo 'make docs/page.png  take the screenshots of the viewer again (needs chromium)'
 	@echo 'make clean      remove what the above made'
 	@echo 'PYTHON=python3.12 chooses the interpreter of a new .venv'
 
@@ -32,12 +33,15 @@ test: $(VENV)/.installed-test
 	$(BIN)/lint-imports --no-logo
 	$(BIN)/python -m pytest $(PYTEST_ARGS)
 
+test-all: frontend test
+
 frontend: node_modules/.package-lock.json
 	node_modules/.bin/biome ci --error-on-warnings
 	node_modules/.bin/tsc
 
 node_modules/.package-lock.json: package-lock.json
 	npm ci --no-audit --no-fund
+	@touch $@
 
 define LOWEST
 import tomllib
@@ -75,13 +79,8 @@ notebooks/%.ipynb: notebooks/%.py | $(VENV)/.installed-test
 	$(BIN)/jupytext --quiet --to ipynb --update --output $@ $<
 	$(BIN)/python -c "$$EXECUTE" $@
 
-docs/page.png: $(VENV)/.installed
-	$(BIN)/swarmsim run scenarios/worker-crash.yaml --quiet --out '' --html build/page.html
-	chromium --headless --disable-gpu --no-first-run --disable-background-networking --hide-scrollbars \
-		$(if $(filter 0,$(shell id -u)),--no-sandbox) --virtual-time-budget=1000 --window-size=1280,720 \
-		--screenshot=$@ "file://$(CURDIR)/build/page.html#t=28"
-	sed -i.old "s/(digest [0-9a-f]*)\](docs\/page.png)/($$(grep -o -m1 'digest [0-9a-f]*' build/page.html))](docs\/page.png)/" README.md
-	rm build/page.html README.md.old
+docs/page.png: $(VENV)/.installed-test
+	$(BIN)/python -m tests.web.screenshots
 
 clean:
 	rm -rf $(VENV) node_modules out build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis

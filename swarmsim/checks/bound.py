@@ -53,6 +53,7 @@ class Bound:
         self.updated: dict[str, None] = {}
         self.services: dict[str, ServiceChanged] = {}
         self.nodes = 0
+        self._has_agents = False  # a Raft-only cluster has no node objects, and nobody to detect or register
         self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
         self._reactions: dict[str, Micros] = {}  # by needed service ("": a hang): the longest time to exit or be killed
         self.heartbeat: Micros = 5 * SECOND
@@ -83,12 +84,14 @@ class Bound:
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
         self._managers = frozenset(e.managers)
         self.nodes = len(e.managers) + len(e.workers)
+        self._has_agents = bool(e.workers)
 
     def _hosts_ready(self, recorded: Recorded) -> None:
         """Any of them may become a manager."""
         e: HostsReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
         self._managers, self.nodes = frozenset(e.hosts), len(e.hosts)
+        self._has_agents = True
 
     def _cluster(self, recorded: Recorded) -> None:
         """Nodes that have not heard of a shorter period yet keep to the longer one."""
@@ -99,6 +102,7 @@ class Bound:
             self.services[recorded.event.service] = recorded.event
 
     def _node(self, recorded: Recorded) -> None:
+        self._has_agents = True
         self.roles = self.roles or recorded.event.role is not recorded.event.desired_role
 
     def _restart(self, recorded: Recorded) -> None:
@@ -175,7 +179,7 @@ class Bound:
         out: list[tuple[str, Micros]] = []
         if self.manager:
             out.append(("leader", 12 * self.election_tick * SECOND))
-        if self.node:
+        if self.node and (self._has_agents or self.services):
             out += [("detection", self.detection), ("registration", REGISTRATION)]
         if self.roles and self._longest:  # who was cut off for long asks rarely
             out.append(("role", min(2 * self._longest, MAX_RENEWAL)))

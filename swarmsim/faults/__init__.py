@@ -47,8 +47,8 @@ FAULTS: tuple[type[Fault], ...] = (
     Corrupt,
     Wipe,
     Clock,
-    Eavesdrop,
     DropMessage,
+    Eavesdrop,
 )
 
 BY_VERB: dict[str, type[Fault]] = {fault.verb: fault for fault in FAULTS}

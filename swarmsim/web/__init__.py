@@ -1,19 +1,25 @@
-"""The page of a run: one HTML file to click through, without a network and without a build.
+"""The viewer's page: a report in one HTML file, or the page of a live simulation (docs/viewer.md).
 
-    page(result)              the page of a run, as text; a notebook shows it as it is
-    page_of_trace(trace, …)   the same of a saved trace, with the verdicts that it records
+    page(result, …)           the page of a run, as text; a notebook shows it as it is
+    page_of_trace(trace, …)   the same for a saved trace, with the verdicts that it records
+    html.live_page()          the page that gets its data from a session (`swarmsim.play`)
 
-`data` writes down what `swarmsim.history` knows of the run: every value over time as it is there, so that the browser
-only looks up what was so at a moment and derives nothing again. `report.sentences` has the words for each event,
-`html` puts the parts together. The browser's part is in `static/`: plain modules, joined when the page is written.
+`data` writes down what `swarmsim.history` knows of a run, and `updates` does so piece by piece for a live one.
+`recording` adds the messages, timers and Raft states that the trace leaves out. The browser only looks up what was true
+at a moment. `report.sentences` has the words for each event, and `html` puts the parts together.
 
-    model.js    the data, read back: values over time, the state at a moment, causes
-    docker.js   docker's tables at a moment, as `swarmsim.report.tables` has them
-    lanes.js    the lanes: faults and steps, managers, nodes, services
-    state.js    the panels beside them: managers and their logs, failure detectors, tasks, one task's pipeline
-    main.js     cursor, playing, keys, search
+The browser's code is in `static/`: plain modules, joined into one scope when the page is written.
 
-Texts of users stay text: the browser's code makes elements and sets their text, and the page allows no other code.
+    model.js, recording.js   the data, read back
+    page.js                  the cursor, playing and the keys; read this first. main.js starts it for a report
+    picture.js, view_*.js    the four views; ring.js draws nodes and messages for two of them
+    inspector.js             the side panel
+    lanes.js                 the time axis
+    details.js               causes, timeline, search and comparison; docker.js and state.js have its tables
+    live.js, actions.js      the live page: requests, menus and forms
+    dom.js                   builds and updates elements
+
+Users' text stays text: the code creates elements and sets their text, and the page allows no other code.
 """
 
 from __future__ import annotations

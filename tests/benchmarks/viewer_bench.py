@@ -1,6 +1,6 @@
 """Measures the live page in Chromium, with 5 managers, 10 workers and 60 tasks (docs/performance.md).
 
-    python -m tests.benchmarks.viewer_bench
+python -m tests.benchmarks.viewer_bench
 """
 
 from __future__ import annotations

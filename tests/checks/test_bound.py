@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import swarmsim
 from swarmsim.checks import Bound, walk
 from swarmsim.trace.events import HostCrashed
 from tests.checks.story import SECOND, Story
@@ -180,3 +181,15 @@ def test_the_bound_is_said_part_by_part() -> None:
     said = heard(web(restart_delay=0).fault("crash", "w1")).said()
 
     assert said == "bound 59s = detection 16.5s + registration 30s + pull and start 2.5s + always 10s"
+
+
+def test_a_raft_only_cluster_has_no_agents_to_detect_or_register() -> None:
+    names = []
+    for cluster in ({"managers": 3, "only": "raft"}, {"managers": 3, "workers": 0}):
+        bound = Bound()
+        scenario = swarmsim.Scenario(cluster=cluster, timeline=[{"at": "1s", "crash": "m1"}], duration="2s")
+        for recorded in swarmsim.run(scenario).trace.of(*bound.handlers):
+            bound.handlers[type(recorded.event)](recorded)
+        names.append({name for name, _ in bound.parts()})
+
+    assert names[1] - names[0] == {"detection", "registration"}

@@ -96,7 +96,8 @@ export class Page extends EventTarget {
     const { model, speed } = this;
     const time = this.time + elapsed * 1000 * speed;
     const next = model.at[model.last(this.time)] ?? model.end;
-    const isIdle = find("skip").checked && next - time > 4e6 * speed;
+    const isElecting = this.view === "raft" && !model.leader.at(this.time); // its timers are worth watching
+    const isIdle = find("skip").checked && !isElecting && next - time > 4e6 * speed;
     if (time >= model.end) this.goal = model.end;
     return isIdle ? time + Math.min((next - time) / 10, next - time - 3e6 * speed) : time;
   }

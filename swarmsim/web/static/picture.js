@@ -36,11 +36,13 @@ export class Picture {
     this.key = "";
     this.kept = new Map();
     this.width = 0;
+    this.narrow = false;
     this.explanation = "";
     this.measure();
   }
 
   measure() {
+    this.narrow = window.matchMedia("(max-width: 900px)").matches; // where the style sheets stack the parts
     this.width = this.element.clientWidth / Number.parseFloat(getComputedStyle(this.element).fontSize);
     this.forget();
   }
@@ -65,7 +67,7 @@ export class Picture {
       selected: page.selected,
       sendsHeartbeats: page.sendsHeartbeats,
       width: this.width,
-      narrow: this.width < 44,
+      narrow: this.narrow,
       can: (verb) => page.can(verb),
       scale: (service, by) => page.scale(service, by),
       showEntry: (name, index) => {
