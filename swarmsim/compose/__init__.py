@@ -15,6 +15,7 @@ This is the client's half of a deploy; the manager's half is `manager.validation
     decode.py         one form for each thing                 env_file.py     env_file, side files
     merge.py          -c base.yml -c more.yml                 export.py       from specs back to keys
     convert.py        to specs: names, labels, defaults       loader.py       the doors, the order of work
+    origin.py         the file and line of a key              findings.py     what `x-sim: {accept}` can name
 
 Problems are `errors.Problem`s in Docker's words and, after a semicolon, what to write; all that one step finds are
 told at once.

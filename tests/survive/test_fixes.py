@@ -129,3 +129,11 @@ def test_a_stack_that_does_not_come_up_is_fixed_and_then_surveyed(survive: Survi
 
     assert found.hits["restart-policy", "app"]["fixes"][0]["after"] == "it starts"
     assert "ran 1 failure case with it" in found.text
+
+
+def test_one_reason_for_not_starting_does_not_hide_the_next(survive: Survive) -> None:
+    app = {"deploy": {"replicas": 9}, "healthcheck": {"test": "check", "interval": "2s"}, "x-sim": {"listen": "20s"}}
+
+    found = survive({"app": app}, networks={"default": {"ipam": {"config": [{"subnet": "10.9.0.0/28"}]}}})
+
+    assert "/22], start_period: 30s: afterwards: it starts" in found.text

@@ -36,6 +36,8 @@ LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
 #: Causes that lie in a service's own settings. A fix can bring them to light by moving tasks, but cannot create them.
 _LATENT = (Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.EMPTY_VOLUME, Cause.NO_ROLLBACK)
 
+_OF_THE_START = (Cause.NO_ADDRESS, Cause.START_PERIOD)
+
 #: What a problem has become when it is gone, unless the downtime of the service says it.
 _GONE = {
     Cause.EMPTY_VOLUME: "it keeps its data",
@@ -145,6 +147,8 @@ class _Search:
         """Apply the next fix for each finding that remains. Returns the kinds of failure that test them."""
         kinds, new = set(), set()
         wanted = {*self.known, *self.uncovered, *self._trade_offs}
+        if self.unfixed.ready_after is None and self.latest.ready_after is None:
+            wanted |= set(self.latest.hits)  # one reason for not starting can hide the next
         for hit in (hit for key, hit in self.latest.hits.items() if key in wanted):
             for fix in proposals(hit.problem, self.before.scenario, self.latest.scenario):
                 if not fix.is_written:
@@ -211,6 +215,11 @@ class _Search:
         proposed = {fix.change for fix in proposals(hit.problem, self.before.scenario, self.before.scenario)}
         direct = [fix for fix in own if fix.cause is cause] or [fix for fix in own if fix.change in proposed]
         introduced = {one for fix in direct for one in fix.introduces if (one, service) not in self.known}
+        introduced = {one for one in introduced if one.category is cause.category}
+        if not hit.trial.failure:  # all that it took to start the service
+            introduced |= {
+                fix.cause for fix in own if fix.cause in _OF_THE_START and (fix.cause, service) not in self.known
+            }
         fixes = direct + [fix for fix in own if fix.cause in introduced and fix not in direct]
         # `replicas: 3` replaces `replicas: 2`.
         final = {tuple(path for path, _ in fix.settings): fix for fix in fixes}
