@@ -31,8 +31,8 @@ if TYPE_CHECKING:
     from ..web import Page
     from ..web.recording import Recording
 
-#: A run with more SimPy events than this takes seconds, so its page does without messages and timers.
-MAX_REPEATED_EVENTS = 300_000
+#: A run with more SimPy events or trace events than these takes seconds, so its page does without messages and timers.
+MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 
 
 @dataclass
@@ -211,7 +211,7 @@ class Result:
         """The run's messages and timers, for which it is repeated. None if that takes too long or gives another run."""
         from ..web.recording import MAX_REPORT_ROWS, Recording
 
-        if self.runner is None or self.sim_events > MAX_REPEATED_EVENTS:
+        if self.runner is None or self.sim_events > MAX_SIM_EVENTS or len(self.trace) > MAX_TRACE_EVENTS:
             return None
         made: list[Recording] = []
         again = self.runner(

@@ -36,6 +36,11 @@ export function duration(us) {
   return us < 1e6 ? `${(us / 1000).toFixed(1)} ms` : `${(us / 1e6).toFixed(1)} s`;
 }
 
+/** A sentence without image digests and network ids, which the list of all events keeps. */
+function withoutIds(sentence) {
+  return sentence.replace(/@sha256:\w+| on network \w{25}$/g, "");
+}
+
 function factList(facts) {
   const given = facts.filter((fact) => fact && fact[1] !== "" && fact[1] !== undefined);
   return h(
@@ -200,7 +205,7 @@ export function recentEvents(model, time, notable, current) {
         h(
           "span",
           null,
-          h("a", { href: `#e=${seq}` }, model.said(seq)),
+          h("a", { href: `#e=${seq}` }, withoutIds(model.said(seq))),
           model.timeouts[seq] && h("small", null, model.timeouts[seq]),
         ),
       ),

@@ -155,7 +155,5 @@ function lane(from, to, edge, aside) {
 /** Why messages are missing from the picture; "" if they are not. */
 export function missingMessages({ recording, time }, skipped) {
   if (time >= recording.until) return "Messages and timers were not recorded for this part of the run.";
-  return skipped
-    ? "Nothing can fail right now, so heartbeats and probes are skipped. probes: exact sends them all."
-    : "";
+  return skipped ? "This run skips heartbeats and probes that cannot fail. To see them all, set “probes: exact”." : "";
 }

@@ -246,6 +246,8 @@ export const gossipView = {
           null,
           MESSAGE_LEGEND.map(([kind, text]) => h("span", null, h(`i.message.${kind}`, null, "➤"), text)),
         ),
+        state.present.length > nodes.length &&
+          h("p.hint", null, `${state.present.length - nodes.length} more nodes are not shown.`),
         note && h("p.hint", null, note),
       ),
     );

@@ -167,13 +167,11 @@ function pipelineBoard(scene) {
     ),
   );
   // Six rows of chips fit above the steps. A chip is about as wide as its name, and wider with a version.
-  const chipWidth = tasks
-    .slice(0, 50)
-    .reduce(
-      (widest, { task, held }) =>
-        Math.max(widest, 0.58 * held.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5)),
-      4,
-    );
+  const chipWidth = tasks.reduce(
+    (widest, { task, held }) =>
+      Math.max(widest, 0.58 * held.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5)),
+    4,
+  );
   const most = 6 * Math.max(1, Math.floor((scene.narrow ? scene.width - 12 : scene.width / 6 - 1.2) / chipWidth));
   const column = (_, i) => {
     const [stage, does] = PIPELINE[i];
