@@ -1,4 +1,4 @@
-# Question: who leads when the leader dies, and what becomes of its tasks?
+# Question: who leads when the leader dies, and what happens to its tasks?
 # Expect:   a follower's election timeout (10 to 19 s) runs out; the dead node is UNKNOWN, then DOWN 27 to 33 s later.
 # Source:   Raft section 5.2; SwarmKit manager/state/raft, manager/dispatcher; recorded on a real cluster.
 cluster:

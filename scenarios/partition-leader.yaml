@@ -1,4 +1,4 @@
-# Question: can there be two leaders when the leader is cut off?
+# Question: can there be two leaders when the leader is partitioned from the others?
 # Expect:   never two in one term: the old one steps down after 10 to 20 s without a quorum, the others elect another.
 # Source:   Raft section 5.2; etcd CheckQuorum; SwarmKit manager/state/raft.
 cluster:

@@ -1,4 +1,4 @@
-# Question: what does a swarm do about a worker that is alive and cannot be reached?
+# Question: what does a swarm do about a worker that is alive but unreachable?
 # Expect:   as if it had crashed, but its containers run on: more than wanted, until it is back and told to stop them.
 # Source:   SwarmKit manager/dispatcher (heartbeats), agent/agent.go (no managers, no changes).
 cluster:

@@ -1,4 +1,4 @@
-# Question: which tasks come and which go when a service is scaled up and down?
+# Question: which tasks are added and removed when a service is scaled up and down?
 # Expect:   new slots on the emptiest nodes; the newest and those on the fullest nodes go first.
 # Source:   SwarmKit manager/orchestrator/replicated/slot.go; recorded on a real cluster.
 cluster:

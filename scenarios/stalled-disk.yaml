@@ -1,4 +1,4 @@
-# Question: what becomes of a leader whose disk no longer returns?
+# Question: what happens to a leader whose disk hangs?
 # Expect:   its loop stands still, CheckQuorum with it: it believes that it leads, while the others elect another. An agent
 #           that is connected to it notices nothing, and its node counts as DOWN: its tasks run twice until the disk is well.
 # Source:   etcd issue 13527 (two leaders while the disk is stalled); SwarmKit manager/state/raft/raft.go `Run`.

@@ -201,56 +201,56 @@ _OWN: dict[str, Rule] = {
     "restart-delay": Rule(
         RestartsAtOnce,
         "orchestrator/restart/restart.go",
-        "a service that cannot run must not keep the whole cluster busy with starting it",
+        "a service that cannot run must not keep the whole cluster busy restarting it",
         "started",
     ),
     "stop-before-start": Rule(
         OverlapsTasks,
         "orchestrator/restart/restart.go DelayStart",
-        "a slot must not run two containers where its old one takes long to stop",
+        "a slot must not run two containers when the old one is slow to stop",
         "running",
     ),
     "max-attempts": Rule(
         RestartsForEver,
         "orchestrator/restart/restart.go shouldRestart",
-        "a task that fails again and again is given up in the end, as its service says",
+        "a task that keeps failing is restarted no more often than its restart policy allows",
         "started",
     ),
     "one-task-per-slot": Rule(
         NumbersFromOne,
         "orchestrator/replicated/services.go addTasks",
-        "each slot has one task, so that a service has as many as it has replicas",
+        "each slot has one task, so that a service has as many tasks as replicas",
         CONVERGENCE,
     ),
     "dirty-slots": Rule(
         ReplacesAll,
         "orchestrator/task.go IsTaskDirty",
-        "an update must leave alone what is as it should be, and come to an end",
+        "an update must skip tasks that are already up to date, and must finish",
         "started",
     ),
     "history-limit": Rule(
         KeepsHistory,
         "orchestrator/taskreaper/task_reaper.go",
-        "tasks that ended must not fill the store, which every manager holds in memory and in its snapshots",
+        "finished tasks must not fill the store, which every manager keeps in memory and in its snapshots",
         "tasks",
     ),
     "heartbeat-grace": Rule(
         WaitsOnePeriod,
         "dispatcher/nodes.go",
-        "one heartbeat that comes late must not cost a node its tasks",
+        "one late heartbeat must not cost a node its tasks",
         "state",
         exact=True,
     ),
     "unknown-grace": Rule(
         WaitsNoLongerForUnknown,
         "dispatcher/nodes.go AddUnknown",
-        "a new leader must give nodes the time to find it",
+        "a new leader must give nodes time to reconnect",
         "state",
     ),
     "orphaning": Rule(
         NeverOrphans,
         "dispatcher/dispatcher.go moveTasksToOrphaned",
-        "tasks of a node that never comes back must end at some time, and give back what they hold",
+        "tasks on a permanently lost node must eventually end and release their resources",
         "tasks",
     ),
     "debounce": Rule(
@@ -262,26 +262,26 @@ _OWN: dict[str, Rule] = {
     "fault-penalty": Rule(
         ForgivesNodes,
         "scheduler/nodeinfo.go taskFailed",
-        "a node on which everything fails has the fewest tasks, and must not get all the others for that",
+        "a node where every task fails must not attract all new tasks just because it has the fewest",
         "started",
     ),
     "stop-on-demotion": Rule(
         StopsNothing,
         "manager/manager.go becomeFollower",
-        "what the leader alone may do must be done by nobody twice",
+        "a manager that loses leadership must stop its leader-only components, or their work is done twice",
         CONVERGENCE,
     ),
     "jobs-outlive-leadership": Rule(
         StopsJobs,
         "manager/manager.go becomeFollower; github:moby/moby#53632",
-        "the jobs orchestrator is not stopped with leadership, and runs twice when it returns",
+        "the jobs orchestrator keeps running when leadership is lost, and runs twice when it is regained",
         "started",
         quirk=True,
     ),
     "unlevelled-batches": Rule(
         Levels,
         "scheduler/scheduler.go scheduleNTasksOnNodes",
-        "a batch of tasks goes on to the next node only when that is strictly better, and does not level loads",
+        "a batch of tasks moves to the next node only if that node is strictly better, so load is not evened out",
         "running",
         quirk=True,
     ),
@@ -296,7 +296,7 @@ RULES: dict[str, Rule] = {
 
 #: Rules whose loss does not show with SwarmKit's way of sending entries, and why not.
 NOT_SHOWN: dict[str, str] = {
-    "commit-new-only": "a leader begins to send where the logs differ, so its first entry ends all leftovers",
+    "commit-new-only": "a leader replicates from where the logs differ, so its first entry overwrites all leftovers",
 }
 
 

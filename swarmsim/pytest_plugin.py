@@ -26,7 +26,7 @@ _A_SCENARIO_OR_STACK = re.compile(r"^(cluster|services) *:", re.MULTILINE)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    said = "run scenario files as tests under these seeds, such as 1..5"
+    said = "run scenario files as tests with these seeds, such as 1..5"
     parser.getgroup("swarmsim").addoption("--swarmsim-seeds", metavar="SEEDS", help=said)
     parser.addini("swarmsim_seeds", said)
     group = parser.getgroup("swarmsim")

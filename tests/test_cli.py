@@ -130,22 +130,25 @@ def test_ctrl_c_is_exit_130(folder: Path, capsys: pytest.CaptureFixture[str], mo
         (["run", "small.yaml", "--seed", "-1"], "Invalid value for '--seed'"),
         (["run", "small.yaml", "--seed", "many"], "Invalid value for '--seed'"),
         (["run", "small.yaml", "--sed", "1"], "No such option: --sed"),
-        (["run", "small.yaml", "--crash", "w1"], "--crash: `w1` is not NODES@AT+FOR; write for instance w1@10s+30s"),
+        (["run", "small.yaml", "--crash", "w1"], "--crash: `w1` is not NODES@AT+FOR; for example, write w1@10s+30s"),
         (["run", "small.yaml", "--crash", "w9@10s"], "unknown node `w9`"),
         (
             ["run", "small.yaml", "--managers", "5"],
-            "--managers is for stack files; in a scenario write `cluster` and `stack`",
+            "--managers is for stack files; in a scenario, use the `cluster` and `stack` keys",
         ),
         (["run", "stack.yml", "--label", "zone=a"], "--label: `zone=a` is not NODES:KEY=VALUE"),
         (["run", "stack.yml", "--label", "w9:zone=a"], "unknown node `w9`"),
         (["run", "stack.yml", "--env", "TAG"], "--env: `TAG` is not NAME=VALUE"),
         (["run", "stack.yml", "--managers", "0"], "managers"),
-        (["run", "stack.yml", "--workers", "a,,b"], "--workers: `a,,b` is no number and no list of names"),
-        (["run", "stack.yml", "--label", "w1:zone=a", "--label", "w1:zone=b"], "w1 gets zone=a and zone=b"),
-        (["run", "stack.yml", "--label", "w1..w2:zone=a", "--label", "w2:zone=b"], "w2 gets zone=a and zone=b"),
+        (["run", "stack.yml", "--workers", "a,,b"], "--workers: `a,,b` is not a number or a list of names"),
+        (["run", "stack.yml", "--label", "w1:zone=a", "--label", "w1:zone=b"], "w1 is given both zone=a and zone=b"),
+        (
+            ["run", "stack.yml", "--label", "w1..w2:zone=a", "--label", "w2:zone=b"],
+            "w2 is given both zone=a and zone=b",
+        ),
         (["run", "stack.yml", "--node", "w1:memry=1G"], "unknown property `memry`; did you mean `memory`?"),
-        (["run", "stack.yml", "--node", "w1:cpus=many"], "--node: `many` is no number of cpus"),
-        (["run", "stack.yml", "--nodes", "stack.yml"], "stack.yml: says nothing of nodes; write `cluster:`"),
+        (["run", "stack.yml", "--node", "w1:cpus=many"], "--node: `many` is not a valid number of CPUs"),
+        (["run", "stack.yml", "--nodes", "stack.yml"], "stack.yml: contains no nodes; write `cluster:`"),
         (["run", "stack.yml", "--env-file", "nowhere.env"], "nowhere.env: no such file"),
         (
             ["run", "small.yaml", "--without", "orphanin"],
@@ -153,12 +156,12 @@ def test_ctrl_c_is_exit_130(folder: Path, capsys: pytest.CaptureFixture[str], mo
         ),
         (
             ["run", "small.yaml", "--with", "xyzzy"],
-            "--with: there is no rule `xyzzy`; `swarmsim list rules` has them all",
+            "--with: there is no rule `xyzzy`; `swarmsim list rules` shows them all",
         ),
-        (["run", "small.yaml", "--with", "lease"], "--with: `lease` is in force already; the file leaves none off"),
+        (["run", "small.yaml", "--with", "lease"], "--with: `lease` is already enabled; the file disables no rules"),
         (["run", "."], "is a folder"),
         (["test", "nowhere"], "nowhere: no such file or folder"),
-        (["test", "small.yaml", "--seeds", "5..1"], "--seeds: `5..1` is backwards; write 1..5"),
+        (["test", "small.yaml", "--seeds", "5..1"], "--seeds: `5..1` is in descending order; write 1..5"),
         (["test", "small.yaml", "--seeds", "x"], "--seeds: `x` is not a range of seeds; write 1..5, or 7"),
         (["test", "empty"], "nothing to run"),
         (["test", "small.yaml", "--env", "A=b"], "--env is for stack files"),
@@ -234,7 +237,7 @@ def test_a_rule_can_be_put_in_force_again_to_compare(folder: Path, capsys: pytes
     assert "✗ election safety" in off
     assert "with persist-vote, which the file disables: a server that restarts" in on
     assert "✗" not in on
-    assert re.search(r"FAIL +violates raft safety +nothing violated it", on)
+    assert re.search("FAIL +violates raft safety +it was not violated", on)
 
 
 def test_a_rule_can_be_left_off_in_any_run(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -339,12 +342,12 @@ def test_files_lie_over_a_stack_file(folder: Path, capsys: pytest.CaptureFixture
 @pytest.mark.parametrize(
     ("options", "said"),
     [
-        (["--deploy", "20s"], "--deploy: `20s` is not FILE@AT; write for instance shop.v2.yml@30s"),
+        (["--deploy", "20s"], "--deploy: `20s` is not FILE@AT; for example, write shop.v2.yml@30s"),
         (["--deploy", "nope.yml@20s"], "`deploy`: nope.yml: no such file"),
         (["--deploy", "stack.yml@soon"], "`at`"),
         (["--prune"], "--prune needs --deploy"),
         (["-c", "nope.yml"], "nope.yml: no such file"),
-        (["--stack", "no name"], "`no name` is no name of a stack"),
+        (["--stack", "no name"], "`no name` is not a valid stack"),
     ],
 )
 def test_what_cannot_be_deployed_again(
@@ -426,8 +429,8 @@ def test_a_stack_file_that_a_scenario_deploys_is_tested_there(folder: Path, caps
 
     out = lines_of(capsys)
     assert [line for line in out if line.startswith("skipped")] == [
-        "skipped, a scenario deploys it: both/first.yml",
-        "skipped, a scenario deploys it: both/later.yml",
+        "skipped because a scenario deploys it: both/first.yml",
+        "skipped because a scenario deploys it: both/later.yml",
     ]
     assert out[-1].startswith("1 passed · 1 run in ")
 
@@ -471,7 +474,7 @@ def test_a_run_that_cannot_be_repeated_is_exit_4(
     ("does", "code", "said"),
     [
         ("sys.exit('no memory left')", 3, "failed: exit code 1: SystemExit: no memory left"),
-        ("os.kill(os.getpid(), 9)", 3, "failed: exit code -9: it said nothing"),
+        ("os.kill(os.getpid(), 9)", 3, "failed: exit code -9: it printed nothing"),
         ("os.remove('small.yaml')", 2, "failed: no such file"),
     ],
     ids=["does not start", "is killed", "finds no file"],

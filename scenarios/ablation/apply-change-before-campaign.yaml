@@ -1,4 +1,4 @@
-# Question: why does a server ask for no votes until a change of members is applied?
+# Question: why does a server not start an election until a membership change is applied?
 # Expect:   s1 removes itself. SwarmKit tells each follower to campaign while it applies that; the rule refuses it, and they
 #           wait for their timeouts. Without it both ask in the same moment, and each votes for itself.
 # Source:   etcd raft.go hup; SwarmKit manager/state/raft/raft.go applyRemoveNode.

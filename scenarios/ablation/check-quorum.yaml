@@ -1,4 +1,4 @@
-# Question: why does a leader step down when it hears from no majority?
+# Question: why does a leader step down when it cannot reach a majority?
 # Expect:   s1 cannot hear the others, and leads on for as long as that lasts: it takes requests that it cannot commit,
 #           and its heartbeats keep the others from electing a leader that can. With the rule it is a follower after 300
 #           ms.

@@ -1,4 +1,4 @@
-# Question: why does a heartbeat tell a follower only of commits that it is known to have?
+# Question: why does a heartbeat announce only commits that the follower is known to have?
 # Expect:   s1, cut off, has two entries that nobody else has, where s2 and s3 have committed two of theirs. The first
 #           that s1 hears of s2, leader since, is a heartbeat, which names no entry to compare, and a commit index: s1
 #           commits its own.

@@ -1,4 +1,4 @@
-# Question: why does a leader not commit an entry of an earlier term by counting?
+# Question: why does a leader not commit an entry of an earlier term by counting replicas?
 # Expect:   Figure 8 of the Raft paper, step by step. s1's entry is on s1 and s2 (a). s5 leads, writes its own in the
 #           same place, and dies (b). s1 leads again, brings its old entry to a majority, commits it, and dies (c). s5
 #           is elected by the others, for its last entry is of a later term, and overwrites what was committed (d).

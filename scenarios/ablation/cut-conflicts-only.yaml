@@ -1,4 +1,4 @@
-# Question: why does a follower cut its log only where an entry conflicts, and not after what a message brings?
+# Question: why does a follower truncate its log only at a conflicting entry, and not at the end of each message?
 # Expect:   The message with the first entry is late; the one with the second cannot be appended without it, so s1 sends
 #           both again, s2 acknowledges them, and s1 commits. Then the late message arrives. A follower that ends its log
 #           with what it brings has lost an entry that is committed, and may be elected without it.

@@ -1,4 +1,4 @@
-# Question: why does the scheduler wait until the cluster's state has been still for 50 ms?
+# Question: why does the scheduler wait until the cluster's state has been unchanged for 50 ms?
 # Expect:   four nodes are made available at once, one command a few milliseconds after the other. Deciding at each
 #           change, the scheduler puts all tasks that wait on the first. With the rule each node gets its share.
 # Source:   SwarmKit manager/scheduler, commitDebounceGap.

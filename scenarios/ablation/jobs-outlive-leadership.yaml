@@ -1,4 +1,4 @@
-# Question: what becomes of a job when its manager has led before, and what does the fix change?
+# Question: what happens to a job when its manager becomes leader a second time, and what does the fix change?
 # Expect:   with the jobs orchestrator stopped on demotion each of the four runs takes place once. As SwarmKit is, the
 #           one of m1's first leadership works beside the new one: there are eight, and then more without end.
 # Source:   github:moby/moby#53632, fix github:moby/swarmkit#3295.

@@ -1,4 +1,4 @@
-# Question: why does a server that hears its leader refuse to vote?
+# Question: why does a server refuse to vote while it hears from its leader?
 # Expect:   s2 and the leader cannot hear each other, but both hear s3. s2 asks s3 for its vote, and gets it, although
 #           s3 has a leader that works. With the rule s3 does not even look at the request, and s1 leads throughout.
 # Source:   Raft thesis section 4.2.3; etcd/raft CheckQuorum (inLease).

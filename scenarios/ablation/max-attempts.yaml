@@ -1,4 +1,4 @@
-# Question: what is the number of attempts of a restart policy for?
+# Question: what is a restart policy's max_attempts for?
 # Expect:   a migration that cannot succeed is tried for ever; with the rule it is started three times and given up.
 # Source:   SwarmKit manager/orchestrator/restart, shouldRestart and RecordRestartHistory.
 without: [max-attempts]

@@ -1,4 +1,4 @@
-# Question: why does a leader let one change of the members at a time into its log?
+# Question: why does a leader allow only one membership change at a time?
 # Expect:   s1 adds s4 and s5 at once. A majority of three commits both, so that for s1 there are five members now, of
 #           whom s1, s4 and s5 are a majority. s2 and s3 have not heard of that: to them there are three members, of whom
 #           the two are a majority. Each side commits an entry of its own at the same index.

@@ -1,4 +1,4 @@
-# Question: why does a server vote but once in a term?
+# Question: why does a server vote only once per term?
 # Expect:   s3 votes for s2 and, asked by s1 in the same term, for s1, too. Each has a majority of three, and the term
 #           has two leaders.
 # Source:   Raft Figure 2, RequestVote rule 2; section 5.2.

@@ -1,4 +1,4 @@
-# Question: what becomes of the tasks of a node that never comes back?
+# Question: what happens to the tasks of a node that never comes back?
 # Expect:   nothing, for ever: the store says that they run, and their addresses stay taken. With the rule they are
 #           ORPHANED 24 hours after the node was DOWN.
 # Source:   SwarmKit manager/dispatcher, moveTasksToOrphaned; github:moby/moby#31999.

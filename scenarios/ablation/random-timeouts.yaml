@@ -1,4 +1,4 @@
-# Question: why are election timeouts drawn at random?
+# Question: why are election timeouts randomized?
 # Expect:   the servers miss their leader together, so all are candidates together, each with its own vote, and again
 #           after every timeout, for ever. With timeouts of 150 to 300 ms one of them is first.
 # Source:   Raft section 5.2; recommended there as simpler than ranking candidates.

@@ -1,4 +1,4 @@
-# Question: why must a manager that leads no more stop what the leader alone may do?
+# Question: why must a manager that loses leadership stop its leader-only components?
 # Expect:   m1 loses its majority, and leads again when m2 is back. What it had not stopped works beside what
 #           it started then: two orchestrators add the two missing replicas, two each.
 # Source:   SwarmKit manager/manager.go becomeFollower.

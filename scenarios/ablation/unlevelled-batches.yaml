@@ -1,4 +1,4 @@
-# Question: does a batch of new tasks level the nodes, and would it if each went to the node that ranks first?
+# Question: does a batch of new tasks even out the load, and would it if each task went to the best-ranked node?
 # Expect:   with loads 0, 0 and 4, four more tasks make it 2, 2 and 4. As SwarmKit is, the next node is taken only when
 #           it is strictly better than the present one, and none twice before the end of the list: 1, 3 and 4.
 # Source:   SwarmKit manager/scheduler, scheduleNTasksOnNodes.

@@ -1,4 +1,4 @@
-# Question: why does a vote go to an up-to-date log only?
+# Question: why does a server vote only for a candidate whose log is up to date?
 # Expect:   s1 and s2 commit an entry while s3 is cut off. s1 dies; s3 asks first, gets the vote of s2, and leads
 #           without what was committed.
 # Source:   Raft Figure 2, RequestVote rule 2; section 5.4.1.

@@ -1,4 +1,4 @@
-# Question: what becomes of a manager one record of whose log is not what was written?
+# Question: what happens to a manager when one record of its log is corrupt?
 # Expect:   while it runs, nothing. At its next start the checksum of that record is wrong: the manager cannot start, and its whole
 #           node ends with it, agent and all (`Swarm: error`). The engine tries once; the node is DOWN, and its tasks run elsewhere.
 #           It counts as a member all the same: without another one, no quorum.

@@ -1,4 +1,4 @@
-# Question: what does a manager do that cannot write its log?
+# Question: what does a manager do when it cannot write its log?
 # Expect:   its Raft loop ends with the disk's error, and the manager with it; the agent runs on. It is started again 16 s later, to
 #           end at the first thing that it must write. The others elect a leader; once there is room, it is a follower.
 # Source:   SwarmKit manager/state/raft/raft.go `Run` ("failed to save entries to storage"), manager/manager.go `Run`.

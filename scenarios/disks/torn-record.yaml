@@ -1,4 +1,4 @@
-# Question: what is left of a record that was being written when the power went?
+# Question: what is left of a record that was being written when the power failed?
 # Expect:   half of it. The manager finds it by its checksum when it starts, cuts it off, and gets that entry from the leader
 #           again: nobody had been told that it was on the disk, so nobody counted on it.
 # Source:   etcd server/storage/wal/repair.go; SwarmKit manager/state/raft/storage/walwrap.go `ReadRepairWAL`.

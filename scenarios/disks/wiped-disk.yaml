@@ -1,4 +1,4 @@
-# Question: how does a manager come back whose whole disk was lost?
+# Question: how does a manager come back after losing its whole disk?
 # Expect:   its engine knows of no swarm. It joins with a token, as another node and another member; the old ones stay, out of
 #           reach, and count for the quorum (three of four) until the old node is demoted and removed.
 # Source:   SwarmKit node/node.go, manager/state/raft/raft.go `Join`, manager/role_manager.go; Docker's swarm admin guide.

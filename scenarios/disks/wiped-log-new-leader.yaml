@@ -1,4 +1,4 @@
-# Question: can a manager that lost its log come back at all as the member that it was?
+# Question: can a manager that lost its log come back as the same Raft member?
 # Expect:   yes, under a leader elected since: that one has no record of what the member once had, finds its log empty, and
 #           sends it all. Then it is as good as the others: with m1 gone for good, the two of them go on.
 # Source:   etcd raft.go `becomeLeader` (reset), `maybeSendAppend`; SwarmKit manager/state/raft/raft.go `Join`.

@@ -1,4 +1,4 @@
-# Question: what becomes of a manager that lost its log and comes back under the leader that knew it?
+# Question: what happens to a manager that loses its log and comes back under the same leader?
 # Expect:   the others know it by its node's id, so it is the same member, with an empty log. The first heartbeat says that it
 #           has what it acknowledged once; it has not, and panics. systemd starts its engine three times, then no more.
 # Source:   SwarmKit manager/state/raft/raft.go `Join`; etcd raft log.go `commitTo`; docker.service (StartLimitBurst).

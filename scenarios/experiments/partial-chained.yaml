@@ -1,4 +1,4 @@
-# Question: what if servers are connected as in a chain, the leader at its end?
+# Question: what if the servers are connected in a chain, with the leader at one end?
 # Expect:   the two ends depose each other for ever, 230 times a minute.
 # Source:   Omni-Paxos (EuroSys 2023), the chained scenario. `swarmsim experiment V5` adds PreVote and CheckQuorum.
 duration: 61s

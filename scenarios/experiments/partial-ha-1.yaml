@@ -1,4 +1,4 @@
-# Question: can servers that are badly connected keep the others from working?
+# Question: can poorly connected servers keep the others from working?
 # Expect:   yes: s4 and s5 do not hear the leader s3 or its successors, and depose one after the other, 100 times a minute.
 # Source:   Howard and Abraham, "Raft does not guarantee liveness in the face of network faults" (2020), example 1.
 #           `swarmsim experiment V5` adds PreVote and CheckQuorum.

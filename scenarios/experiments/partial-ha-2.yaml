@@ -1,4 +1,4 @@
-# Question: does PreVote make Raft live?
+# Question: does PreVote guarantee that Raft makes progress?
 # Expect:   no: s2 hears the old leader s4, which has lost its quorum, and so denies s1 and s3 the vote that would replace it.
 # Source:   Howard and Abraham, "Raft does not guarantee liveness in the face of network faults" (2020), example 2.
 #           `swarmsim experiment V5` adds PreVote and CheckQuorum.

@@ -1,4 +1,4 @@
-# Question: the leader's clock is two hours ahead. Who notices?
+# Question: what is affected when the leader's clock is two hours ahead?
 # Expect:   nobody, until a host joins: the leader dates its certificate an hour into the future, so it is no use yet. Another
 #           leader helps. Nodes that joined before, and services, are not touched.
 # Source:   SwarmKit ca/certificates.go (a certificate begins one hour before it is signed).

@@ -1,4 +1,4 @@
-# Question: the leader's clock gains ten minutes a day, and nobody sets it. How long does that go well?
+# Question: the leader's clock gains ten minutes a day and is never corrected. How long until something breaks?
 # Expect:   for six days. An hour ahead is forgiven, for a certificate begins an hour before it is signed. From then on no host
 #           can join, until the clock is set. Nodes that joined before are not touched.
 # Source:   SwarmKit ca/certificates.go (CertBackdate).

@@ -1,4 +1,4 @@
-# Question: somebody reads what crosses the links of a worker, and the network of its containers is encrypted. What does he learn?
+# Question: what does an eavesdropper on a worker's links learn when the containers' network is encrypted?
 # Expect:   nothing. (eavesdropper.yaml is the same without the option.)
 # Source:   moby daemon/libnetwork/drivers/overlay (IPsec for networks with `encrypted`).
 cluster: {managers: 1, workers: 2}

@@ -1,4 +1,4 @@
-# Question: somebody reads what crosses the links of a worker. What does he learn?
+# Question: what does an eavesdropper on a worker's links learn?
 # Expect:   what web and db say to each other, for an overlay network is in clear unless it has the option `encrypted`. The
 #           swarm's own traffic, its secrets included, is encrypted. (eavesdropper-encrypted.yaml is the same with the option.)
 # Source:   moby daemon/libnetwork/drivers/overlay (IPsec for networks with `encrypted`); SwarmKit's mutual TLS.

@@ -1,4 +1,4 @@
-# Question: an external CA signs a swarm's certificates. What if it is slow, sends an answer without end, or is dead?
+# Question: an external CA signs a swarm's certificates. What if it is slow, sends an endless response, or is down?
 # Expect:   the swarm goes on, for nodes have certificates. Hosts that join wait: for each other if it is slow, for it if it gives no
 #           certificate. The client gives up after 20 s, and the host joins by itself when there is one.
 # Source:   SwarmKit ca/external.go, ca/server.go.

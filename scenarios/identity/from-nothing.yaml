@@ -1,4 +1,4 @@
-# Question: how does a swarm come about, from hosts that know nothing of each other?
+# Question: how is a swarm formed from independent hosts?
 # Expect:   commands are refused until one host has begun a swarm; the others join it with a token, and services run.
 # Source:   moby daemon/cluster/swarm.go, SwarmKit node/node.go.
 cluster: {managers: 3, workers: 3, swarm: none}

@@ -1,4 +1,4 @@
-# Question: a firewall on one host blocks port 7946. What do people see?
+# Question: a firewall on one host blocks port 7946. What are the symptoms?
 # Expect:   every node is READY, and all services run. But half a minute later published ports of that host lead nowhere, for
 #           gossip alone tells where tasks run. When the port is open again, they do.
 # Source:   moby daemon/libnetwork/networkdb, SwarmKit manager/dispatcher.

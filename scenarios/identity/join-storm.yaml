@@ -1,4 +1,4 @@
-# Question: can 100 hosts join a swarm at the same moment?
+# Question: can 100 hosts join a swarm at the same time?
 # Expect:   yes, within seconds: each costs the leader three writes, and many of them share one.
 # Source:   SwarmKit ca/server.go, manager/dispatcher/dispatcher.go.
 cluster: {managers: 3, workers: 100, swarm: none}

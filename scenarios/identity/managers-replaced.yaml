@@ -1,4 +1,4 @@
-# Question: the managers are replaced one by one while one of them is off. Does it find its way back?
+# Question: the managers are replaced one by one while one of them is off. Can it rejoin?
 # Expect:   no: its log ends before the new leader joined, and it has reached nobody whom it could ask. It stays DOWN until it
 #           leaves by force and joins anew. Services are not touched.
 # Source:   SwarmKit manager/state/raft/transport (who is unknown is asked for at an active peer only).

@@ -1,4 +1,5 @@
-# Question: of two managers one may fail if there is a third. What if a firewall lies between the third and the leader?
+# Question: a third manager lets a swarm survive the loss of one. What if a firewall separates the third from the
+#           leader?
 # Expect:   it has a manager's certificate, but the leader cannot call it back on port 2377, so it is no member of the Raft
 #           group: its node ends and starts again, and when another manager fails nobody leads. With the port open it joins.
 # Source:   SwarmKit manager/state/raft/raft.go (Join), moby daemon/cluster/noderunner.go.

@@ -1,4 +1,4 @@
-# Question: the root certificate is rotated while a third of the nodes is off. When is it over?
+# Question: the root certificate is rotated while a third of the nodes are off. When does the rotation finish?
 # Expect:   all others renew their certificates within seconds, and everybody goes on working with both roots. It ends, with new
 #           join tokens, when the last node is back; until then the old tokens are good.
 # Source:   SwarmKit ca/reconciler.go.

@@ -1,4 +1,4 @@
-# Question: on which nodes is a secret, while the task that mounts it moves?
+# Question: which nodes hold a secret while the task that mounts it moves?
 # Expect:   only where that task is. A node that is drained loses it at once; one that loses power, with its memory; one that
 #           is cut off keeps it until managers can reach it again. The check "secrets stay" proves it.
 # Source:   SwarmKit manager/dispatcher/assignments.go, agent/secrets.

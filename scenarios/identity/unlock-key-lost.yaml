@@ -1,4 +1,4 @@
-# Question: autolock is on, a manager restarts, and nobody has its unlock key. What is left?
+# Question: autolock is on, a manager restarts, and nobody has its unlock key. What still works?
 # Expect:   it stays locked and counts as unreachable; two of three managers go on. It must leave by force and join anew, and
 #           its old self must be demoted and removed, or it counts for the quorum for ever.
 # Source:   moby daemon/cluster/errors.go, SwarmKit manager/deks.go.

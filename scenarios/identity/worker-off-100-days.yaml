@@ -1,4 +1,4 @@
-# Question: what becomes of a worker that was off for longer than its certificate is valid?
+# Question: what happens to a worker that was off for longer than its certificate is valid?
 # Expect:   its engine starts, and its swarm node does not; it must leave the swarm and join again, as another node.
 # Source:   moby daemon/cluster/errors.go, SwarmKit ca/config.go.
 duration: 101d

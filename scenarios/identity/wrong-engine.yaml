@@ -1,4 +1,4 @@
-# Question: what does a swarm command say at an engine that cannot carry it out?
+# Question: which error does a swarm command print on an engine that cannot run it?
 # Expect:   each engine gives its own reason: it is a worker's, in no swarm, locked, expired, or the swarm has no leader.
 # Source:   moby daemon/cluster/errors.go, cluster.go (errNoManager).
 duration: 100s

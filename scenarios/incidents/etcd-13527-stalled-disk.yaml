@@ -1,4 +1,4 @@
-# Question: what becomes of a leader whose disk does not answer (github:etcd-io/etcd#13527)?
+# Question: what happens to a leader whose disk hangs (github:etcd-io/etcd#13527)?
 # Expect:   it sends no heartbeats while it waits for its disk, so the others elect another, and for a time two managers
 #           take themselves for the leader, in different terms. The old one commits nothing.
 # Source:   SwarmKit manager/state/raft (saveToStorage in the same loop as the ticks).

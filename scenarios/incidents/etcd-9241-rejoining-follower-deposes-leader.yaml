@@ -1,4 +1,4 @@
-# Question: what does a follower do to a healthy group that it was cut off from (github:etcd-io/etcd#9241)?
+# Question: what happens to a healthy group when a partitioned follower rejoins it (github:etcd-io/etcd#9241)?
 # Expect:   it has raised its term meanwhile and refuses its leader's messages; the leader steps down, and one more
 #           election follows. (PreVote, which SwarmKit leaves off, is the remedy.)
 # Source:   Raft thesis section 9.6; fix github:etcd-io/etcd#9352.

@@ -1,4 +1,4 @@
-# Question: what does docker say of the tasks of a node that is gone for good (github:moby/moby#31999)?
+# Question: what does docker report for the tasks of a permanently lost node (github:moby/moby#31999)?
 # Expect:   that they run, for 24 hours, although they were replaced within half a minute; then they are ORPHANED.
 # Source:   SwarmKit manager/dispatcher moveTasksToOrphaned; fix github:moby/swarmkit#2041.
 duration: 25h

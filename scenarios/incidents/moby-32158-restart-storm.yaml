@@ -1,4 +1,4 @@
-# Question: how much work does a service make that cannot run (github:moby/moby#32158)?
+# Question: how much work is caused by a service that cannot run (github:moby/moby#32158)?
 # Expect:   each slot is tried once in its restart delay and the time of its start, and old tasks are removed.
 # Source:   SwarmKit manager/orchestrator/restart, taskreaper.
 duration: 60s

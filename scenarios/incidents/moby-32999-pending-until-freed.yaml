@@ -1,4 +1,4 @@
-# Question: is a task that waits for resources placed as soon as there are some (github:moby/moby#32999, #36699)?
+# Question: is a task that waits for resources placed as soon as they are free (github:moby/moby#32999, #36699)?
 # Expect:   yes: what is freed by the end of another service starts a pass of the scheduler at once.
 # Source:   SwarmKit manager/scheduler (50 ms of calm, at most 1 s).
 cluster:

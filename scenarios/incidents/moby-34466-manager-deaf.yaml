@@ -1,4 +1,4 @@
-# Question: do three managers survive when one of them hears nobody (github:moby/moby#34466)?
+# Question: do three managers survive when one of them receives no packets (github:moby/moby#34466)?
 # Expect:   its connections stall in both directions, and it steps down; one of the other two leads, and stays.
 # Source:   etcd/raft CheckQuorum; SwarmKit manager/state/raft (a candidate must answer a health check).
 duration: 150s

@@ -1,4 +1,4 @@
-# Question: can a service with one task at most on each node be updated start-first (github:moby/moby#40797)?
+# Question: can a service limited to one task per node be updated start-first (github:moby/moby#40797)?
 # Expect:   never: the new task waits for a node that has none, the old one for the new one to run.
 # Source:   SwarmKit manager/scheduler MaxReplicasFilter, manager/orchestrator/update.
 duration: 300s

@@ -1,4 +1,4 @@
-# Question: how often does a job run on a manager that led before (github:moby/moby#53632)?
+# Question: how often does a job run when a manager becomes leader again (github:moby/moby#53632)?
 # Expect:   twice, and then again and again: the jobs orchestrator of its first leadership was not stopped, and works
 #           beside the new one. Of what is then completed too often, each subtracts without a sign.
 # Source:   SwarmKit manager/manager.go becomeFollower; fix github:moby/swarmkit#3295 (without jobs-outlive-leadership).

@@ -1,4 +1,4 @@
-# Question: what does an update do whose new tasks fail at once (github:moby/swarmkit#1204)?
+# Question: what does an update do when its new tasks fail immediately (github:moby/swarmkit#1204)?
 # Expect:   it is paused after the first failure: one slot is lost, the others run the old version. (Without a delay
 #           between slots the next one would be taken before the first fails.)
 # Source:   SwarmKit manager/orchestrator/update; failure action pause, monitor 5 s.

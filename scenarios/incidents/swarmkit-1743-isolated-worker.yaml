@@ -1,4 +1,5 @@
-# Question: how often does a task run whose worker is cut off (github:moby/swarmkit#1743, github:moby/moby#39028)?
+# Question: how often does a task run when its worker is partitioned (github:moby/swarmkit#1743,
+#           github:moby/moby#39028)?
 # Expect:   twice, from the moment in which its node counts as DOWN until the node is back and is told to stop it.
 # Source:   SwarmKit manager/dispatcher, agent; nothing fences a node that cannot be reached.
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}

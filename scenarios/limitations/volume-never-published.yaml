@@ -1,4 +1,4 @@
-# Question: does a task start whose cluster volume is removed while it is placed?
+# Question: does a task start if its cluster volume is removed while it is being placed?
 # Expect:   the SwarmKit limitation `volume-never-published`.
 checks: invariants
 cluster: {managers: 2, workers: 0, network: {latency: 100ms}, defaults: {plugins: ["csi:storage"]}}

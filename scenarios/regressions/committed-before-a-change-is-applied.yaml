@@ -1,4 +1,4 @@
-# Question: whose majority counts for an entry that is committed while a change of members waits for the disk?
+# Question: which majority counts for an entry that is committed while a membership change waits for the disk?
 # Expect:   that of the old members, for a change counts once it is applied.
 cluster: {managers: 4, only: raft, raft: {transport: datagrams, check_quorum: false, batch: false, fsync: 20ms..200ms, spare: [m4]}}
 timeline:

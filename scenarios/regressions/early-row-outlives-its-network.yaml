@@ -1,4 +1,4 @@
-# Question: what becomes of an endpoint that a node heard of too early, when the node leaves that network?
+# Question: what happens to an endpoint that a node learned of too early, when the node leaves that network?
 # Expect:   it is forgotten, and gets no traffic when the node comes back.
 cluster: {managers: 2, workers: 3}
 services:

@@ -1,4 +1,4 @@
-# Question: what becomes of tasks whose place the manager had not heard of that goes on as a new cluster?
+# Question: what happens to tasks whose placement was unknown to the manager on which a new cluster is forced?
 # Expect:   it places them anew, which is no breach of "task transitions"; what their first nodes say of them it refuses, as
 #           SwarmKit does, so they stay ASSIGNED.
 cluster: {managers: 3, workers: 2}

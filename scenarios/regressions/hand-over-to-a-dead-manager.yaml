@@ -1,4 +1,4 @@
-# Question: does a leader go on working when the manager to which it hands over is off?
+# Question: does a leader keep working when it transfers leadership to a manager that is off?
 # Expect:   it does: what its scheduler decided meanwhile is written when the transfer has failed.
 cluster: {managers: 3, workers: 0, network: {latency: 100ms}}
 services:

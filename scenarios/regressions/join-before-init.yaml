@@ -1,4 +1,4 @@
-# Question: what if a host shall join before anybody has begun a swarm?
+# Question: what if a host tries to join before the swarm is initialized?
 # Expect:   it is refused, and can join later.
 cluster: {managers: 1, workers: 1, swarm: none}
 timeline:

@@ -1,4 +1,4 @@
-# Question: may the last member of a Raft group be dropped?
+# Question: can the last member of a Raft group be removed?
 # Expect:   no; a group of nobody could never do anything again.
 cluster: {managers: 1, only: raft}
 timeline:

@@ -1,4 +1,4 @@
-# Question: does a group notice that its leader has lost its power for an instant, while its last message was on its way?
+# Question: does a group notice that its leader lost power for an instant while its last message was in flight?
 # Expect:   there is a leader again within two election timeouts.
 cluster: {managers: 3, only: raft, network: {latency: 50ms}}
 timeline:

@@ -1,4 +1,4 @@
-# Question: do workers find the only manager by gossip if it was back before anybody missed it?
+# Question: do workers find the only manager by gossip if it came back before its absence was detected?
 # Expect:   they do, and their load balancers forget the container that it had before.
 cluster: {managers: 1, workers: 4}
 services:

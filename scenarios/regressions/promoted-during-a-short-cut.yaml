@@ -1,4 +1,4 @@
-# Question: does a worker hear of its promotion if the answer to its registration was held up, too?
+# Question: does a worker learn of its promotion if the response to its registration was delayed too?
 # Expect:   it does: what waited for the cut to end arrives in the order in which it was sent.
 cluster: {managers: 1, workers: 1}
 services:

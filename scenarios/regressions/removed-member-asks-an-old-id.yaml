@@ -1,4 +1,4 @@
-# Question: does a manager learn of its demotion from one that has become another member since?
+# Question: does a manager learn of its demotion from a peer that has since rejoined with another Raft ID?
 # Expect:   yes. A removed member is told so, whomever its message was meant for.
 cluster: {managers: 3, workers: 0}
 timeline:

@@ -1,4 +1,4 @@
-# Question: may a node get a secret for a task that was removed a moment ago?
+# Question: can a node get a secret for a task that was removed a moment ago?
 # Expect:   yes, it was on its way. The node loses it with the next message.
 cluster: {managers: 3, workers: 1, network: {latency: 100ms}}
 services:

@@ -1,4 +1,4 @@
-# Question: may a node keep a secret when the successor of its last task comes at once?
+# Question: may a node keep a secret when its last task that uses it is replaced immediately?
 # Expect:   yes. The check *secrets stay* must not count the time in which the successor runs.
 cluster: {managers: 1, workers: 0}
 services:

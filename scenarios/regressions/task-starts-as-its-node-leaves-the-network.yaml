@@ -1,4 +1,5 @@
-# Question: does a task get traffic that starts just before its node hears that it has lost its address on the network?
+# Question: does a task get traffic if it starts just before its node learns that it has lost its address on the
+#           network?
 # Expect:   yes. The node stays on a network as long as a container runs there.
 cluster: {managers: 5, workers: 3, network: {latency: 100ms}}
 services:

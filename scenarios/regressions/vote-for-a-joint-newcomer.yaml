@@ -1,4 +1,4 @@
-# Question: does a server that restarts know for whom it voted, if that one came by a joint configuration?
+# Question: does a restarted server remember its vote for a candidate that was added by a joint configuration?
 # Expect:   it does: the name stands in its log.
 cluster: {managers: 5, only: raft, raft: {check_quorum: false, spare: [m4, m5]}}
 timeline:

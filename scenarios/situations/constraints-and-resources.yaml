@@ -1,4 +1,4 @@
-# Question: what waits for a node that suits it, and what has to leave one that no longer does?
+# Question: which tasks wait for a node that meets their constraints, and which must leave a node that no longer does?
 # Expect:   tasks wait with the scheduler's words; a label lets them run within 0.3 s; without it the enforcer rejects
 #           them at once, and their successors are released after the restart delay, to wait again.
 # Source:   SwarmKit manager/scheduler/filter.go, orchestrator/constraintenforcer.

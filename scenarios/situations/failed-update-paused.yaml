@@ -1,4 +1,4 @@
-# Question: what becomes of an update to an image that there is not?
+# Question: what happens to an update to an image that does not exist?
 # Expect:   its first two tasks are rejected and the update is paused; their slots try again and again, each time the restart
 #           delay later; the others are not touched.
 # Source:   SwarmKit manager/orchestrator/update/updater.go; agent/exec/controller.go: REJECTED before STARTING.

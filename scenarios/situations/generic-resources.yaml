@@ -1,4 +1,4 @@
-# Question: who gets the graphics cards, and who waits for one?
+# Question: which tasks get the GPUs, and which wait for one?
 # Expect:   a node has as many tasks as it has cards, counted or named; the fourth task waits, in the scheduler's words, until
 #           one is free. Then it competes with the successor of the task that ended, which holds the card while its restart
 #           delay runs, if it gets it.

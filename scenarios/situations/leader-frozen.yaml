@@ -1,4 +1,4 @@
-# Question: what does a leader do that stood still for a minute, as a virtual machine that was paused?
+# Question: what does a leader do after being frozen for a minute, like a paused virtual machine?
 # Expect:   the others elect another after their election timeout. The old one believes that it leads until it hears them.
 # Source:   Raft section 5.2; SwarmKit manager/state/raft.
 cluster: {managers: 3, workers: 2}

@@ -1,4 +1,4 @@
-# Question: what becomes of a node's tasks when it is removed, dead or alive?
+# Question: what happens to a node's tasks when the node is removed, whether it is up or down?
 # Expect:   a READY node is not removed without force; what stood on a removed one is ORPHANED, and replaced after the restart
 #           delay unless it has been already.
 # Source:   SwarmKit manager/controlapi/node.go (RemoveNode), orchestrator/restart.

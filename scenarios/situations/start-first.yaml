@@ -1,4 +1,4 @@
-# Question: does a start-first update ever have fewer tasks than wanted?
+# Question: does a start-first update ever have fewer tasks than desired?
 # Expect:   never; each new task is wanted to run at once, the old one is shut down when it does, and the whole takes four
 #           times start and delay, and one monitor period.
 # Source:   SwarmKit manager/orchestrator/update/updater.go.

@@ -90,26 +90,26 @@ def _refuse(path: KeyPath, text: str) -> None:
 
 def _exit(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= _MAX_EXIT:
-        raise ValueError(f"{said(value)} is no exit code; write a whole number from 0 to {_MAX_EXIT}")
+        raise ValueError(f"{said(value)} is not a valid exit code; expected an integer from 0 to {_MAX_EXIT}")
     return value
 
 
 def _on_stop(value: Any) -> str:
     if value not in ("shutdown", "complete"):
-        raise ValueError(f"{said(value)} is not possible; write shutdown or complete")
+        raise ValueError(f"{said(value)} is not valid; write shutdown or complete")
     return str(value)
 
 
 def _fail(value: Any) -> str:
     if value not in ("pull", "start", "none"):
-        raise ValueError(f"{said(value)} is not possible; write pull, start or none")
+        raise ValueError(f"{said(value)} is not valid; write pull, start or none")
     return str(value)
 
 
 def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
     """`{w1: /srv/data, w2: [/a, ./b]}`: paths as the stack file has them."""
     if not isinstance(value, Mapping):
-        raise ValueError(f"{said(value)} is not possible; write paths by node: {{w1: /srv/data}}")
+        raise ValueError(f"{said(value)} is not valid; write paths by node: {{w1: /srv/data}}")
     return tuple((str(node), _paths(paths)) for node, paths in value.items())
 
 
@@ -117,7 +117,7 @@ def _paths(value: Any) -> tuple[str, ...]:
     paths = value if isinstance(value, list | tuple) else [value]
     for path in paths:
         if not isinstance(path, str) or not path:
-            raise ValueError(f"{said(path)} is no path; write one such as /srv/data")
+            raise ValueError(f"{said(path)} is not a valid path; write one such as /srv/data")
     return tuple(paths)
 
 
@@ -130,7 +130,7 @@ def _needs(value: Any) -> tuple[tuple[str, str], ...]:
     found = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
     for name, reaction in found.items():
         if reaction not in ("exit", "unhealthy", "fail"):
-            raise ValueError(f"{said(reaction)} is not possible for {name}; write exit, unhealthy or fail")
+            raise ValueError(f"{said(reaction)} is not valid for {name}; write exit, unhealthy or fail")
     return tuple(found.items())
 
 
@@ -145,7 +145,7 @@ def _nodes(value: Any) -> tuple[str, ...]:
 def _refresh(value: Any) -> int:
     period = 0 if value == "none" else parse_duration(value)
     if not period and value != "none":
-        raise ValueError(f"{said(value)} is not possible; write a period such as 15s, or none for the virtual IP")
+        raise ValueError(f"{said(value)} is not valid; write a period such as 15s, or none for the virtual IP")
     return period
 
 
@@ -173,7 +173,7 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
 
 def _unknown(key: Any, known: list[str]) -> str:
     close = difflib.get_close_matches(str(key), known, n=1)
-    instead = f"did you mean `{close[0]}`?" if close else f"its keys are {', '.join(known)}"
+    instead = f"did you mean `{close[0]}`?" if close else f"valid keys are {', '.join(known)}"
     if isinstance(key, str) and key.split(":")[0] in known and ":" in key:
         instead = "a space is missing after the colon"
     return f"unknown key `{key}` in `x-sim`; {instead}"

@@ -132,7 +132,7 @@ class Platform:
 def read_platform(value: Any) -> Platform:
     os, _, architecture = value.partition("/") if isinstance(value, str) else ("", "", "")
     if not os or not architecture or "/" in architecture:
-        raise ValueError(f"`{value}` is no platform; write linux/aarch64 or windows/x86_64")
+        raise ValueError(f"`{value}` is not a valid platform; write linux/aarch64 or windows/x86_64")
     return Platform(os, architecture)
 
 

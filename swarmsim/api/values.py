@@ -37,13 +37,13 @@ def parse_duration(text: Any) -> Micros:
     if isinstance(text, int | float) and not isinstance(text, bool):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
-        raise ValueError(f"{_kind(text)} is no duration; write for instance 30s")
+        raise ValueError(f"{_kind(text)} is not a valid duration; for example, write 30s")
     if not _DURATION.fullmatch(text):
         raise ValueError(_why_not(text))
     parts = _PART.findall(text)
     order = [_ORDER.index(unit) for _, unit in parts]
     if order != sorted(set(order)):
-        raise ValueError(f"`{_short(text)}`: each unit once, large to small; write {_in_order(parts)}")
+        raise ValueError(f"`{_short(text)}`: use each unit once, from largest to smallest; write {_in_order(parts)}")
     micros = sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
     if micros.denominator != 1:
         raise ValueError(f"`{text}` is finer than a microsecond; write {format_duration(round(micros))}")
@@ -57,12 +57,12 @@ def parse_times(text: Any) -> tuple[Micros, Micros]:
         return micros, micros
     first, _, last = text.partition("..")
     if not first or not last:
-        raise ValueError(f"`{_short(text)}` is half a range; write both ends, such as 1s..3s")
+        raise ValueError(f"`{_short(text)}` is an incomplete range; write both ends, such as 1s..3s")
     if _NUMBER.fullmatch(first) and _DURATION.fullmatch(last):
         raise ValueError(f"`{_short(text)}`: both ends need a unit; write {first}{_PART.findall(last)[0][1]}..{last}")
     low, high = parse_duration(first), parse_duration(last)
     if low > high:
-        raise ValueError(f"`{text}` is backwards; write {last}..{first}")
+        raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
     return low, high
 
 
@@ -92,7 +92,7 @@ def parse_size(value: Any) -> int:
         raise ValueError(f"`{value}` has no unit; write {value}GiB or {value}M")
     found = _SIZE.fullmatch(value) if isinstance(value, str) else None
     if found is None or not (found[2] or found[3]):
-        raise ValueError(f"`{value}` is no size; write 512M or 8GiB")
+        raise ValueError(f"`{value}` is not a valid size; write 512M or 8GiB")
     return int(float(found[1]) * 1024 ** _POWERS[(found[2] or "").lower()])
 
 
@@ -118,8 +118,8 @@ def _why_not(text: str) -> str:
     if text.startswith("-") and _DURATION.fullmatch(text[1:]):
         return f"`{shown}` is negative; write {_short(text[1:])}"
     if _DURATION.fullmatch(text.lower()):
-        return f"`{shown}`: units are small letters; write {_short(text.lower())}"
-    return f"`{shown}` is no duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
+        return f"`{shown}`: units must be lowercase; write {_short(text.lower())}"
+    return f"`{shown}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
 
 
 def _in_order(parts: list[tuple[str, str]]) -> str:

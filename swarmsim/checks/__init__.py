@@ -114,7 +114,7 @@ def _violates(e: Expectation, verdict: Verdict) -> Verdict:
     if verdict.state is FAIL:
         return Verdict(e.text, PASS, verdict.seen, e.line)
     if verdict.state is PASS:
-        held = "nothing violated it" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
+        held = "it was not violated" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
         found = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=held)
         return Verdict(e.text, FAIL, held, e.line, violations=(found,))
     return Verdict(e.text, UNKNOWN, verdict.seen, e.line)
@@ -124,7 +124,7 @@ def _excused(verdict: Verdict) -> Verdict:
     """What was seen first stands in the verdict of `violates`."""
     if verdict.state is not FAIL:
         return verdict
-    more = "; more of it:" if verdict.broken and verdict.details else ""
+    more = "; further violations:" if verdict.broken and verdict.details else ""
     return replace(verdict, state=PASS, seen=f"violated, as the scenario expects{more}")
 
 

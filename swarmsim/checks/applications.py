@@ -68,7 +68,7 @@ class Release:
 
 
 class Applications:
-    """No container is left failing, no service is given up because of another, and no release keeps crashing."""
+    """No container is left failing, no service stays down because of another, and no release keeps crashing."""
 
     name = "applications"
 
@@ -184,7 +184,7 @@ class Applications:
             first, *more = (one.message for one in found[:MAX_REASONS])
             more += [f"and {len(found) - MAX_REASONS} more"] * (len(found) > MAX_REASONS)
             if not certain and end < self._bound.last + self._bound.total:
-                early = f"the run ended before the bound of {seconds(self._bound.total)}: {first}"
+                early = f"the run ended before the convergence bound of {seconds(self._bound.total)}: {first}"
                 return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)
             broken = (Broken(found[0].at or end, found[0].cause, self.name, first),)
             return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(found))
@@ -192,12 +192,12 @@ class Applications:
             after = format_duration(release.event.run_time)
             text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
             return Verdict(self.name, UNKNOWN, f"{text}; set a longer `duration`", always=True)
-        return Verdict(self.name, PASS, "all containers work at the end", always=True)
+        return Verdict(self.name, PASS, "all containers are working at the end", always=True)
 
     def _not_restarted(self, recorded: Recorded) -> Violation:
         e: RestartRefused = recorded.event
         trouble = self._troubles[e.task].event
-        template = "{name} {why}, and is not started again: {reason}"
+        template = "{name} {why}, and is not restarted: {reason}"
         about = {"name": e.name, "why": _what_happened(trouble), "reason": e.reason}
         return violation(
             "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **about
@@ -215,7 +215,7 @@ def _what_happened(trouble: ContainerFailing | OutOfMemory | PullDenied) -> str:
 def _restarting(recorded: Recorded) -> Violation:
     e = recorded.event
     about = {"name": e.name, "why": _what_happened(e)}
-    template = "{name} {why}, and its replacement does not run yet"
+    template = "{name} {why}, and its replacement is not running yet"
     return violation("container-restarting", template, service=e.service, at=recorded.at, cause=recorded.seq, **about)
 
 
@@ -223,8 +223,8 @@ def _still_failing(recorded: Recorded) -> Violation:
     e: ContainerFailing = recorded.event
     why = f"{e.needs} is not serving" if e.needs else "it hangs"
     if e.reaction == "fail":
-        why += ", and no health check notices"
-    template = "{name} runs and fails its requests: {why}"
+        why += ", and no health check detects it"
+    template = "{name} is running but fails its requests: {why}"
     return violation(
         "container-failing", template, service=e.service, at=recorded.at, cause=recorded.seq, name=e.name, why=why
     )

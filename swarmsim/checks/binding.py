@@ -109,7 +109,7 @@ class Binding:
         elif moment.anchor is not None:
             at = self.happened.steady_at
             if at is None:
-                missing.append("`steady` never came")
+                missing.append("`steady` was never reached")
         return None if at is None else at + moment.low
 
     def _never(self, label: str, moment: MomentLike) -> str:

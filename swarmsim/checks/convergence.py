@@ -162,7 +162,7 @@ class ConvergenceWatch:
         out = []
         for service in self.services.values():
             if service.is_exempt:
-                out.append(f"{service.name} owes nothing: its containers exit by themselves")
+                out.append(f"{service.name} is not required to keep running: its containers exit by themselves")
             elif service.counts[EXCUSED]:
                 left = [s for s in service.slots.values() if s.state == EXCUSED]
                 names = ", ".join(f"{service.name}.{s.key}" for s in left[:MAX_REASONS]) + (
@@ -475,7 +475,7 @@ def loop_said(loop: EndlessLoopFound) -> str:
 
 
 class Convergence:
-    """Within the bound after the last disturbance, and to the end, all is as it shall be."""
+    """Every service matches its spec within the bound after the last disturbance, and until the run ends."""
 
     name = "convergence"
 
@@ -525,7 +525,7 @@ class Convergence:
         tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
         verdict = Verdict(name, state, seen, line, details, always=True, violations=found, tolerated=tolerated)
         if wanted is not None and wanted.waived:
-            return replace(verdict, state=PASS, seen=f"waived, no demand is made; {seen}")
+            return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
         if state is not PASS:
             return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._bound_said()))
         return verdict
@@ -538,7 +538,7 @@ class Convergence:
                 violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop_said(self.loop), at=end)
             ]
         if self.since is not None and self.since - self.bound.last > self.limit:
-            template = "the swarm recovered only {took} after the last disturbance, bound {bound}"
+            template = "the swarm took {took} to recover after the last disturbance, bound {bound}"
             took, bound = seconds(self.since - self.bound.last), seconds(self.limit)
             return [violation(LATE, template, took=took, bound=bound, at=self.since, service=self._last_service)]
         return self.watch.problems()
@@ -550,7 +550,7 @@ class Convergence:
 
     def _bound_said(self) -> str:
         own = self.wanted.bound if self.wanted is not None else None
-        return f"bound {seconds(own)}, as the scenario says" if own is not None else self.bound.said()
+        return f"bound {seconds(own)}, set by the scenario" if own is not None else self.bound.said()
 
     def _seen(self, end: Micros) -> tuple[State, str]:
         last, limit = self.bound.last, self.limit
@@ -563,12 +563,15 @@ class Convergence:
             why = reasons[0] if reasons else "not converged"
             if end < last + limit:
                 return UNKNOWN, f"the run ended {seconds(end - last)} {after}, {bound}: {why}"
-            return FAIL, f"not even {seconds(end - last)} {after}, {bound}: {why}"
+            return FAIL, f"not converged {seconds(end - last)} {after}, {bound}: {why}"
         took = max(0, self.since - last)
         if took > limit:
-            return FAIL, f"only {seconds(took)} {after}, {bound}"
+            return FAIL, f"converged too late, {seconds(took)} {after}, {bound}"
         kept = end - max(self.since, last)
         if kept < self.bound.quiet:
-            return UNKNOWN, f"the run ended {seconds(kept)} after it, quiet time {seconds(self.bound.quiet)}"
+            return (
+                UNKNOWN,
+                f"the run ended {seconds(kept)} after convergence, which must last {seconds(self.bound.quiet)}",
+            )
         old = f", when the old {self._awaited} had stopped" if self._awaited and took >= SLOW_STOP else ""
         return PASS, f"{seconds(took)} {after}{old}, {bound}"

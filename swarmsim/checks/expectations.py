@@ -74,7 +74,7 @@ def _failed_at(e: Expectation, history: History, end: Micros) -> Micros:
 
 def _judge(e: Expectation, history: History, end: Micros) -> Answer:
     if e.subject == "leader_changes":
-        return _count(e, history.nodes.elected, end, "nobody else became leader", history)
+        return _count(e, history.nodes.elected, end, "no other manager became leader", history)
     if e.property == "started":
         return _count(e, _service(e, history).started, end, "", history)
     if e.property == "lost":
@@ -91,7 +91,7 @@ def _lost(e: Expectation, history: History) -> Answer:
     clients = [client for client in history.clients if client.event.service == e.names[0]]
     sent = sum(client.sent for client in clients)
     if not sent:
-        return UNKNOWN, "nobody sent a request"
+        return UNKNOWN, "no requests were sent"
     lost = sent - sum(client.counts[SERVED] for client in clients)
     first = min((client.lost[0].since for client in clients if client.lost), default=0)
     counts: Any = e.wanted
@@ -194,7 +194,7 @@ def _stretches(q: Quantity, start: Micros, end: Micros) -> list[Stretch]:
 def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
     low, high = within
     if after > end:
-        return UNKNOWN, f"the run ended at {seconds(end)}, before the moment it counts from"
+        return UNKNOWN, f"the run ended at {seconds(end)}, before the `after` time"
     stretches = _stretches(q, after, end)
     for stretch in stretches:
         if stretch.since > after + high:
@@ -203,12 +203,12 @@ def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: 
             continue
         took = stretch.since - after
         if took < low:
-            text = "already at the moment itself" if not took else f"already after {seconds(took)}"
+            text = "already true at the `after` time" if not took else f"already after {seconds(took)}"
             return FAIL, f"{text}, sooner than {seconds(low)}"
         return PASS, f"after {seconds(took)}, {_until(stretch, history)}"
     if end < after + high:
         value = q.said(q.steps.at(end))
-        return UNKNOWN, f"the run ended {seconds(end - after)} after the moment: {value}"
+        return UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {value}"
     return FAIL, _too_late(stretches, after, high, q, end)
 
 
@@ -235,7 +235,7 @@ def _too_late(stretches: Sequence[Stretch], after: Micros, high: Micros, q: Quan
     passing = next((s for s in stretches if s.right and s.since <= after + high), None)
     if passing is not None and passing.until is not None:
         then = q.said(q.steps.at(passing.until))
-        text = f"only in passing, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
+        text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
         return f"{text}; again after {seconds(late.since - after)}" if late is not None else text
     if late is not None:
         return f"only after {seconds(late.since - after)}"
@@ -248,7 +248,7 @@ def _always(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> An
         return UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(start)}"
     stop = end + 1 if until is None else until
     if stop <= start:
-        return UNKNOWN, f"nothing lies between {seconds(start)} and {seconds(stop)}"
+        return UNKNOWN, f"the period from {seconds(start)} to {seconds(stop)} is empty"
     values: dict[str, None] = {}
     for since, to, value in q.steps.spans(start, min(stop, end + 1)):
         values[q.said(value)] = None
@@ -256,7 +256,7 @@ def _always(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> An
             length = "to the end" if to > end else f"to {seconds(to)}"
             return FAIL, f"{q.said(value)} from {seconds(since)} {length}"
     if stop > end + 1:
-        return UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(stop)}; so far it held"
+        return UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(stop)}; it held until then"
     return PASS, _values_said(list(values)) + " throughout"
 
 
@@ -281,13 +281,13 @@ def _count(e: Expectation, times: list[Micros], end: Micros, none: str, history:
     if start > end:
         return UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(start)}"
     if stop <= start:
-        return UNKNOWN, f"nothing lies between {seconds(start)} and {seconds(stop)}"
+        return UNKNOWN, f"the period from {seconds(start)} to {seconds(stop)} is empty"
     n = count_between(times, start, min(stop, end + 1))
     seen = f"{n}, not {counts_said(counts)}"
     _, most = counts
     if most is not None and n > most:
         over = times[count_between(times, 0, start) + most]
-        return FAIL, f"{seen}; the one too many at {seconds(over)}"
+        return FAIL, f"{seen}; the limit was exceeded at {seconds(over)}"
     if stop > end + 1:
         return UNKNOWN, f"{n} when the run ended at {seconds(end)}, before {seconds(stop)}"
     if not in_counts(n, counts):

@@ -18,7 +18,7 @@ MAX_LINKS = 6
 
 
 class NothingInClear:
-    """Nobody can read on a link what containers are asked and answer."""
+    """An eavesdropper cannot read the requests and responses of containers."""
 
     name = "nothing in clear"
 
@@ -38,7 +38,7 @@ class NothingInClear:
                 found.append(Broken(heard.since, heard.tap, self.name, text))
         if found:
             return judged(self.name, sorted(found))
-        seen = f"{_requests(encrypted)} passed by, all encrypted" if encrypted else "no request passed by"
+        seen = f"{_requests(encrypted)} crossed the link, all encrypted" if encrypted else "no request crossed the link"
         return Verdict(self.name, PASS, seen)
 
     def _fault(self, recorded: Recorded) -> None:

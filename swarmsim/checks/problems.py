@@ -21,13 +21,13 @@ PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 _TEMPLATES = {
     kinds.NO_TASK: "no task",
-    kinds.JOB_NOT_STARTED: "no task of the current run",
-    kinds.TOO_MANY: "{count} tasks are wanted{update}",
+    kinds.JOB_NOT_STARTED: "no task for the job's current run",
+    kinds.TOO_MANY: "{count} tasks are desired{update}",
     kinds.NOT_RUNNING: "its task is {state}",
     kinds.OUTDATED: "its task is not up to date{update}",
     kinds.NODE_NOT_READY: "its task is on {node}, which is {node_state}",
-    kinds.NODE_EXCLUDED: "its task is still wanted on {node}, which is {node_state}",
-    kinds.NO_CONTAINER: "its container does not run on {node}, though managers say RUNNING",
+    kinds.NODE_EXCLUDED: "its task is still desired on {node}, which is {node_state}",
+    kinds.NO_CONTAINER: "its container is not running on {node}, though the managers report RUNNING",
     kinds.LEFT_EMPTY: "left empty: {refusal}",
 }
 
@@ -74,7 +74,7 @@ class Problems:
         words = self._unplaced.get(task.task) or task.error
         if task.now is task_state.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
             # scheduler.go `noSuitableNode`: such a task is not queued again, until another manager leads.
-            state += " and will not be tried again, for its service has changed since"
+            state += " and will not be retried, because its service has changed since"
         elif task.now < task_state.RUNNING and task.desired is task_state.READY:
             state += ", to start later"
         elif task.node and not self._ready(task.node):
@@ -82,7 +82,7 @@ class Problems:
             if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` hears of no nodes
                 state += ", and a job waits for its node"
         if task.now < task_state.RUNNING and slot.failure:
-            words = words or f"the one before was {slot.failure}"
+            words = words or f"the previous task was {slot.failure}"
         return f"{state}: {words}" if words else state
 
     def _stalled_update(self, service: Watched) -> str:
@@ -109,8 +109,8 @@ class Problems:
             elif task.node and task.now is task_state.PENDING and task.error:
                 where = f"which is PENDING: {task.error}"
             if where:
-                return f"waits, without limit, for {task.name}, {where}"
-        return f"waits, without limit, for {service.lost}, which was deleted" if service.lost else ""
+                return f"waits indefinitely for {task.name}, {where}"
+        return f"waits indefinitely for {service.lost}, which was deleted" if service.lost else ""
 
     def _ready(self, node: str) -> bool:
         known = self._nodes.get(node)
@@ -148,7 +148,7 @@ def _extra_containers(service: Watched, slots: Sequence[Slot]) -> Violation:
     nodes = sorted({node for slot in slots for _, node in slot.containers})
     return violation(
         kinds.EXTRA_CONTAINERS,
-        "{service}: {count} more containers run than are meant, on {nodes}",
+        "{service}: {count} more containers are running than desired, on {nodes}",
         service=service.name,
         count=service.extra,
         nodes=", ".join(nodes),
@@ -168,7 +168,7 @@ def _wrong_count(service: Watched, event: ServiceChanged) -> Iterator[Violation]
         yield violation(kinds.REPLICA_COUNT, template, desired=event.replicas, variant=variant, **values)
     if event.mode == "replicated-job" and ok < event.completions and not (excused or service.counts[WRONG]):
         template = "{service}: {count} of {desired} completed"
-        template += "" if event.replicas else ", for its max-concurrent is 0"
+        template += "" if event.replicas else ", because its max-concurrent is 0"
         yield violation(kinds.JOB_INCOMPLETE, template, desired=event.completions, **values)
 
 
@@ -182,5 +182,5 @@ def first_reasons(problems: Sequence[Violation]) -> list[str]:
         if problem.slot is None or listed[problem.service] <= MAX_REASONS:
             reasons.append(problem.text)
         elif listed[problem.service] == MAX_REASONS + 1:
-            reasons.append(f"{problem.service}: {totals[problem.service] - MAX_REASONS} more slots are not right")
+            reasons.append(f"{problem.service}: {totals[problem.service] - MAX_REASONS} more slots have problems")
     return reasons

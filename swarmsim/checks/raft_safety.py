@@ -175,7 +175,7 @@ class Frontier:
 
 
 class RaftSafety:
-    """The properties of the Raft paper's Figure 3 and their kin hold at every event."""
+    """The safety properties in Figure 3 of the Raft paper, and related ones, hold after every event."""
 
     name = "raft safety"
 
@@ -299,20 +299,20 @@ class RaftSafety:
 
     def _remembers(self, recorded: Recorded, e: RaftRestarted, member: Member) -> None:
         if e.term < member.durable_term:
-            text = f"{e.node} came back in term {e.term}, having been in {member.durable_term}"
+            text = f"{e.node} restarted in term {e.term} after reaching term {member.durable_term}"
             self._violated(recorded, "terms never go back", text)
         vote = member.votes.get(e.term, "")
         if vote and vote != e.voted_for:
-            text = f"{e.node} voted for {vote} in term {e.term} and came back with {e.voted_for or 'no vote'}"
+            text = f"{e.node} voted for {vote} in term {e.term} and restarted with {e.voted_for or 'no vote'}"
             self._violated(recorded, "a vote survives a crash", text)
         if member.applied_ever > e.last_index:
-            text = f"{e.node} had applied index {member.applied_ever} and came back with a log up to {e.last_index}"
+            text = f"{e.node} had applied index {member.applied_ever} and restarted with a log up to {e.last_index}"
             self._violated(recorded, "committed is durable", text)
         elif self._lost_its_end(e, member.log):
-            text = f"{e.node} had a durable log up to {member.log.last} and came back with one up to {e.last_index}"
+            text = f"{e.node} had a durable log up to {member.log.last} and restarted with a log up to {e.last_index}"
             self._violated(recorded, "what is durable survives a crash", text)
         if e.commit > e.last_index:
-            text = f"{e.node} came back knowing index {e.commit} as committed, with a log up to {e.last_index}"
+            text = f"{e.node} restarted with commit index {e.commit}, but its log ends at {e.last_index}"
             self._violated(recorded, "committed is durable", text)
 
     def _lost_its_end(self, e: RaftRestarted, log: Log) -> bool:
@@ -360,13 +360,13 @@ class RaftSafety:
         voters = {**self._polls.get((e.node, e.term), {}), e.node: None}
         votes = member.group.lacks(voters.__contains__)
         if votes:
-            text = f"{e.node} leads in term {e.term} with {votes} votes"
+            text = f"{e.node} became leader of term {e.term} with only {votes} votes"
             self._violated(recorded, "a leader has a majority", text)
 
     def _check_completeness(self, recorded: Recorded, leader: str, member: Member, item: Item) -> None:
         """Raft Figure 3: what was committed in earlier terms is in the log of every later leader."""
         if not member.log.holds(item):
-            text = f"{leader} leads in term {member.leads} without the committed entry {_named(item)}"
+            text = f"{leader} is the leader of term {member.leads} but lacks the committed entry {_named(item)}"
             self._violated(recorded, "leader completeness", text)
 
     def _became_candidate(self, recorded: Recorded) -> None:
@@ -390,7 +390,7 @@ class RaftSafety:
         e: VoteGranted = recorded.event
         member = self._member(e.node)
         if e.term < member.durable_term:
-            text = f"{e.node} voted in term {e.term}, having been in {member.durable_term}"
+            text = f"{e.node} voted in term {e.term} after reaching term {member.durable_term}"
             self._violated(recorded, "terms never go back", text)
         member.durable_term = max(member.durable_term, e.term)
         self._polls.setdefault((e.candidate, e.term), {})[e.node] = None
@@ -423,7 +423,7 @@ class RaftSafety:
         member = self._member(e.node)
         log = member.log
         if member.leads is not None and e.first <= log.last:
-            text = f"{e.node}, leading in term {member.leads}, overwrote its own index {e.first}"
+            text = f"{e.node}, the leader of term {member.leads}, overwrote its own index {e.first}"
             self._violated(recorded, "leader append-only", text)
         self._check_committed(recorded, e, member)
         if e.first + len(e.terms) <= log.last:
@@ -458,7 +458,7 @@ class RaftSafety:
             self._violated(recorded, "log matching", text)
         if term > e.term or (before is not None and term < before.term):
             limit = e.term if term > e.term else before.term if before is not None else 0
-            text = f"{e.node} holds entry {_named(item)} beside term {limit}"
+            text = f"{e.node} has entry {_named(item)} out of order with term {limit}"
             self._violated(recorded, "terms in a log only grow", text)
         return item
 
@@ -468,7 +468,7 @@ class RaftSafety:
         end = e.first + len(e.terms) - 1
         same = all(item is not None and item.term == term for item, term in zip(there, e.terms, strict=True))
         if member.leads is None and same:
-            text = f"{e.node}, whose log went on to index {member.log.last}, cut it after {end}, where nothing differs"
+            text = f"{e.node}, whose log reached index {member.log.last}, truncated it after {end} without a conflict"
             self._violated(recorded, "a log is cut where entries differ", text)
 
     def _check_committed(self, recorded: Recorded, e: EntriesAppended, member: Member) -> None:
@@ -486,7 +486,7 @@ class RaftSafety:
         leader = self._leaders.get(term, e.node)
         known = self._members.get(leader)
         if leader != e.node and known is not None and known.leads == term and known.log.last < log.last:
-            text = f"{e.node} holds index {log.last} of term {term}, the log of {leader}, who leads, ends before it"
+            text = f"{e.node} has index {log.last} of term {term}, but the log of the leader, {leader}, ends before it"
             self._violated(recorded, "a leader has every entry of its term", text)
 
     def _entries_applied(self, recorded: Recorded) -> None:
@@ -496,7 +496,7 @@ class RaftSafety:
             text = f"{e.node} applied index {e.first} after {member.applied}"
             self._violated(recorded, "entries are applied in order", text)
         elif e.first > member.applied_ever + 1:
-            text = f"{e.node} applied index {e.first}, having been at {member.applied_ever} before it restarted"
+            text = f"{e.node} applied index {e.first} after reaching {member.applied_ever} before it restarted"
             self._violated(recorded, "entries are applied in order", text)
         news: Item | None = None
         for i, term in enumerate(e.terms):
@@ -505,7 +505,7 @@ class RaftSafety:
         last = e.first + len(e.terms) - 1
         self._applies(member, last)
         if last > member.log.last:
-            text = f"{e.node} applied index {last}, its durable log ends at {member.log.last}"
+            text = f"{e.node} applied index {last}, but its durable log ends at {member.log.last}"
             self._violated(recorded, "committed is durable", text)
         if news is not None:
             self._first_applied(recorded, e, member, news)
@@ -523,12 +523,12 @@ class RaftSafety:
         if known is None:
             self._applied[index] = item
         elif known is not item:
-            text = f"index {index} was applied as of term {known.term} elsewhere and of term {term} on {e.node}"
+            text = f"index {index} was applied with term {known.term} elsewhere and with term {term} on {e.node}"
             self._violated(recorded, "state machine safety", text)
             return item, False
         mine = member.log.at(index)
         if mine is not None and mine is not item and mine.term:
-            text = f"{e.node} applied entry {_named(item)}, its log holds {_named(mine)}"
+            text = f"{e.node} applied entry {_named(item)}, but its log has {_named(mine)}"
             self._violated(recorded, "state machine safety", text)
         return item, known is None and index > self._handed_over
 
@@ -537,10 +537,13 @@ class RaftSafety:
         self._committed.put(e.term, item)
         holders = self._too_few(member.group, item)
         if holders and item.index > member.before:  # what was committed before a change was applied counted then
-            text = f"{e.node} applied entry {_named(item)}, durable on {holders} members"
+            text = f"{e.node} applied entry {_named(item)}, which is durable on only {holders} members"
             self._violated(recorded, "committed is on a majority", text)
         if member.leads is not None and item.term < member.leads:
-            text = f"{e.node}, leading in term {member.leads}, committed entry {_named(item)} before one of its own"
+            text = (
+                f"{e.node}, the leader of term {member.leads}, committed entry {_named(item)} before any "
+                "entry of its own term"
+            )
             self._violated(recorded, "a leader commits by entries of its own term", text)
         for name in member.group.everybody():
             other = self._member(name)
@@ -558,7 +561,7 @@ class RaftSafety:
             text = f"{e.node} installed a snapshot of entry {e.index} of term {e.term}, elsewhere {_named(known)}"
             self._violated(recorded, "state machine safety", text)
         if e.index > max(self._furthest, *self._formed):
-            text = f"{e.node} installed a snapshot of index {e.index}, which nobody had applied"
+            text = f"{e.node} installed a snapshot of index {e.index}, which no member had applied"
             self._violated(recorded, "state machine safety", text)
         if member.applied is not None and e.index < member.applied:
             text = f"{e.node} went from index {member.applied} back to a snapshot of {e.index}"
@@ -592,7 +595,7 @@ class RaftSafety:
                 self._check_step(recorded, e.index, before, group)
                 self._check_one_at_a_time(recorded, e.index)
         elif known != group and e.index > self._member(e.node).ahead:
-            text = f"index {e.index} made the members {known}, and {group} on {e.node}"
+            text = f"index {e.index} set the members to {known} elsewhere, but to {group} on {e.node}"
             self._violated(recorded, "state machine safety", text)
 
     def _check_step(self, recorded: Recorded, index: int, before: Group, group: Group) -> None:
@@ -619,7 +622,8 @@ class RaftSafety:
         item = self._applied.get(index)
         if at and item is not None and item.applied is not None and item.applied < self._changes[at - 1]:
             text = (
-                f"index {index} changes the members, written before the change of {self._changes[at - 1]} was in force"
+                f"index {index} changes the members, but was written before the change at index "
+                f"{self._changes[at - 1]} took effect"
             )
             self._violated(recorded, "members change one at a time", text)
 
@@ -633,7 +637,10 @@ class RaftSafety:
         e: ReadAnswered = recorded.event
         furthest = self._reads.pop((e.node, e.request), 0)
         if e.index < furthest:
-            text = f"{e.node}, asked when index {furthest} had been applied, reads as of index {e.index}"
+            text = (
+                f"{e.node} served a read at index {e.index}, although index {furthest} had been applied when "
+                "the read was requested"
+            )
             self._violated(recorded, "linearizable reads", text)
 
 

@@ -150,18 +150,18 @@ class Roles:
             return None  # a Raft group without a swarm
         member = host in self._members
         if member and not any(node.role is MANAGER for node in nodes.values()):
-            return violation(MEMBER_NOT_MANAGER, "{node} is a member of the Raft group, and no manager")
+            return violation(MEMBER_NOT_MANAGER, "{node} is a member of the Raft group but is not a manager")
         id, role = self._has.get(host, ("", WORKER))
         node = nodes.get(id)
         if node is None or host in self._off:
             return None
         if node.desired_role is not role:
-            template = "{node} shall be a {desired}, and has a {role}'s certificate"
+            template = "{node} should be a {desired} but has a {role}'s certificate"
             return violation(
                 WRONG_ROLE, template, desired=_said(node.desired_role), role=_said(role), variant=role.name
             )
         if role is MANAGER and not member:
-            return violation(MANAGER_NOT_MEMBER, "{node} is a manager, and no member of the Raft group")
+            return violation(MANAGER_NOT_MEMBER, "{node} is a manager but is not a member of the Raft group")
         return None
 
 

@@ -17,7 +17,7 @@ GRACE: Micros = 20_000_000
 
 
 class SecretsStay:
-    """Only nodes that run a task that mounts a secret have it."""
+    """A secret is held only by nodes that run a task that mounts it."""
 
     name = "secrets stay"
 
@@ -69,7 +69,7 @@ class SecretsStay:
             if (e.node, secret) in self._assigned:  # its task was removed while both were on their way
                 self._needless[e.node, secret] = recorded.at
             else:
-                text = f"{e.node} was sent `{secret}`, and has no task that mounts it"
+                text = f"{e.node} was sent `{secret}` but has no task that mounts it"
                 self.violations.append(Broken(recorded.at, recorded.seq, self.name, text))
         for secret in before:
             if secret not in self._held[e.node]:
@@ -86,7 +86,9 @@ class SecretsStay:
     def _check_gone(self, host: str, secret: str, at: Micros, seq: int) -> None:
         since = self._needless.pop((host, secret), None)
         if since is not None and at - since > GRACE and host not in self._away:
-            text = f"{host} kept `{secret}` for {(at - since) / 1e6:.1f} s after its last task that mounts it"
+            text = (
+                f"{host} kept `{secret}` for {(at - since) / 1000000.0:.1f} s after the last task that mounted it ended"
+            )
             self.violations.append(Broken(at, seq, self.name, text))
 
     def _node(self, recorded: Recorded) -> None:

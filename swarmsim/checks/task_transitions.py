@@ -29,7 +29,7 @@ DELETERS: dict[Component, frozenset[TaskState]] = {
 
 
 class TaskTransitions:
-    """No component makes a change of a task's state that is not its own."""
+    """Each component makes only the task state transitions that it is responsible for."""
 
     name = "task transitions"
 
@@ -75,7 +75,7 @@ class TaskTransitions:
         if e.task in self._tasks or e.task in self._gone:
             return f"the id {e.task} is used a second time"
         if not e.service:
-            return f"{_who(e)} created it for no service"
+            return f"{_who(e)} created it without a service"
         if e.component not in CREATORS or e.now is not task_state.NEW:
             return f"{_who(e)} created a task in {e.now.name}"
         return ""
@@ -92,9 +92,12 @@ class TaskTransitions:
             if e.now < was and not allowed:
                 return f"its state went back from {was.name} to {e.now.name} ({_who(e)})"
             if e.now is task_state.REMOVE:
-                return f"{_who(e)} observed it in REMOVE, which is only ever desired"
+                return f"{_who(e)} set its state to REMOVE, which is valid only as a desired state"
             if not allowed:
-                return f"{_who(e)} moved it from {was.name} to {e.now.name}, which is not its own"
+                return (
+                    f"{_who(e)} moved it from {was.name} to {e.now.name}, a transition that belongs to "
+                    "another component"
+                )
             if e.component is Component.ENFORCER and desired > task_state.COMPLETE:
                 return f"{_who(e)} rejected it although its desired state was already {desired.name}"
             if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:

@@ -24,7 +24,7 @@ class Finding(NamedTuple):
 
 
 class Timeline:
-    """Every entry fired; no step was refused without `refused`, none accepted in spite of it."""
+    """Every timeline entry fired, every step with `refused` was refused, and no other step was."""
 
     name = "timeline"
 
@@ -87,10 +87,10 @@ class Timeline:
             kind, text = "step-refused", f"{what} was refused at {seconds(recorded.at)}: {said}"
         elif wanted and not e.error:
             kind = "step-accepted"
-            text = f"{what} was accepted at {seconds(recorded.at)}, not refused with `{wanted}`"
+            text = f"{what} was accepted at {seconds(recorded.at)}, but was expected to be refused with `{wanted}`"
         elif wanted not in e.error:
             kind = "step-refused-differently"
-            text = f"{what} was refused at {seconds(recorded.at)} with another text than `{wanted}`: {said}"
+            text = f"{what} was refused at {seconds(recorded.at)}, but not with the expected message `{wanted}`: {said}"
         else:
             return
         self._wrong.append(Finding(kind, e.verb, text, self._line(e.entry), recorded.at))

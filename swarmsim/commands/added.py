@@ -18,7 +18,7 @@ REQUEST = typer.Option(
 )
 WITHOUT = typer.Option(metavar="RULE", help="Disable a rule; `swarmsim list rules` shows them all.")
 COMPONENT = typer.Option(
-    metavar="MODULE:CLASS", help="Use a class of yours in the place of SwarmKit's, such as mine:BinPack."
+    metavar="MODULE:CLASS", help="Replace a SwarmKit component with your own class, such as mine:BinPack."
 )
 
 Request = Annotated[list[str] | None, REQUEST]
@@ -54,7 +54,7 @@ def request_entry(text: str) -> dict[str, Any]:
     """`web@50/s`: the service, and how often it is asked, once all nodes know its tasks. `api:db@5/s`: by whom."""
     service, at, rate = text.partition("@")
     if not at:
-        raise SwarmsimError(f"--request: `{text}` is not SERVICE@RATE; write for instance web@50/s")
+        raise SwarmsimError(f"--request: `{text}` is not SERVICE@RATE; for example, write web@50/s")
     source, _, service = service.rpartition(":")
     return {"at": "steady + 1s", "request": service, "rate": rate, **({"from": source} if source else {})}
 
@@ -65,7 +65,7 @@ def crash_entry(text: str) -> dict[str, Any]:
     parts = [part.strip() for part in moment.split("+")]
     takes = 1 if moment[:1].isdigit() else 2
     if not nodes.strip() or not at or not all(parts) or len(parts) > takes + 1:
-        raise SwarmsimError(f"--crash: `{text}` is not NODES@AT+FOR; write for instance w1@10s+30s")
+        raise SwarmsimError(f"--crash: `{text}` is not NODES@AT+FOR; for example, write w1@10s+30s")
     entry: dict[str, Any] = {"at": " + ".join(parts[:takes]), "crash": _nodes(nodes)}
     if len(parts) > takes:
         entry["for"] = parts[takes]

@@ -26,9 +26,14 @@ def diff(
     a: Annotated[str, typer.Argument(metavar="A", help="A trace, a scenario or a stack file.")],
     changes: RunOptions,
     given: StackOptions,
-    b: Annotated[str | None, typer.Argument(metavar="[B]", help="Another one; default: a variant of A.")] = None,
+    b: Annotated[
+        str | None, typer.Argument(metavar="[B]", help="The run to compare it with; default: a variant of A.")
+    ] = None,
     seed: Annotated[
-        list[int] | None, typer.Option(min=0, max=MAX_SEED, help="The seed of both runs; give it twice for one each.")
+        list[int] | None,
+        typer.Option(
+            min=0, max=MAX_SEED, help="Random seed for both runs; give it twice to use a different seed for each."
+        ),
     ] = None,
 ) -> int:
     """Compare two runs: the first meaningful difference, its cause, and the outcomes.

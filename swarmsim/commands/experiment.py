@@ -13,10 +13,13 @@ from .where import Jobs
 
 def experiment(
     name: Annotated[
-        str, typer.Argument(metavar="NAME", help="As `swarmsim list experiments` has it; `gossip`: all with gossip.")
+        str,
+        typer.Argument(
+            metavar="NAME", help="A name from `swarmsim list experiments`, or `gossip` for all gossip experiments."
+        ),
     ],
     runs: Annotated[
-        int | None, typer.Option(min=1, max=1_000_000, help="Runs for each curve; the default takes minutes.")
+        int | None, typer.Option(min=1, max=1_000_000, help="Number of runs per curve; the default takes minutes.")
     ] = None,
     jobs: Jobs = None,
 ) -> int:
@@ -26,7 +29,7 @@ def experiment(
     wanted = name.lower()
     chosen = [found for id, found in EXPERIMENTS.items() if id.lower() == wanted or id.startswith(f"{wanted}-")]
     if not chosen:
-        raise SwarmsimError(f"unknown experiment `{name}`; there are {', '.join(EXPERIMENTS)}")
+        raise SwarmsimError(f"unknown experiment `{name}`; choose from {', '.join(EXPERIMENTS)}")
     held = True
     for found in chosen:
         with progress_line() as show:

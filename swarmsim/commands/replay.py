@@ -18,7 +18,7 @@ def replay(
         str | None, typer.Option(metavar="FILE", help="Where to write the page; default: TRACE.html beside it.")
     ] = None,
 ) -> int:
-    """Write the page of a saved trace, to click through in a browser."""
+    """Write an interactive HTML report from a saved trace."""
     from ..web import page_of_trace
 
     trace, _ = open_trace(file)

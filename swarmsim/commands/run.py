@@ -28,25 +28,29 @@ def run(
     changes: RunOptions,
     given: StackOptions,
     seed: Seed = None,
-    out: Annotated[str, typer.Option(metavar="DIR", help="Folder for the figure; '' for none.")] = "out",
+    out: Annotated[str, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure.")] = "out",
     record: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Write the store's changes, as in recordings of a real cluster.")
+        str | None,
+        typer.Option(
+            metavar="FILE", help="Write the store's changes in the format used for recordings of real clusters."
+        ),
     ] = None,
-    trace: Annotated[str | None, typer.Option(metavar="FILE", help="Write every event as a JSON line.")] = None,
-    html: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Write the run as a page to click through in a browser.")
-    ] = None,
+    trace: Annotated[str | None, typer.Option(metavar="FILE", help="Write the trace: one JSON line per event.")] = None,
+    html: Annotated[str | None, typer.Option(metavar="FILE", help="Write an interactive HTML report.")] = None,
     strict: Strict = False,
     quiet: Annotated[
-        bool, typer.Option("--quiet", "-q", help="Print only verdicts that are not PASS, and the last lines.")
+        bool, typer.Option("--quiet", "-q", help="Print only the summary and the checks that did not pass.")
     ] = False,
     why: Annotated[
         list[str] | None,
-        typer.Option(metavar="WHAT", help="First explain a task's placement (web.3, or an id), or a node's state."),
+        typer.Option(metavar="WHAT", help="Also explain a task's placement (web.3, or a task ID) or a node's state."),
     ] = None,
     pipeline: Annotated[
         list[str] | None,
-        typer.Option(metavar="SERVICE", help="First print the stages of each task of a service, or of one (web.3)."),
+        typer.Option(
+            metavar="SERVICE",
+            help="Also print how the tasks of a service, or one task (web.3), passed through the stages.",
+        ),
     ] = None,
 ) -> int:
     """Run a scenario or a stack file, and report what happened."""
@@ -91,7 +95,7 @@ def _say_why(result: Result, subjects: list[str]) -> None:
 
             close = did_you_mean(task, names)
             instead = (
-                f"did you mean `{close}`?" if close else f"there are {listed(list(names))}" if names else "none ran"
+                f"did you mean `{close}`?" if close else f"the tasks are {listed(list(names))}" if names else "none ran"
             )
             raise SwarmsimError(f"--why: there is no task `{given}` in this run; {instead}")
         say(f"{why(result.trace, task)}\n")

@@ -24,7 +24,8 @@ class RunOptions:
     ] = ()
     request: Annotated[tuple[str, ...], REQUEST] = ()
     missing: Annotated[
-        tuple[str, ...], typer.Option(metavar="IMAGE", help="An image that no registry has; all others exist.")
+        tuple[str, ...],
+        typer.Option(metavar="IMAGE", help="Treat this image as missing from the registry; all other images exist."),
     ] = ()
     failure: Annotated[
         str | None, typer.Option(metavar="NAME", help="Apply one of the failures of `survive`, such as gone:w1.")

@@ -10,7 +10,7 @@ from ..errors import SwarmsimError
 
 MAX_SEED = 2**63 - 1
 
-Seed = Annotated[int | None, typer.Option(min=0, max=MAX_SEED, help="Seed of all random draws; default: the file's.")]
+Seed = Annotated[int | None, typer.Option(min=0, max=MAX_SEED, help="Random seed; default: the seed in the file.")]
 
 
 def parse_seeds(text: str) -> list[int]:
@@ -20,7 +20,7 @@ def parse_seeds(text: str) -> list[int]:
         raise SwarmsimError(f"--seeds: `{text}` is not a range of seeds; write 1..5, or 7")
     low, high = int(first), int(last or first)
     if high < low:
-        raise SwarmsimError(f"--seeds: `{text}` is backwards; write {high}..{low}")
+        raise SwarmsimError(f"--seeds: `{text}` is in descending order; write {high}..{low}")
     if high > MAX_SEED or high - low >= 1_000_000:
         raise SwarmsimError(f"--seeds: `{text}` is too large; write at most a million seeds, none above 2^63-1")
     return list(range(low, high + 1))

@@ -27,22 +27,24 @@ def shrink(
     changes: RunOptions,
     given: StackOptions,
     seed: Annotated[
-        int | None, typer.Option(min=0, max=MAX_SEED, help="A seed with which it fails; default: the file's.")
+        int | None, typer.Option(min=0, max=MAX_SEED, help="A seed that fails; default: the seed in the file.")
     ] = None,
     out: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Where to write the result; default: NAME.small.yaml beside it.")
+        str | None, typer.Option(metavar="FILE", help="Output file; default: NAME.small.yaml next to the input.")
     ] = None,
-    save: Annotated[bool, typer.Option("--save", help=f"Write it into {REGRESSIONS}, to keep it for CI.")] = False,
+    save: Annotated[
+        bool, typer.Option("--save", help=f"Save the result in {REGRESSIONS} as a regression test.")
+    ] = False,
     strict: Strict = False,
 ) -> int:
-    """Minimize a failing scenario: remove what its failure does not need. Never overwrites a file."""
+    """Minimize a failing scenario by removing everything that the failure does not need. Never overwrites a file."""
     from ..explore.shrink import left
     from ..explore.shrink import shrink as smaller
     from ..scenario.writer import as_file, moved
 
     scenario = changes.load(file, given)
     if save and out:
-        raise SwarmsimError("--save and --out both say where to write; write one of them")
+        raise SwarmsimError("--save and --out cannot be used together")
     name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
     path = str(Path(REGRESSIONS) / name) if save else out or str(Path(file).with_suffix(".small.yaml"))
     room_for_new(path, "choose another name with --out")
@@ -51,7 +53,7 @@ def shrink(
     with progress_line() as show:
         found = smaller(scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict)
     if found is None:
-        raise SwarmsimError(f"{file}: does not fail with seed {seed}; write --seed and a seed with which it fails")
+        raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
     said = left(scenario.words, found.words)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")

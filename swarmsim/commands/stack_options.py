@@ -42,14 +42,18 @@ class StackOptions:
     ] = ()
     nodes: Annotated[
         str | None,
-        typer.Option(metavar="FILE", help="The real nodes: output of `docker node inspect`, or a `cluster:` section."),
+        typer.Option(
+            metavar="FILE", help="Read the nodes from a file: output of `docker node inspect`, or a `cluster:` section."
+        ),
     ] = None
     env: Annotated[
         tuple[str, ...],
-        typer.Option(metavar="NAME=VALUE", help="Set a variable of a stack file; the shell's are never used."),
+        typer.Option(
+            metavar="NAME=VALUE", help="Set a variable for a stack file; the shell's environment is never used."
+        ),
     ] = ()
     env_file: Annotated[
-        tuple[str, ...], typer.Option(metavar="FILE", help="Set variables of a stack file from a file such as .env.")
+        tuple[str, ...], typer.Option(metavar="FILE", help="Read variables for a stack file from a file such as .env.")
     ] = ()
     stand_in: Annotated[
         bool, typer.Option("--stand-in", help="Treat missing env, secret and config files as empty.")
@@ -71,7 +75,8 @@ class StackOptions:
         typer.Option(metavar="[NAME=]FILE", help="Deploy another stack on the same cluster, such as proxy.yml."),
     ] = ()
     depends_on_as_needs: Annotated[
-        bool, typer.Option("--depends-on-as-needs", help="Let a service exit while one that it depends on is down.")
+        bool,
+        typer.Option("--depends-on-as-needs", help="Make a service exit while a service that it depends on is down."),
     ] = False
     private_image: Annotated[
         tuple[str, ...],
@@ -100,7 +105,7 @@ class StackOptions:
         if self.for_stacks():
             given = ", ".join(self.for_stacks())
             verb = "are" if "," in given else "is"
-            raise SwarmsimError(f"{given} {verb} for stack files; in a scenario write `cluster` and `stack`")
+            raise SwarmsimError(f"{given} {verb} for stack files; in a scenario, use the `cluster` and `stack` keys")
 
     def files(self) -> list[str]:
         """The files that these options name."""
@@ -155,7 +160,7 @@ class StackOptions:
 
         name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
         if not file or (equals and not name):
-            raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; write for instance edge=proxy.yml")
+            raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; for example, write edge=proxy.yml")
         if not Path(file).exists():
             raise SwarmsimError(f"--with-stack: {file}: no such file")
         flags = {"name": name, "stand_in": self.stand_in, "with_registry_auth": self.with_registry_auth}
@@ -167,7 +172,7 @@ class StackOptions:
         if self.nodes is None:
             return None
         if self.managers is not None or self.workers is not None:
-            raise SwarmsimError("--nodes says which nodes there are; leave --managers and --workers out")
+            raise SwarmsimError("--nodes cannot be used with --managers or --workers")
         return read_nodes(self.nodes)
 
     def node_keys(self) -> dict[str, Any]:
@@ -179,7 +184,7 @@ class StackOptions:
                 key, equals, value = rest.partition("=")
                 if not (where.strip() and colon and key.strip() and equals):
                     example = "w1..w2:zone=a" if option == "label" else "w1:memory=32GiB"
-                    raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; write for instance {example}")
+                    raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
                 words = found.setdefault(where.strip(), {})
                 part, dot, label = ("labels", ".", key.strip()) if option == "label" else key.strip().partition(".")
                 if dot:
@@ -197,7 +202,7 @@ class StackOptions:
         for text in self.env:
             name, equals, value = text.partition("=")
             if not name.strip() or not equals:
-                raise SwarmsimError(f"--env: `{text}` is not NAME=VALUE; write for instance TAG=1.4")
+                raise SwarmsimError(f"--env: `{text}` is not NAME=VALUE; for example, write TAG=1.4")
             found[name.strip()] = value
         return found
 
@@ -206,12 +211,12 @@ class StackOptions:
         from ..scenario.loader import beside
 
         if self.prune and not self.deploy:
-            raise SwarmsimError("--prune needs --deploy; write for instance --deploy shop.v2.yml@30s --prune")
+            raise SwarmsimError("--prune needs --deploy; for example, write --deploy shop.v2.yml@30s --prune")
         found = []
         for n, text in enumerate(self.deploy, 1):
             file, at, moment = text.rpartition("@")
             if not file or not at or not moment.strip():
-                raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; write for instance shop.v2.yml@30s")
+                raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
             flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(self, flag)}
             files = [beside(one, first) for one in (file, *self.over)]
             found.append({"at": moment.strip(), "name": f"deploy-{n}", "deploy": files, **flags})
@@ -244,14 +249,14 @@ def count_or_names(option: str, text: str | None) -> int | list[str] | None:
     if len(names) == 1 and text.strip().lstrip("+-").isdigit():
         return int(text)
     if not all(names):
-        raise SwarmsimError(f"--{option}: `{text}` is no number and no list of names; write 3, or nas,w2,w3")
+        raise SwarmsimError(f"--{option}: `{text}` is not a number or a list of names; write 3, or nas,w2,w3")
     return names
 
 
 def _label(labels: dict[str, str], label: str, value: str, where: str) -> None:
     before = labels.setdefault(label, value)
     if before != value:
-        raise SwarmsimError(f"{where} gets {label}={before} and {label}={value}; write one of them")
+        raise SwarmsimError(f"{where} is given both {label}={before} and {label}={value}; keep only one")
 
 
 def _value(key: str, text: str) -> Any:
@@ -270,7 +275,7 @@ def _value(key: str, text: str) -> Any:
         try:
             return float(text)
         except ValueError:
-            raise SwarmsimError(f"--node: `{text}` is no number of cpus; write for instance cpus=8") from None
+            raise SwarmsimError(f"--node: `{text}` is not a valid number of CPUs; for example, write cpus=8") from None
     return text
 
 

@@ -46,11 +46,15 @@ def sweep(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
     changes: RunOptions,
     given: StackOptions,
-    seeds: Annotated[str, typer.Option(metavar="A..B", help="The seeds on which every variant runs.")] = "1..100",
+    seeds: Annotated[str, typer.Option(metavar="A..B", help="Run every variant with these seeds.")] = "1..100",
     measure: Measures = None,
     service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
     figure: Annotated[
-        str | None, typer.Option(metavar="FILE", help="SVG, PNG or PDF; '' for none; default: out/NAME-sweep.svg.")
+        str | None,
+        typer.Option(
+            metavar="FILE",
+            help="Write the figure to this SVG, PNG or PDF file; '' for no figure; default: out/NAME-sweep.svg.",
+        ),
     ] = None,
     csv: Annotated[str | None, typer.Option(metavar="FILE", help="Write one row for each run.")] = None,
     json_: Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the statistics and runs.")] = None,
@@ -120,7 +124,7 @@ class _Function:
         module, _, self.__name__ = name.partition(":")
         try:
             if not all(part.isidentifier() for part in (*module.split("."), self.__name__)):
-                raise ValueError(f"`{name}` is not MODULE:FUNCTION; write for instance mine:moves")
+                raise ValueError(f"`{name}` is not MODULE:FUNCTION; for example, write mine:moves")
             found = getattr(_load(module, [str(Path(file).resolve().parent), str(Path.cwd())]), self.__name__, None)
             if not callable(found):
                 raise ValueError(f"`{module}` has no function `{self.__name__}`")
@@ -184,7 +188,7 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
         yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
     if len(grid.variants) > 1:
-        yield "Differences are from the first row, seed by seed; * marks an interval that excludes zero."
+        yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
 
 
 def _table(grid: Grid, title: str, head: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:

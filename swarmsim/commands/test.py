@@ -31,13 +31,16 @@ if TYPE_CHECKING:
 @with_option_groups
 def test(
     paths: Annotated[
-        list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders with either.")
+        list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders that contain them.")
     ],
     given: StackOptions,
     seeds: Annotated[
-        str | None, typer.Option(metavar="A..B", help="Seeds such as 1..5, or a single one; default: each file's own.")
+        str | None,
+        typer.Option(metavar="A..B", help="Seeds such as 1..5, or a single seed; default: the seed in each file."),
     ] = None,
-    twice: Annotated[bool, typer.Option("--twice", help="Repeat each first seed in another process.")] = False,
+    twice: Annotated[
+        bool, typer.Option("--twice", help="Check determinism: run each file's first seed again in another process.")
+    ] = False,
     junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
     json_: Json = None,
     strict: Strict = False,
@@ -51,7 +54,9 @@ def test(
         ),
     ] = None,
     tolerance: Annotated[str, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline.")] = "20%",
-    update_baseline: Annotated[bool, typer.Option("--update-baseline", help="Write the baseline again.")] = False,
+    update_baseline: Annotated[
+        bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
+    ] = False,
     with_component: Component = None,
 ) -> int:
     """Run scenarios and stack files under many seeds, in parallel."""
@@ -83,7 +88,7 @@ def test(
             _tell(report, width)
             reports.append(report)
     for file in chosen.deployed:
-        say(f"skipped, a scenario deploys it: {file}")
+        say(f"skipped because a scenario deploys it: {file}")
     kept.end(reports)
     outcomes = [outcome for report in reports for outcome in report.outcomes]
     code = suite.exit_code(outcomes)
@@ -117,15 +122,15 @@ class _Kept:
             raise SwarmsimError(f"--tolerance: {error}") from None
         if path is None:
             if anew:
-                raise SwarmsimError("--update-baseline needs --baseline; write for instance --baseline baseline.json")
+                raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
             return cls(None, tolerated, False)
         said = "" if seeds is None else f"{seeds[0]}..{seeds[-1]}"
         there = read_baseline(path) if Path(path).exists() else None
         if there is None or (anew and there.seeds != said):
             return cls(Baseline(path, said), tolerated, True)
         if there.seeds != said:
-            instead = f"write --seeds {there.seeds}" if there.seeds else "leave --seeds out"
-            raise SwarmsimError(f"{path}: has the times of other seeds; {instead}, or --update-baseline")
+            instead = f"write --seeds {there.seeds}" if there.seeds else "omit --seeds"
+            raise SwarmsimError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
         return cls(there, tolerated, anew)
 
     def judge(self, report: FileReport) -> None:

@@ -18,10 +18,12 @@ if TYPE_CHECKING:
 
 @with_option_groups
 def validate(
-    files: Annotated[list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders of them.")],
+    files: Annotated[
+        list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders that contain them.")
+    ],
     given: StackOptions,
 ) -> int:
-    """Check files without running them, and report all mistakes."""
+    """Check files without running them, and report all errors."""
     from ..explore import suite
     from ..scenario.shipped import found
 

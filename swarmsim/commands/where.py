@@ -15,7 +15,9 @@ Jobs = Annotated[
 ]
 Dask = Annotated[
     str | None,
-    typer.Option(metavar="ADDRESS", help="Run on a Dask cluster: its scheduler, such as tcp://10.0.0.5:8786."),
+    typer.Option(
+        metavar="ADDRESS", help="Run on a Dask cluster, given its scheduler's address, such as tcp://10.0.0.5:8786."
+    ),
 ]
 
 
@@ -24,7 +26,7 @@ def runs_on(dask: str | None, jobs: int | None) -> AbstractContextManager[None]:
     from ..explore.processes import on_dask
 
     if dask is not None and jobs is not None:
-        raise SwarmsimError("--jobs is for this machine; with --dask each worker of the cluster is used")
+        raise SwarmsimError("--jobs cannot be used with --dask, which uses every worker of the Dask cluster")
     return on_dask(dask)
 
 

@@ -22,13 +22,18 @@ ROUNDING = 50_000
 @with_option_groups
 def why(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario, a stack file, or a saved trace.")],
-    subject: Annotated[str, typer.Argument(metavar="WHAT", help="A task, node, service or check, or leader.")],
+    subject: Annotated[
+        str, typer.Argument(metavar="WHAT", help="The name of a task, node, service or check, or `leader`.")
+    ],
     changes: RunOptions,
     given: StackOptions,
-    at: Annotated[str | None, typer.Option(metavar="DURATION", help="At this moment; default: the end.")] = None,
+    at: Annotated[
+        str | None,
+        typer.Option(metavar="DURATION", help="Explain the state at this time; default: the end of the run."),
+    ] = None,
     seed: Seed = None,
 ) -> None:
-    """Say why a task, a node, a service, the leader or a check is as it is: the chain of causes, the latest first."""
+    """Explain the state of a task, node, service, check or the leader as a chain of causes, latest first."""
     from ..checks.verdict import seconds
     from ..history import History
     from ..report.causes import causes
@@ -43,7 +48,7 @@ def why(
             raise SwarmsimError(f"{file}: a trace records a finished run; the only option that applies to it is --at")
         trace, saved = open_trace(file)
         history, verdicts, stack = History(trace), list(saved.verdicts), saved.stack
-        ending = "the trace breaks off" if saved.is_truncated else ending
+        ending = "the trace is truncated" if saved.is_truncated else ending
     else:
         result = simulate(changes.load(file, given), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name

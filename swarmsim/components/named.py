@@ -75,7 +75,7 @@ def has_name(kind: type) -> bool:
 def _find(named: Any, folders: list[str]) -> type:
     match = _NAME.fullmatch(named) if isinstance(named, str) else None
     if match is None:
-        raise ValueError(f"{said(named)} is no component; write module:Class, such as mypackage:BinPack")
+        raise ValueError(f"{said(named)} is not a valid component name; write module:Class, such as mypackage:BinPack")
     module, name = match.groups()
     loaded = _load(module, folders)
     kind = getattr(loaded, name, None)
@@ -100,7 +100,7 @@ def _load(module: str, folders: list[str]) -> ModuleType:
     forget(but=home)
     known = sys.modules.get(top)
     if known is not None and getattr(known.__spec__, "origin", spec.origin) != spec.origin:
-        raise ValueError(f"another module `{top}` is in use; give {from_here(spec.origin or home)} another name")
+        raise ValueError(f"another module named `{top}` is already imported; rename {from_here(spec.origin or home)}")
     before = set(sys.modules)
     sys.path.insert(0, home)
     try:
@@ -136,7 +136,7 @@ def _import(module: str, folders: list[str]) -> ModuleType:
         if error.name is not None and f"{module}.".startswith(f"{error.name}."):
             places = ", ".join(dict.fromkeys(from_here(folder) for folder in folders))
             text = f"there is no module `{error.name}` in {places} or among installed packages"
-            raise ValueError(f"{text}; write module:Class, where module.py is there") from None
+            raise ValueError(f"{text}; write module:Class, and make sure that module.py exists") from None
         raise _raised_on_import(module, error) from error
     except (Exception, SystemExit) as error:
         raise _raised_on_import(module, error) from error
@@ -176,8 +176,8 @@ def check(kind: type) -> None:
     if not known.keys() - {"__init__"} if place is Invariant else not known:
         methods = [name for name, value in inspect.getmembers(place, inspect.isfunction) if not name.startswith("_")]
         close = [found for name in written for found in get_close_matches(name, methods, n=1)]
-        instead = f"did you mean `{close[0]}`?" if close else f"write one of its methods: {', '.join(methods[:8])} …"
-        raise ComponentError.at(kind, f"`{kind.__name__}` changes nothing of {place.__name__}; {instead}")
+        instead = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
+        raise ComponentError.at(kind, f"`{kind.__name__}` overrides nothing in {place.__name__}; {instead}")
     if place is Invariant and (typo := _misspelt(written, place)):
         raise ComponentError.at(kind, f"`{typo[0]}` of `{kind.__name__}` is never called; did you mean `{typo[1]}`?")
     if isinstance(getattr(kind, "waives", ()), str):
@@ -186,7 +186,7 @@ def check(kind: type) -> None:
         if name == "__init__" and place is Invariant:
             continue
         if not _takes_the_same(method, getattr(place, name)):
-            raise ComponentError.at(method, f"`{name}` is called in another way; write {_header(place, name)}")
+            raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_header(place, name)}")
 
 
 def _misspelt(written: dict[str, Any], place: type) -> tuple[str, str] | None:
@@ -231,12 +231,14 @@ def check_together(kinds: Sequence[type]) -> None:
         for other in kinds[:i]:
             place = place_of(kind)
             if kind.__name__ == other.__name__:
-                raise ValueError(f"two components are called `{kind.__name__}`; name one, or give it another name")
+                raise ValueError(f"two components are called `{kind.__name__}`; use only one, or rename one of them")
             if place is None or place is not place_of(other):
                 continue
             both = [name for name in _written(kind, place) if name in _written(other, place) and hasattr(place, name)]
             if both:
-                raise ValueError(f"both `{other.__name__}` and `{kind.__name__}` have `{both[0]}`; name one of them")
+                raise ValueError(
+                    f"both `{other.__name__}` and `{kind.__name__}` define `{both[0]}`; use only one of them"
+                )
 
 
 # ---- whose error is it? ----------------------------------------------------------------------------------
@@ -266,7 +268,9 @@ def _blamed(error: Exception, kinds: Sequence[type]) -> SwarmsimError:
             return ComponentError(Problem(from_here(where.filename), where.lineno or 0, f"`{name}`: {_told(one)}"))
         one = one.__cause__ or one.__context__
     names = ", ".join(name_of(kind) for kind in kinds)
-    return SwarmsimError(f"{names} led to what swarmsim holds impossible, or it is a bug there: {bug_said(error)}")
+    return SwarmsimError(
+        f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {bug_said(error)}"
+    )
 
 
 def _file(kind: type) -> str:

@@ -91,7 +91,9 @@ class Naming:
 
 
 def external_warning(kind: str, name: str) -> str:
-    return f"{kind} {name} is external: taken to be there" + ", an attachable overlay network" * (kind == "network")
+    return f"{kind} {name} is external and is assumed to exist" + ", an attachable overlay network" * (
+        kind == "network"
+    )
 
 
 @dataclass
@@ -291,10 +293,10 @@ class _Service:
     def spec(self) -> ServiceSpec:
         labels = self.all.naming.labels(self.deploy.get("labels"))
         if self.runs_for_ever:
-            text = "is a job, and its containers do not end by themselves; write x-sim: {run: 10s}"
+            text = "is a job, but its containers never exit; write x-sim: {run: 10s}"
             if self.all.naming.stack:
                 time = format_duration(JOB_RUN)
-                text = f"is a job: taken to run for {time}; write x-sim: {{run: 5m}} for another time"
+                text = f"is a job and is assumed to run for {time}; write x-sim: {{run: 5m}} to change that"
             self.all.warn(f"service {self.name} {text}")
         if self.all.naming.stack:
             labels = dict(sorted({**labels, IMAGE: self.words.get("image") or ""}.items()))
@@ -387,9 +389,9 @@ class _Service:
                 if len(given) > 2
                 else "both " + " and ".join(f'"{g}"' for g in given)
             )
-            self.wrong(f"invalid credential spec: cannot specify {names}; write one of them", "credential_spec")
+            self.wrong(f"invalid credential spec: cannot specify {names}; keep only one", "credential_spec")
         elif "config" in spec and spec["config"] not in self.all.config.configs:
-            self.wrong(f'undefined config "{spec["config"]}"; write it under configs:', "credential_spec", "config")
+            self.wrong(f'undefined config "{spec["config"]}"; define it under configs:', "credential_spec", "config")
         elif "config" in spec:
             words = self.all.config.configs[spec["config"]]
             spec["config"] = str(words.get("name") or self.all.naming.scope(spec["config"]))
@@ -401,7 +403,7 @@ class _Service:
             return None
         if words.get("disable"):
             if words.get("test"):
-                self.wrong("test and disable can't be set at the same time; leave one of them out", "healthcheck")
+                self.wrong("test and disable can't be set at the same time; remove one of them", "healthcheck")
             return HealthConfig(("NONE",))
         return HealthConfig(
             tuple(words.get("test") or ()),
@@ -429,10 +431,10 @@ class _Service:
             raise ValueError("volume type must be volume, bind, tmpfs, npipe, or cluster; write type: volume")
         for other in ("tmpfs", "bind", "volume", "cluster"):
             if other in words and other not in _MOUNT_OPTIONS[kind]:
-                raise ValueError(f"{other} options are incompatible with type {kind}; leave them out")
+                raise ValueError(f"{other} options are incompatible with type {kind}; remove them")
         if kind == "tmpfs":
             if source:
-                raise ValueError("invalid tmpfs source, source must be empty; leave source out")
+                raise ValueError("invalid tmpfs source, source must be empty; remove source")
             options = _given(size=(words.get("tmpfs") or {}).get("size"))
         elif kind in ("bind", "npipe"):
             if not source:
@@ -463,7 +465,7 @@ class _Service:
             return self.plain_mount(kind, source, words, options)
         volume = self.all.config.volumes.get(source)
         if volume is None:
-            raise ValueError(f'undefined volume "{source}"; write it under volumes: at the top')
+            raise ValueError(f'undefined volume "{source}"; define it under volumes: at the top')
         called = str(volume.get("name") or self.all.naming.scope(source))
         if volume.get("external") or kind == "cluster":
             return self.plain_mount(kind, called, words, options)
@@ -481,7 +483,7 @@ class _Service:
         for words in self.words.get(section) or ():
             source = words.get("source", "")
             if source not in declared:
-                self.wrong_item(words, f'undefined {noun} "{source}"; write it under {section}: at the top')
+                self.wrong_item(words, f'undefined {noun} "{source}"; define it under {section}: at the top')
                 continue
             called = str(declared[source].get("name") or self.all.naming.scope(source))
             target = words.get("target") or source
@@ -498,7 +500,7 @@ class _Service:
         mode, replicas = self.deploy.get("mode") or "", self.deploy.get("replicas")
         if mode in ("global", "global-job"):
             if replicas is not None:
-                text = "replicas can only be used with replicated or replicated-job mode; leave replicas out"
+                text = "replicas can only be used with replicated or replicated-job mode; remove replicas"
                 self.wrong(text, "deploy", "replicas")
             return Global() if mode == "global" else GlobalJob()
         if mode == "replicated-job":
@@ -585,7 +587,7 @@ class _Service:
         for name in self.all.attached(self.words):
             body = words.get(name) or {}
             if name != "default" and name not in self.all.config.networks:
-                self.wrong(f'undefined network "{name}"; write it under networks: at the top', "networks")
+                self.wrong(f'undefined network "{name}"; define it under networks: at the top', "networks")
                 continue
             target = self.all.network_name(name)
             found.append(NetworkAttachmentConfig(target, self.aliases(target, body), _sorted(body.get("driver_opts"))))

@@ -84,7 +84,8 @@ class Decoder:
         """A number that Docker decodes into an unsigned one."""
         if value < 0:
             raise ValueError(
-                f"cannot parse '{_field(path)}', {units.plain(value)} overflows uint; write a number from 0 on"
+                f"cannot parse '{_field(path)}', {units.plain(value)} overflows uint; write a number that "
+                "is not negative"
             )
         return int(value)
 
@@ -140,7 +141,7 @@ class Decoder:
             for key in ("driver", "driver_opts", "labels"):
                 if body.get(key):
                     text = f'conflicting parameters "external" and "{key}" specified for volume "{name}"'
-                    self.tell((*path, key), f"{text}; leave {key} out")
+                    self.tell((*path, key), f"{text}; remove {key}")
         inner = external.get("name", "") if isinstance(external, Mapping) else ""
         if inner and body.get("name"):
             text = f"{noun} {name}: {noun}.external.name and {noun}.name conflict; only use {noun}.name"
@@ -265,7 +266,7 @@ def _ports(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
         ports = decoder.one(_port, item, where) or []
         found += [{**port, "at": (decoder.source, where)} for port in ports]
         if len(found) > _MAX_PORTS:
-            raise ValueError(f"more than {_MAX_PORTS} ports of one service; write fewer")
+            raise ValueError(f"a service has more than {_MAX_PORTS} ports, which is the limit")
     return found
 
 
@@ -275,7 +276,7 @@ def _port(decoder: Decoder, words: Any, path: KeyPath) -> list[Body]:
         numbers = {key: decoder.whole(words[key], (*path, key)) & 0xFFFF_FFFF for key in given}
         return [{"protocol": "", "mode": "", "published": 0, "target": 0, **words, **numbers}]
     if isinstance(words, float):
-        raise ValueError("error decoding 'Ports': invalid type float64 for port; write a whole number")
+        raise ValueError("error decoding 'Ports': invalid type float64 for port; write an integer")
     text = units.plain(words)
     decoder.warnings += short_forms.ignored_ips(text)
     return short_forms.ports(text)

@@ -15,7 +15,7 @@ from ..files import note_input
 #: More than this neither the client nor the manager would take.
 MAX_BYTES = 1 << 20
 #: Where a file that a stack names is missing.
-WRITE_INSTEAD = "write the path of a file that exists, or stack: {stand_in: true}, or --stand-in"
+WRITE_INSTEAD = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
 
 
 def read_side_file(path: Path) -> bytes:
@@ -25,7 +25,7 @@ def read_side_file(path: Path) -> bytes:
         if path.is_dir():
             raise ValueError(f"read {path}: is a directory")
         if path.exists() and not path.is_file():
-            raise ValueError(f"open {path}: is no ordinary file")
+            raise ValueError(f"open {path}: is not a regular file")
         with path.open("rb") as stream:
             data = stream.read(MAX_BYTES + 1)
     except FileNotFoundError:

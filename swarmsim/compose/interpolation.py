@@ -94,7 +94,7 @@ class _Interpolation:
     def check_text(self, value: Any, path: KeyPath) -> None:
         """A YAML escape can make half a character, which no request could carry."""
         if isinstance(value, str) and not value.isascii() and any("\ud800" <= letter <= "\udfff" for letter in value):
-            self.tell(path, "half of a surrogate pair is no character; write the character itself")
+            self.tell(path, "an unpaired surrogate is not a valid character; write the character itself")
 
     def text(self, text: str, path: KeyPath) -> Any:
         try:
@@ -109,7 +109,7 @@ class _Interpolation:
             return cast(result)
         except ValueError as error:
             where = f"error while interpolating {_dotted(path)}: failed to cast to expected type: {error}"
-            self.tell(path, f"{where}; give the variable a value that fits: --env NAME=…, in a scenario env:")
+            self.tell(path, f"{where}; set the variable to a valid value with --env NAME=…, or with env: in a scenario")
             return text
 
 
@@ -122,7 +122,7 @@ def _invalid(path: KeyPath, template: str) -> str:
 
 def set_with(name: str) -> str:
     """How a variable gets its value."""
-    return f"--env {name}=…, in a scenario env: {{{name}: …}}"
+    return f"--env {name}=…, or in a scenario env: {{{name}: …}}"
 
 
 def _dotted(path: KeyPath) -> str:

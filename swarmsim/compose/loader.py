@@ -148,7 +148,7 @@ class Stack:
         short = self.short(name)
         if short not in before.config.services:
             raise ScenarioError(
-                [Problem(before.sources[0].file, 0, f"unknown service `{name}`; name one of the file's")]
+                [Problem(before.sources[0].file, 0, f"unknown service `{name}`; name a service that the file defines")]
             )
         words = Source.of_sections({"services": {short: patch}}, before.sources[0].file, None, before.sources[0].base)
         loaded = _load([words], before.env, before.stand_in)
@@ -241,7 +241,10 @@ def _words(source: Source, loaded: Loaded) -> Mapping[str, Any]:
     def unset(path: KeyPath, name: str) -> None:
         line = source.line(path)
         where = f" ({Path(source.file).name}:{line})" if line else ""
-        text = f"variable {name} is not set and empty, as in docker stack deploy{where}; write {set_with(name)}"
+        text = (
+            f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{where}; "
+            f"write {set_with(name)}"
+        )
         loaded.unset.setdefault(name, text)
         source.unset.setdefault(path, f"{name} is not set, write {set_with(name)}")
 

@@ -128,7 +128,7 @@ class _Reader:
             position = getattr(error, "position", None)
             line = self.text.count("\n", 0, position) + 1 if isinstance(position, int) else 0
             what = "control characters are not allowed" if line else "this cannot be read as YAML"
-            self._fail(line, f"{'yaml' if self.docker else 'no YAML'}: {what}; write plain UTF-8 text")
+            self._fail(line, f"{'yaml' if self.docker else 'invalid YAML'}: {what}; write plain UTF-8 text")
 
     def data(self, root: _Node | None) -> tuple[Any, Lines]:
         """What the document says, new each time: whoever has it may change it."""
@@ -156,13 +156,13 @@ class _Reader:
                     self._fail(event.start_mark.line + 1, f"yaml: {what}; write &{event.anchor} before it")
                 if any(found is node for node in open_nodes):
                     what = f"anchor '{event.anchor}' value contains itself"
-                    self._fail(event.start_mark.line + 1, f"yaml: {what}; write it out")
+                    self._fail(event.start_mark.line + 1, f"yaml: {what}; write the value without the alias")
                 node = found
             elif kind is MappingStartEvent or kind is SequenceStartEvent:
                 self._check_tag(event, ("map",) if kind is MappingStartEvent else ("seq",))
                 node = _Node(_MAP if kind is MappingStartEvent else _LIST, event.start_mark.line + 1, [])
                 if len(open_nodes) >= MAX_DEPTH:
-                    self._fail(node.line, f"more than {MAX_DEPTH} levels deep; write it flatter")
+                    self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
             elif kind is MappingEndEvent or kind is SequenceEndEvent:
                 self._check_key(open_nodes.pop())
                 keys.pop()
@@ -189,7 +189,7 @@ class _Reader:
     def _check_version(self, event: Any) -> None:
         """`%YAML 1.1` is what Docker's parser takes."""
         if self.docker and event.version not in (None, (1, 1)):
-            text = "yaml: found incompatible YAML document; leave %YAML out"
+            text = "yaml: found incompatible YAML document; remove the %YAML line"
             self._fail(event.start_mark.line + 1, text)
 
     def _put(self, parent: _Node, keys: list[Any], node: _Node, event: Any) -> None:
@@ -225,13 +225,13 @@ class _Reader:
         """A list or a mapping cannot be a key; `hostname: {{.Node.Hostname}}` without quotes has one."""
         if node is self._no_key:
             shown = _in_go(node) if self.docker else "a list or a mapping"
-            instead = "write a text, or put what begins with {{ into quotes"
-            self._fail(node.line, f"{'yaml' if self.docker else 'no YAML'}: invalid map key: {shown}; {instead}")
+            instead = "use a string as the key, or quote values that start with {{"
+            self._fail(node.line, f"{'yaml' if self.docker else 'invalid YAML'}: invalid map key: {shown}; {instead}")
 
     def _duplicate(self, key: Any, line: int, before: int) -> NoReturn:
         shown = f'"{key}"' if isinstance(key, str) else key
         text = f"line {line}: mapping key {shown} already defined at line {before}"
-        self._fail(line, f"{'yaml: unmarshal errors' if self.docker else 'no YAML'}: {text}; write it once")
+        self._fail(line, f"{'yaml: unmarshal errors' if self.docker else 'invalid YAML'}: {text}; write it once")
 
     def _end(self, events: Iterator[Any]) -> None:
         """After the first document: Docker never reads on; in a scenario nothing may follow."""
@@ -242,7 +242,7 @@ class _Reader:
             if isinstance(event, DocumentStartEvent):
                 line = event.start_mark.line + 1
             elif line and not (isinstance(event, DocumentEndEvent | StreamEndEvent) or _is_empty(event)):
-                self._fail(line, "a second document begins here; write one document a file, without ---")
+                self._fail(line, "a second YAML document starts here; a file can have only one, so remove the ---")
 
     # -- scalars --
     def _scalar(self, event: Any) -> _Node:
@@ -267,7 +267,7 @@ class _Reader:
         if tag is None or tag == "!" or tag in [_YAML_TAG + k for k in known] or self._ignores(tag):
             return
         shown = tag.replace(_YAML_TAG, "!!")[:40]
-        text = f"a tag, `{shown}`, means nothing here; leave it out, or put the text into quotes"
+        text = f"the tag `{shown}` is not supported; remove it, or put the value in quotes"
         self._fail(event.start_mark.line + 1, text)
 
     def _ignores(self, tag: str) -> bool:
@@ -278,7 +278,7 @@ class _Reader:
     def _expand(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> Any:
         """Plain data; aliases become copies, merge keys are resolved, and `lines` is filled."""
         if depth > MAX_DEPTH:
-            self._fail(node.line, f"more than {MAX_DEPTH} levels deep; write it flatter")
+            self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         if node.seen is not None and _MERGE in node.seen:
             return self._merged(node, path, depth, aliased)
         if node.kind == _TEXT:
@@ -318,7 +318,7 @@ class _Reader:
     def _sources(self, node: _Node, line: int, depth: int) -> Iterator[tuple[Any, int, _Node]]:
         """The pairs that `<<` brings in, in the order in which they count."""
         if depth > MAX_DEPTH:
-            self._fail(line, f"more than {MAX_DEPTH} levels deep; write it flatter")
+            self._fail(line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         maps = [node] if node.kind == _MAP else [n for _, n in node.value] if node.kind == _LIST else [node]
         for source in maps:
             if source.kind != _MAP:
@@ -333,7 +333,7 @@ class _Reader:
         """All nodes are counted, which is cheap; only aliases can make more of them than the text has characters."""
         self.aliased += nodes
         if self.aliased > MAX_ALIASED + len(self.text):
-            self._fail(0, "yaml: document contains excessive aliasing; write it out, or use fewer aliases")
+            self._fail(0, "yaml: document contains excessive aliasing; use fewer aliases")
 
     # -- errors --
     def _fail(self, line: int, text: str) -> NoReturn:
@@ -354,10 +354,10 @@ class _Reader:
             what = "could not find what should be here"
         title = _title(self.text)
         if title and title < line:
-            where = f"yaml: line {line}" if self.docker else "no YAML"
-            self._fail(title, f"{where}: {what}; line {title} is a text without a key, write # before it")
+            where = f"yaml: line {line}" if self.docker else "invalid YAML"
+            self._fail(title, f"{where}: {what}; line {title} is text without a key, so comment it out with #")
         instead = instead.format(start=start) if instead else "compare this line with the one before it"
-        self._fail(line, f"{f'yaml: line {line}' if self.docker else 'no YAML'}: {what}; {instead}")
+        self._fail(line, f"{f'yaml: line {line}' if self.docker else 'invalid YAML'}: {what}; {instead}")
 
 
 _NO_KEY = object()
@@ -426,40 +426,44 @@ def _ends_plainly(lines: list[str]) -> bool:
 #: ruamel's context and problem; libyaml's words for it; what to write.
 _SLIPS = [
     (r"found character '\\t'", "found character that cannot start any token", "indent with spaces, not with tabs"),
-    (r"found character '%'", "found character that cannot start any token", "put what begins with % into quotes"),
-    (r"found character '", "found character that cannot start any token", "put what begins with it into quotes"),
+    (r"found character '%'", "found character that cannot start any token", "quote values that start with %"),
+    (
+        r"found character '",
+        "found character that cannot start any token",
+        "quote values that start with this character",
+    ),
     (
         r"flow sequence.*(expected ',' or '\]'|end of stream|<stream end>)",
         "did not find expected ',' or ']'",
-        "close the [ of line {start}, or separate with commas",
+        "close the [ of line {start}, or separate the items with commas",
     ),
     (
         r"flow mapping.*(expected ',' or '\}'|end of stream|<stream end>)",
         "did not find expected ',' or '}'",
-        "close the {{ of line {start}, or separate with commas",
+        "close the {{ of line {start}, or separate the items with commas",
     ),
     (r"unknown escape character", "found unknown escape character", "write \\\\ for a backslash, or use single quotes"),
-    (r"node content", "did not find expected node content", "put what begins with a bracket or comma into quotes"),
+    (r"node content", "did not find expected node content", "quote values that start with a bracket or comma"),
     (r"flow node", "did not find expected node content", "close the bracket of line {start}"),
     (
         r"mapping values are not allowed",
         "mapping values are not allowed in this context",
-        "put a text that contains `: ` into quotes, or mend the indentation",
+        "quote values that contain `: `, or fix the indentation",
     ),
     (r"quoted scalar", "found unexpected end of stream", "close the quotation mark of line {start}"),
-    (r"block mapping: expected <block end>", "did not find expected key", "mend the indentation of this line"),
+    (r"block mapping: expected <block end>", "did not find expected key", "fix the indentation of this line"),
     (
         r"block (collection|sequence): expected <block end>",
         "did not find expected '-' indicator",
-        "mend the indentation of this line",
+        "fix the indentation of this line",
     ),
     (r"simple key", "could not find expected ':'", "write key: value"),
-    (r"block scalar", "did not find expected comment or line break", "put what begins with > or | into quotes"),
-    (r"document start", "did not find expected <document start>", "mend the indentation of this line"),
+    (r"block scalar", "did not find expected comment or line break", "quote values that start with > or |"),
+    (r"document start", "did not find expected <document start>", "fix the indentation of this line"),
     (
         r"(anchor|alias)",
         "did not find expected alphabetic or numeric character",
-        "put what begins with & or * into quotes",
+        "quote values that start with & or *",
     ),
 ]
 
@@ -557,23 +561,23 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
         if file == STANDARD_INPUT:
             data = standard_input(limit)
         elif path.is_dir():
-            fail("is a folder; write the name of a file in it")
+            fail("is a folder; name a file in it")
         elif path.exists() and not path.is_file():
-            fail("is no ordinary file; write the name of a YAML file")
+            fail("is not a regular file; name a YAML file")
         else:
             with path.open("rb") as stream:
                 data = stream.read(limit + 1)
     except FileNotFoundError:
-        fail("no such file; write the path of a file that exists")
+        fail("no such file; check the path")
     except (OSError, ValueError) as error:
-        fail(f"cannot be read ({getattr(error, 'strerror', None) or error}); write the path of a readable file")
+        fail(f"cannot be read ({getattr(error, 'strerror', None) or error}); check the path and its permissions")
     encoding = encoding_of(data)
     kind = output_kind(data[:8192].decode(encoding, "ignore"))
     if kind is not None:
         instead = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
         fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {instead}")
     if len(data) > limit:
-        fail(f"more than {limit >> 20} MiB; write less, or split it")
+        fail(f"larger than the limit of {limit >> 20} MiB; shorten or split it")
     try:
         return data.decode(encoding)
     except UnicodeDecodeError as error:

@@ -41,7 +41,7 @@ def minor_version(data: Mapping[Any, Any], tell: Tell) -> int | None:
             written = getattr(said, "written", text)  # 3.10 is the number 3.1
             tell(("version",), f'version must be a string; write version: "{written}"')
         return NEWEST if text in ("", "3") else int(text[2:])
-    instead = f'write version: "3.0" to "3.{NEWEST}", or leave it out'
+    instead = f'write version: "3.0" to "3.{NEWEST}", or remove it'
     tell(("version",), f"unsupported Compose file version: {text[:40]}; {instead}")
     return None
 
@@ -216,7 +216,7 @@ class _Check:
     def scalar(self, rule: Scalar, value: Any, path: KeyPath) -> None:
         if isinstance(value, float) and not math.isfinite(value):
             text = f"json: unsupported value: {units.plain(value)}"
-            self.tell(path, f"{text}; put it into quotes, if a text is meant")
+            self.tell(path, f"{text}; put it in quotes if you mean a string")
         elif rule.check is not None:
             try:
                 rule.check(value)
@@ -238,7 +238,7 @@ class _Check:
             if not isinstance(key, str):
                 shown = "null" if key is None else units.plain(key)
                 text = "json: unsupported type: map[interface {}]interface {}"
-                self.tell((*path, key), f'{text}; the key {shown} is no text, write "{shown}"')
+                self.tell((*path, key), f'{text}; the key {shown} is not a string, so write "{shown}"')
                 continue
             known = rule.keys.get(key)
             child_rule = self.at_version(known) if known is not None else None
@@ -276,15 +276,15 @@ class _Check:
     def _instead_of(self, rule: Fields, key: str, child: Any) -> str:
         later = rule.keys.get(key)
         if isinstance(later, Since):
-            return f'write version: "3.{later.minor}" or later, or leave the version out'
+            return f'write version: "3.{later.minor}" or later, or remove the version'
         if key.startswith("x-") and rule.extensions is not None:
-            return f'write version: "3.{rule.extensions}" or later, or leave the version out'
+            return f'write version: "3.{rule.extensions}" or later, or remove the version'
         if re.match(r"\w+ [{\[]", key):
             return f"a colon is missing after {key.partition(' ')[0]}"
         if ":" in key and key.partition(":")[0] in rule.keys:
             return "a space is missing after the colon"
         if rule.named is not None and not rule.keys:
-            return "names are made of letters, digits, . _ and -"
+            return "names may contain only letters, digits, . _ and -"
         close = difflib.get_close_matches(key, list(rule.keys), n=1, cutoff=0.7)
         if close:
             return f"did you mean {close[0]}?"
@@ -294,7 +294,7 @@ class _Check:
             return "write services: above the services, and indent them"
         if rule is SERVICE and key in _COMPOSE_UP:
             return _COMPOSE_UP[key]
-        return "docker stack does not know it, leave it out"
+        return "docker stack does not support it, so remove it"
 
 
 def dotted(path: KeyPath) -> str:
@@ -342,7 +342,7 @@ def _instead(rule: Rule, value: Any) -> str:
     """What to write in place of a value of a wrong type."""
     wanted = rule.types[0]
     if value is None and "mapping" not in rule.types and "list" not in rule.types:
-        return "write a value, or leave the key out"
+        return "write a value, or remove the key"
     if wanted == "string":
         if not isinstance(value, int | float):
             return "write a text"
@@ -359,7 +359,7 @@ def _instead(rule: Rule, value: Any) -> str:
         return f"write [{', '.join(str(n)[:40] for n in names[:5])}]"
     if isinstance(value, str) and re.match(r"[\w.-]+:\S", value):
         return "a space is missing after the colon"
-    return "write key: value lines under it, or leave it out" if value is None else "write key: value lines under it"
+    return "write key: value lines under it, or remove it" if value is None else "write key: value lines under it"
 
 
 # ---- the table -------------------------------------------------------------------------------------------
@@ -680,8 +680,8 @@ FILE = Fields(
 
 #: Keys of `docker compose` that `docker stack` refuses, and what stands in their place.
 _AT_TOP = {
-    "name": "leave this line out, which `docker compose config` writes: the command line names the stack, --stack NAME",
-    "include": "leave it out, and give the files one by one: -c FILE",
+    "name": "remove this line, which `docker compose config` adds; set the stack's name with --stack NAME",
+    "include": "remove it, and pass each file with -c FILE",
 }
 _COMPOSE_UP = {
     "scale": "write deploy: {replicas: 3}",
@@ -690,7 +690,7 @@ _COMPOSE_UP = {
     "pids_limit": "write deploy: {resources: {limits: {pids: 100}}}",
     "gpus": "write deploy.resources.reservations.generic_resources",
     "platform": "write deploy: {placement: {constraints: [node.platform.arch == x86_64]}}",
-    "profiles": "docker stack does not know it and deploys every service, leave it out",
+    "profiles": "docker stack does not support it and deploys every service, so remove it",
     "replicas": "write deploy: {replicas: 3}",
     "placement": "write deploy: {placement: {constraints: [node.role == worker]}}",
     "constraints": "write deploy: {placement: {constraints: [node.role == worker]}}",

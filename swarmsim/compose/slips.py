@@ -25,9 +25,7 @@ def explained(problem: Problem, text: str) -> Problem:
         return problem
     conflict = next((n for n, line in enumerate(lines, 1) if re.match(r"<{7}(\s|$)", line)), 0)
     if conflict:
-        instead = (
-            "a merge conflict was left here; keep one side, and leave out the lines with <<<<<<<, ======= and >>>>>>>"
-        )
+        instead = "unresolved merge conflict; keep one side, and remove the lines with <<<<<<<, ======= and >>>>>>>"
         return _with(problem, instead, conflict)
     before = lines[problem.line - 2] if problem.line > 1 else ""
     if "mapping values" in problem.text and _GLUED.fullmatch(before):
@@ -41,22 +39,22 @@ def explained(problem: Problem, text: str) -> Problem:
 
 def _of_line(line: str) -> str:
     if line.lstrip().startswith("```"):
-        return "leave out the lines with ```, which are Markdown"
+        return "remove the lines with ```, which are Markdown"
     curly, odd, dash = _CURLY.search(line), _ODD.search(line), _DASH.match(line)
     if curly:
-        return f'{curly[0]} is no quotation mark of YAML, write "'
+        return f'{curly[0]} is not a YAML quotation mark, so replace it with "'
     if dash:
         return _no_item(dash[1])
     if odd:
         name = unicodedata.name(odd[0], "a character").lower()
-        return f"there is a {name} in column {odd.start() + 1}, write that part again by hand"
+        return f"there is a {name} in column {odd.start() + 1}, so retype that part"
     if _TEMPLATE.search(line):
         return "this is a template; fill it in first, or write ${TAG} and --env TAG=…"
     return ""
 
 
 def _no_item(dash: str) -> str:
-    return f"{dash} begins no item of a list, write -"
+    return f"{dash} does not start a list item, so replace it with -"
 
 
 def _with(problem: Problem, instead: str, line: int) -> Problem:

@@ -57,7 +57,7 @@ class Source:
         if value is None or isinstance(value, str | bool | int | float):
             return value
         if len(path) > MAX_DEPTH:
-            self.wrong(path, f"more than {MAX_DEPTH} levels deep; write it flatter")
+            self.wrong(path, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         elif isinstance(value, Mapping):
             return {key: self._plain(item, (*path, key)) for key, item in value.items()}
         elif isinstance(value, list | tuple):
@@ -69,7 +69,7 @@ class Source:
         elif isinstance(value, os.PathLike):
             return os.fspath(value)
         else:
-            self.wrong(path, f"a {type(value).__name__} means nothing here; write a text, number, list or mapping")
+            self.wrong(path, f"a {type(value).__name__} is not supported here; write a string, number, list or mapping")
         return None
 
     def wrong(self, path: KeyPath, text: str) -> None:

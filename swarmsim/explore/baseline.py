@@ -45,7 +45,9 @@ class Baseline:
         for service, (now, outcome) in longest(report.outcomes, is_old).items():
             then = before.get(service)
             if then is not None and now > then * (1 + tolerated) and now - then > LEAST:
-                text = f"{service}: short for {now:.1f} s with seed {outcome.seed}; {then:.1f} s in {self.path}"
+                text = (
+                    f"{service}: under-replicated for {now:.1f} s with seed {outcome.seed}; {then:.1f} s in {self.path}"
+                )
                 longer.append((now - then, text, outcome))
         if longer:
             _, _, worst = max(longer, key=lambda one: one[0])
@@ -91,24 +93,24 @@ def read_baseline(path: str) -> Baseline:
     except json.JSONDecodeError as error:
         raise SwarmsimError(f"{path}:{error.lineno}: no JSON: {error.msg}; {_ANEW}") from None
     except UnicodeDecodeError:
-        raise SwarmsimError(f"{path}: is no text; {_ANEW}") from None
+        raise SwarmsimError(f"{path}: is not a text file; {_ANEW}") from None
     short = words.get("seconds short") if isinstance(words, dict) else None
     if not isinstance(short, dict):
-        raise SwarmsimError(f"{path}: is no baseline: `seconds short` is missing; {_ANEW}")
+        raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_ANEW}")
     for file, times in short.items():
         for service, seconds in _items(times, f"{path}: `{file}`"):
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
-                raise SwarmsimError(f"{path}: `{file}`: `{service}`: {said(seconds)} is no number of seconds")
+                raise SwarmsimError(f"{path}: `{file}`: `{service}`: {said(seconds)} is not a valid number of seconds")
     current = words.get("measured as downtime")
     return Baseline(path, str(words.get("seeds") or ""), short, current if isinstance(current, list) else [])
 
 
-_ANEW = "delete it, and the next run writes it anew"
+_ANEW = "delete it, and the next run will create it again"
 
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:
     if not isinstance(times, dict):
-        raise SwarmsimError(f"{where}: {said(times)} is no mapping of services to seconds")
+        raise SwarmsimError(f"{where}: {said(times)} is not a mapping of services to seconds")
     return times.items()
 
 

@@ -158,7 +158,9 @@ def _names(letter: str, count: int) -> list[str]:
 
 def _of_file(base: Scenario) -> Beginning:
     if PROBE in map(base.stack.short, base.services):
-        raise SwarmsimError(f"{base.file}: a service `{PROBE}` is created at the end of all; rename yours")
+        raise SwarmsimError(
+            f"{base.file}: `explore` creates its own service `{PROBE}` at the end of each run; rename yours"
+        )
     start = _probed(_taken(base.words), list(base.managers), list(base.workers), list(base.services))
     for step in (entry.what for entry in base.timeline):
         if isinstance(step, CreateVolume):  # only a timeline can say what they are, and no task starts without them

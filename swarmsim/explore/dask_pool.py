@@ -87,7 +87,7 @@ class DaskPool(Executor):
         elif (error := done.exception()) is None:
             answer.set_result(done.result())
         elif isinstance(error, KilledWorker):
-            answer.set_exception(BrokenProcessPool("each worker that began it has died"))
+            answer.set_exception(BrokenProcessPool("every worker that started it died"))
         else:
             answer.set_exception(error)
 
@@ -138,13 +138,15 @@ _prepared: list[str] = []  # the pool that this process was prepared for last
 def _work(order: _Order, fn: bytes, args: bytes, kwargs: bytes) -> Any:
     with _one_at_a_time:
         if order.program != program():
-            raise SwarmsimError(f"{_here()} has another version of swarmsim; install the same, and start it again")
+            raise SwarmsimError(
+                f"{_here()} has a different version of swarmsim; install the same version and restart the worker"
+            )
         before = os.getcwd()
         try:
             os.chdir(order.folder)
         except OSError as error:
             said = f"{_here()} cannot use the folder {order.folder}: {error.strerror}"
-            raise SwarmsimError(f"{said}; share it, under the same path") from None
+            raise SwarmsimError(f"{said}; make it available to the worker under the same path") from None
         try:
             if _prepared != [order.name]:
                 _prepared.clear()
@@ -170,9 +172,11 @@ def _prepare(order: _Order) -> None:
             if not isinstance(ours, str):  # otherwise the run reports the error
                 raise SwarmsimError(theirs)
         elif isinstance(ours, str):
-            raise SwarmsimError(f"{_here()} cannot load what this machine can: {ours}")
+            raise SwarmsimError(f"{_here()} cannot load a file that loads on this machine: {ours}")
         elif changed := ours.differences(theirs):
-            raise SwarmsimError(f"{_here()} has another version of {', '.join(changed)}; give it the same")
+            raise SwarmsimError(
+                f"{_here()} has a different version of {', '.join(changed)}; copy your version to the worker"
+            )
     if prepare is not None:
         prepare()
 
@@ -183,7 +187,7 @@ def _unpickled(pickled: bytes) -> Any:
     try:
         return pickle.loads(pickled)
     except (ImportError, AttributeError) as error:
-        raise SwarmsimError(f"{_here()} cannot load what this machine can: {error}") from None
+        raise SwarmsimError(f"{_here()} cannot load a file that loads on this machine: {error}") from None
 
 
 def _here() -> str:

@@ -41,7 +41,7 @@ def draw(
     if not allowed and not start.alone:
         timeline, allowed = Objects, bounds.of(Objects.more_verbs)
     if not allowed:
-        text = "`budget`: none of `only` can be drawn; write only: [crash, partition]"
+        text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
         raise SwarmsimError(f"{file_of(base)}: {text}")
     words: Words = {**start.words, "timeline": [*start.volumes.values()], "seed": seed}
     if base is not None and base.compares:

@@ -198,7 +198,7 @@ def _check(read: LoadWith, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
         size = f"{variants:,} variants × {len(seeds):,} seeds are {variants * len(seeds):,} runs"
         cost = f"{hours:,.0f} hours" if hours >= 2 else f"{max(1, round(hours * 60))} min"
         limit = f"a sweep has at most {MAX_VARIANTS:,} variants and {MAX_RUNS:,} runs"
-        raise SwarmsimError(f"{size}, about {cost} of processor time; {limit}. Use fewer values or seeds")
+        raise SwarmsimError(f"{size}, about {cost} of CPU time; {limit}. Use fewer values or seeds")
 
 
 def _checked(read: LoadWith, settings: Sequence[Setting]) -> Scenario:

@@ -48,7 +48,7 @@ class Log(Generic[R]):
         self._known: dict[Hashable, R] = {}
         for name, digest in inputs.modules.items():
             if digest == NO_SOURCE:
-                raise SwarmsimError(f"{path}: a log cannot notice changes in `{name}`; move your code to a .py file")
+                raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
         header = {"log": command, "swarmsim": program(), "subject": subject, "inputs": inputs._asdict()}
         self._header: Json = json.loads(json.dumps(header, default=str))
         current = False
@@ -121,7 +121,7 @@ class Log(Generic[R]):
 
     def _damaged(self, number: int) -> SwarmsimError:
         if number == 1:
-            return SwarmsimError(f"{self.path}: is not a log of swarmsim; name another file")
+            return SwarmsimError(f"{self.path}: is not a swarmsim log; name another file")
         return SwarmsimError(f"{self.path}:{number}: this line of the log is damaged; {_INSTEAD}")
 
     def _append(self, text: str) -> None:

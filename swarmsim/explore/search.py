@@ -124,7 +124,7 @@ def _crashed(seed: int, error: Exception) -> Find:
         return _failure(seed, TIMED_OUT, f"the run did not end: {origin}")
     if isinstance(error, ScenarioError):
         text = error.problems[0].text  # all such errors are raised at one place, so only their text tells them apart
-        return _failure(seed, REFUSED, f"a generated scenario was refused: {text}", text)
+        return _failure(seed, REFUSED, f"a generated scenario was rejected: {text}", text)
     if isinstance(error, SwarmsimError):
         return _failure(seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
     return _failure(seed, CRASH, f"a bug in swarmsim: {bug_said(error)}", variant)

@@ -335,7 +335,7 @@ def _elsewhere(program: str, file: str, seed: int | None, read: Read) -> str:
     done = subprocess.run(command, env=environment, input=asked, capture_output=True, check=False)
     if done.returncode == 0:
         return done.stdout.decode().strip()
-    said = (done.stderr.decode(errors="replace").strip() or "it said nothing").splitlines()[-1]
+    said = (done.stderr.decode(errors="replace").strip() or "it printed nothing").splitlines()[-1]
     if done.returncode == MISTAKE:
         raise SwarmsimError(said)
     raise RuntimeError(f"exit code {done.returncode}: {said}")

@@ -176,12 +176,10 @@ class SlowFault(Fault):
     def _by_goes_with_slow(self) -> Self:
         if self.is_ == "slow" and self.by is None:
             raise ValueError(
-                f"`by` is missing in `{self.verb}`; write by: 50ms..200ms, how much longer {self.slowed} takes"
+                f"`by` is missing in `{self.verb}`; write by: 50ms..200ms, the extra time that {self.slowed} takes"
             )
         if self.is_ != "slow" and self.by is not None:
-            raise ValueError(
-                f"`by` says how slow a {self.verb} is, and means nothing with is: {self.is_}; leave it out"
-            )
+            raise ValueError(f"`by` sets how slow a {self.verb} is and has no effect with is: {self.is_}; remove it")
         return self
 
     def detail(self) -> str:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class ExternalCaFault(SlowFault):
-    """What these managers have signed outside takes `by` longer (`is: slow`), or fails (`unreachable`, `endless`)."""
+    """Delay these managers' requests to the external CA (`is: slow`), or fail them (`unreachable`, `endless`)."""
 
     verb: ClassVar[str] = "ca"
     aims: ClassVar[dict[str, str]] = {"ca": "nodes"}

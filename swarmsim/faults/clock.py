@@ -21,7 +21,7 @@ Duration = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema({"type
 
 
 class Clock(Fault):
-    """The clocks of these nodes are `ahead` or `behind`, while it lasts; with `per` by so much more each time."""
+    """Set the clocks of these nodes `ahead` or `behind`; with `per`, they drift by that much in each period."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
 
@@ -38,9 +38,11 @@ class Clock(Fault):
     @model_validator(mode="after")
     def _one_way(self) -> Clock:
         if (self.ahead is None) == (self.behind is None):
-            raise ValueError("a clock is wrong in one direction; write ahead: 2h or behind: 2h")
+            raise ValueError("a clock must be either ahead or behind; write ahead: 2h or behind: 2h")
         if self.per == 0:
-            raise ValueError("`per` is the time in which the clock gains or loses that much; write one such as 1d")
+            raise ValueError(
+                "`per` is the period in which the clock gains or loses that much; write a duration such as 1d"
+            )
         return self
 
     @property

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class Corrupt(Fault):
-    """A manager's log, snapshot or key is damaged; its next start is refused."""
+    """Damage a manager's log, snapshot or key, so that its next start fails."""
 
     verb: ClassVar[str] = "corrupt"
     aims: ClassVar[dict[str, str]] = {"corrupt": "nodes"}

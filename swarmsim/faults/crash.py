@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Crash(HostFault):
-    """Nodes lose their power, or their engines die; after `for` their engines start."""
+    """Cut the power of nodes, or kill their engines; they start again after `for`."""
 
     verb: ClassVar[str] = "crash"
     aims: ClassVar[dict[str, str]] = {"crash": "nodes"}
@@ -34,7 +34,7 @@ class Crash(HostFault):
     @model_validator(mode="after")
     def _torn_by_power(self) -> Crash:
         if self.torn is not None and self.how != "power":
-            raise ValueError(f"`torn` is for a loss of power: with how: {self.how} the disk is whole; leave it out")
+            raise ValueError(f"`torn` requires a power loss: with how: {self.how} the disk stays intact; remove it")
         return self
 
     @property

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class Delay(LinkFault):
-    """Each packet between the nodes and their peers takes `by` longer."""
+    """Add the latency given in `by` to each packet between the nodes and their peers."""
 
     verb: ClassVar[str] = "delay"
     aims: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}

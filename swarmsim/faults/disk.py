@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Disk(SlowFault):
-    """Syncs take `by` longer (`is: slow`), do not return (`stalled`), or fail (`full`), while it lasts."""
+    """Make disk syncs slow (`is: slow`, with `by`), hang (`stalled`) or fail (`full`)."""
 
     verb: ClassVar[str] = "disk"
     aims: ClassVar[dict[str, str]] = {"disk": "nodes"}

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class DropMessage(Fault):
-    """One message that is on its way from the nodes to their peers is lost."""
+    """Drop one message that is in flight from the nodes to their peers."""
 
     verb: ClassVar[str] = "drop_message"
     aims: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}

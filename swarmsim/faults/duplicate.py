@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class Duplicate(LinkFault):
-    """A share of the datagrams between the nodes and their peers arrives twice."""
+    """Deliver a percentage of the datagrams between the nodes and their peers twice."""
 
     verb: ClassVar[str] = "duplicate"
     aims: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Eavesdrop(Fault):
-    """Somebody reads what crosses the links of these nodes."""
+    """Capture the traffic on the links of these nodes."""
 
     verb: ClassVar[str] = "eavesdrop"
     aims: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}

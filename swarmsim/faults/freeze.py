@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Freeze(Fault):
-    """Engines are stopped where they stand; after `for` they go on as if nothing had been."""
+    """Suspend engines; after `for` they resume where they left off."""
 
     verb: ClassVar[str] = "freeze"
     aims: ClassVar[dict[str, str]] = {"freeze": "nodes"}

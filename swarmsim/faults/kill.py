@@ -13,7 +13,7 @@ SIGKILLED = 137  # 128 + SIGKILL
 
 
 class Kill(Fault):
-    """The containers of tasks exit with 137."""
+    """Kill the containers of tasks (exit code 137)."""
 
     verb: ClassVar[str] = "kill"
     aims: ClassVar[dict[str, str]] = {"kill": "tasks"}

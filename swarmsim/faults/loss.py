@@ -24,10 +24,10 @@ def parse_share(value: Any) -> float:
     found = _PERCENT.fullmatch(value) if isinstance(value, str) else None
     if found is None:
         hint = f"{value}%" if isinstance(value, int) and not isinstance(value, bool) else "30%"
-        raise ValueError(f"`{value}` is no share; write a percentage such as {hint}")
+        raise ValueError(f"`{value}` is not a valid percentage; write a value such as {hint}")
     percent = float(found[1])
     if percent > 100:
-        raise ValueError(f"`{value}` is more than all; write 0% to 100%")
+        raise ValueError(f"`{value}` is out of range; write 0% to 100%")
     return percent / 100
 
 
@@ -39,7 +39,7 @@ Share = Annotated[float, BeforeValidator(parse_share), WithJsonSchema({"type": "
 
 
 class Loss(LinkFault):
-    """Datagrams between the nodes and their peers vanish; streams resend and stall."""
+    """Drop a percentage of packets between the nodes and their peers; TCP streams retransmit and stall."""
 
     verb: ClassVar[str] = "loss"
     aims: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}

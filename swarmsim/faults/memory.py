@@ -16,7 +16,7 @@ Size = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "stri
 
 
 class MemoryShortage(Fault):
-    """A process outside the swarm takes the memory of nodes, and the kernel kills the containers that do not fit."""
+    """Use up the memory of nodes with a process outside the swarm; the kernel kills containers that no longer fit."""
 
     verb: ClassVar[str] = "memory"
     independent_of_gossip: ClassVar[bool] = True

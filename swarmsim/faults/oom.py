@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 class Oom(Fault):
-    """The containers of tasks leak memory until the kernel kills them."""
+    """Make the containers of tasks leak memory until the kernel kills them."""
 
     verb: ClassVar[str] = "oom"
     independent_of_gossip: ClassVar[bool] = True

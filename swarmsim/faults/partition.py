@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Partition(LinkFault):
-    """Packets between the nodes and their peers vanish; nothing is reset."""
+    """Silently drop all packets between the nodes and their peers; connections are not reset."""
 
     verb: ClassVar[str] = "partition"
     aims: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}

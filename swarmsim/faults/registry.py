@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class RegistryFault(SlowFault):
-    """Pulls that these nodes begin take `by` longer (`is: slow`), time out (`unreachable`) or are denied."""
+    """Make image pulls on these nodes slow (`is: slow`, with `by`), time out (`unreachable`) or be denied."""
 
     verb: ClassVar[str] = "registry"
     aims: ClassVar[dict[str, str]] = {"registry": "nodes"}

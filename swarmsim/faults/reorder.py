@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Reorder(LinkFault):
-    """A share of the packets between the nodes and their peers arrives `by` later than the others."""
+    """Delay a percentage of the packets between the nodes and their peers, so that they arrive out of order."""
 
     verb: ClassVar[str] = "reorder"
     aims: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}

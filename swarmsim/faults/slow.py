@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class Slow(Fault):
-    """Engines serve each message `by` later."""
+    """Make engines handle each message later, by the time given in `by`."""
 
     verb: ClassVar[str] = "slow"
     aims: ClassVar[dict[str, str]] = {"slow": "nodes"}

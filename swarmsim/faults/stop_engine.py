@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class StopEngine(HostFault):
-    """Engines are stopped in good order (`systemctl stop docker`); after `for` they start."""
+    """Stop engines gracefully (`systemctl stop docker`); they start again after `for`."""
 
     verb: ClassVar[str] = "stop_engine"
     aims: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class Unhealthy(Fault):
-    """The containers of tasks hang: they fail their requests and their health probes."""
+    """Make the containers of tasks hang, so that their requests and health checks fail."""
 
     verb: ClassVar[str] = "unhealthy"
     independent_of_gossip: ClassVar[bool] = True

@@ -24,7 +24,7 @@ def machines(what: str) -> tuple[str, ...]:
 
 
 class Wipe(Fault):
-    """A manager's log and snapshots are gone (`what: raft`), or all that a node knew of the swarm (`what: swarm`)."""
+    """Erase a manager's log and snapshots (`what: raft`), or all of a node's swarm state (`what: swarm`)."""
 
     verb: ClassVar[str] = "wipe"
     aims: ClassVar[dict[str, str]] = {"wipe": "nodes"}

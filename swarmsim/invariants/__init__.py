@@ -48,7 +48,9 @@ def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
         broken = (Broken(first.at, first.cause, NAME, first.message),) if first.cause else ()
         kept.append(Verdict(NAME, FAIL, first.text, 0, details, broken=broken, at=result.ended_at, violations=found))
     elif by_invariants:
-        kept.append(Verdict(NAME, PASS, "none is violated" if all(v.passed for v in kept) else "no other violation"))
+        kept.append(
+            Verdict(NAME, PASS, "no invariant was violated" if all(v.passed for v in kept) else "no other violation")
+        )
     if strict and judgement.outcome.fails_if_strict:
         problem = replace(judgement.findings[0].problem, kind=judgement.name, variant="")
         kept.append(Verdict(STRICT, FAIL, judgement.summary, at=result.ended_at, violations=(problem,)))

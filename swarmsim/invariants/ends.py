@@ -84,7 +84,7 @@ def _nodes(result: Result) -> Iterator[Violation]:
             state = known[id].status.state
             if state is not NodeState.READY:
                 facts = {"state": state.name, "message": known[id].status.message, "at": known[id].updated_at}
-                yield violation(NODE_DOWN, "{node} is up, and {state}: {message}", node=name, **facts)
+                yield violation(NODE_DOWN, "{node} is up but is {state}: {message}", node=name, **facts)
 
 
 def _tasks(result: Result, moving: set[str]) -> Iterator[Violation]:
@@ -152,7 +152,7 @@ def _copies(cluster: Cluster) -> Iterator[Violation]:
             continue
         copy = cluster.store(name)
         if copy.index == store.index and copy.tables != store.tables:
-            template = "{node} and {leader} have applied the same entries, and their stores differ"
+            template = "{node} and {leader} have applied the same entries, but their stores differ"
             yield violation("stores-differ", template, node=name, leader=leader)
 
 

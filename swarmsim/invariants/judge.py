@@ -23,7 +23,7 @@ from .unsatisfiable import REASONS, free_nodes, scheduled_delay
 
 #: Why a problem was not judged: a name, and a sentence.
 Doubt = tuple[str, str]
-_NOT_REQUIRED = "not-required", "convergence allows it, and only `checks: invariants` looks further"
+_NOT_REQUIRED = "not-required", "the convergence check allows it; only `checks: invariants` examines it further"
 
 
 def judge(result: Result) -> Judgement:
@@ -106,7 +106,7 @@ def _doubt(convergence: Verdict, end: Snapshot, healed: bool) -> Doubt | None:
     if convergence.state is PASS and any(expectation.waived for expectation in end.result.scenario.expect):
         return "waived", "the scenario waives convergence"
     if convergence.state is UNKNOWN:
-        return "ended-too-early", "the run ended before the bound of convergence"
+        return "ended-too-early", "the run ended before the convergence bound"
     lasting = [fault for fault in end.lasting_faults if not fault.off]
     return _too_early(end) if end.result.scenario.by_invariants and lasting and not healed else None
 

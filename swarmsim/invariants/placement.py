@@ -139,7 +139,7 @@ def _no_room(task: Task, node: Node, there: Collection[Task]) -> str:
         if getattr(reservations(task), field) and node.description is not None:
             reserved = sum(getattr(reservations(one), field) for one in (task, *there))
             if reserved > getattr(node.description.resources, field):
-                return f"which has not enough {what} left"
+                return f"which does not have enough {what} left"
     ports = _host_ports(task)
     if ports and any(ports & _host_ports(one) for one in there):
         return "where its port is in use"

@@ -50,9 +50,7 @@ class Restless(Monitor):
             self._created.remove(e.task)
             self._stopped[e.service] += e.iteration is None and not self._troubles.cuts
             if self._stopped[e.service] > 2 + self._slots(e.service):
-                template = (
-                    "{service} never comes to rest: {count} running tasks were replaced again without a disturbance"
-                )
+                template = "{service} never stabilizes: {count} running tasks were replaced again without a disturbance"
                 self.report(NEVER_RESTS, template, e, count=self._stopped[e.service])
 
     def _slots(self, service: str) -> int:

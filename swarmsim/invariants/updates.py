@@ -156,12 +156,12 @@ class Updates(Monitor):
         if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
             before = tasks.get(update.replaces.get(task.id, ""))
             if before is not None and self._runs_well(before, update) and now - task.created_at < WAITS:
-                template = "the new {name} was started while the old one ran, in spite of stop-first"
+                template = "the new {name} was started while the old one ran, despite stop-first"
                 self.report("stop-first-ignored", template, task)
         elif config.order is UpdateOrder.START_FIRST and task.desired_state is TaskState.SHUTDOWN:
             after = tasks.get(update.replaced_by.get(task.id, ""))
             if after is not None and after.state < TaskState.RUNNING and self._runs_well(task, update):
-                template = "the old {name} was stopped before the new one ran, in spite of start-first"
+                template = "the old {name} was stopped before the new one ran, despite start-first"
                 self.report("start-first-ignored", template, task)
 
     def _must_stop(self, config: UpdateConfig, ran: Micros) -> bool:

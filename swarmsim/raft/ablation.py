@@ -317,73 +317,73 @@ RULES: dict[str, Rule] = {
     "persist-term": Rule(
         ForgetsTerm,
         "Figure 2, Persistent state",
-        "a server that restarts must not take part in terms that it has left",
+        "a server that restarts must not return to an earlier term",
         ELECTION_SAFETY,
     ),
     "persist-log": Rule(
         ForgetsLog,
         "Figure 2, Persistent state",
-        "what a server has acknowledged may be committed by it",
+        "an acknowledged entry may already count toward a commit, so it must survive a restart",
         LEADER_COMPLETENESS,
     ),
     "persist-before-answer": Rule(
         AnswersBeforeWriting,
         "Figure 2, Persistent state; etcd: Ready",
-        "an answer is a promise, and a crash must not take it back",
+        "state must be on disk before a server responds, so that a crash cannot undo the response",
         LEADER_COMPLETENESS,
     ),
     "higher-term": Rule(
         KeepsRoleInHigherTerm,
         "Figure 2, All servers; Raft section 5.1",
-        "a leader of the past must not go on in a term that has a leader of its own",
+        "a leader must step down when it sees a higher term",
         ELECTION_SAFETY,
     ),
     "earlier-term": Rule(
         ObeysEarlierTerms,
         "Figure 2, AppendEntries and RequestVote rule 1",
-        "votes and entries of the past must not count in the present",
+        "votes and entries from earlier terms must be ignored",
         ELECTION_SAFETY,
     ),
     "one-vote": Rule(
         VotesOften,
         "Figure 2, RequestVote rule 2; Raft section 5.2",
-        "two majorities share a server, which must have voted for one candidate only",
+        "any two majorities overlap, so one vote per server and term allows only one leader",
         ELECTION_SAFETY,
     ),
     "up-to-date": Rule(
         VotesForAnyLog,
         "Figure 2, RequestVote rule 2; Raft section 5.4.1",
-        "a leader must hold every committed entry from the start",
+        "a new leader must already have every committed entry",
         LEADER_COMPLETENESS,
     ),
     "log-matching": Rule(
         AppendsAnywhere,
         "Figure 2, AppendEntries rule 2; Raft section 5.3",
-        "an entry must never follow another one than it does in the leader's log",
+        "a follower accepts an entry only if the preceding entry matches the leader's log",
         LOG_MATCHING,
     ),
     "cut-conflicts-only": Rule(
         AlwaysCuts,
         "Figure 2, AppendEntries rule 3; Raft section 5.3",
-        "an old message must not remove entries that were acknowledged since",
+        "a delayed message must not remove entries that were acknowledged after it was sent",
         LEADER_COMPLETENESS,
     ),
     "commit-new-only": Rule(
         CommitsWhatLeaderCommits,
         "Figure 2, AppendEntries rule 5",
-        "a follower must not commit leftovers of an earlier leader",
+        "a follower must not commit leftover entries from an earlier leader",
         STATE_MACHINE_SAFETY,
     ),
     "commit-matched-only": Rule(
         HeartbeatsWithAnyCommit,
         "Figure 2, AppendEntries rule 5; etcd: sendHeartbeat",
-        "a heartbeat carries no test of the log, so it must not commit what was never compared",
+        "a heartbeat has no consistency check, so it must not commit entries that were never matched",
         STATE_MACHINE_SAFETY,
     ),
     "commit-own-term": Rule(
         CommitsOldTerms,
         "Raft section 5.4.2, Figure 8",
-        "an entry of an earlier term on a majority can still be overwritten",
+        "an entry from an earlier term can still be overwritten, even when a majority has it",
         LEADER_COMPLETENESS,
     ),
     "joint-majorities": Rule(
@@ -395,37 +395,37 @@ RULES: dict[str, Rule] = {
     "joint-consensus": Rule(
         ChangesManyAtOnce,
         "Raft section 6, Figure 10; thesis 4.1",
-        "servers change at different times, and the majorities of C_old and C_new may not overlap",
+        "servers switch configurations at different times, and majorities of C_old and C_new may not overlap",
         ELECTION_SAFETY,
     ),
     "one-change": Rule(
         OverlappingChanges,
         "thesis 4.1; etcd: pendingConfIndex",
-        "two changes at once are a change of two voters at once",
+        "two pending changes would change two voters at once",
         ELECTION_SAFETY,
     ),
     "own-commit-before-change": Rule(
         ChangesAtOnceAfterElection,
         "Ongaro's correction of 2015 to thesis 4.1",
-        "a change of an earlier leader may still be under way",
+        "a membership change from an earlier leader may still be in progress",
         LEADER_COMPLETENESS,
     ),
     "apply-change-before-campaign": Rule(
         CampaignsBeforeApplying,
         "etcd: hasUnappliedConfChanges",
-        "a change takes effect when applied, so a server behind in applying would count an old majority",
+        "a change takes effect when applied, so a server that has not applied it would count an old majority",
         LEADER_COMPLETENESS,
     ),
     "newer-snapshot-only": Rule(
         TakesAnySnapshot,
         "Raft section 7, Figure 13",
-        "an old snapshot must not take back what was committed after it",
+        "an old snapshot must not undo entries that were committed after it",
         MONOTONIC_STATE,
     ),
     "read-quorum": Rule(
         ReadsWithoutQuorum,
         "Raft section 8; thesis 6.4",
-        "a leader that was deposed without knowing must not answer reads",
+        "a leader that does not yet know that it was deposed must not answer reads",
         LINEARIZABLE_READS,
     ),
     "read-after-own-commit": Rule(
@@ -443,7 +443,7 @@ RULES: dict[str, Rule] = {
     "empty-entry": Rule(
         BeginsTermWithNothing,
         "Raft section 8; thesis 6.4",
-        "what a leader inherits commits only together with an entry of its own term",
+        "entries from earlier terms commit only together with an entry of the leader's own term",
         PROGRESS,
     ),
     "check-quorum": Rule(
@@ -455,7 +455,7 @@ RULES: dict[str, Rule] = {
     "lease": Rule(
         VotesInLease,
         "Raft section 6; thesis 4.2.3; etcd: CheckQuorum",
-        "a server that was cut off or removed must not depose a leader that all others hear",
+        "a partitioned or removed server must not depose a leader that all other servers can reach",
         STABILITY,
     ),
     "pre-vote": Rule(
@@ -478,7 +478,7 @@ def core(differences: Iterable[Difference] = ()) -> type[RawNode]:
     names = tuple(sorted({one for one in differences if isinstance(one, str)}))
     unknown = [name for name in names if name not in RULES]
     if unknown:
-        raise ValueError(f"no rule named {unknown[0]!r}; there are {', '.join(RULES)}")
+        raise ValueError(f"no rule named {unknown[0]!r}; choose from {', '.join(RULES)}")
     return _core(classes, names)
 
 

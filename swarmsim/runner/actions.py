@@ -45,9 +45,9 @@ class Actions:
 
     def begin(self, action: Mapping[str, Any]) -> Fate:
         if not isinstance(action, Mapping):
-            raise SwarmsimError(f'an action is a mapping such as {{"crash": "w1"}}, not {said(action)}')
+            raise SwarmsimError(f'an action must be a mapping such as {{"crash": "w1"}}, not {said(action)}')
         if "at" in action:
-            raise SwarmsimError("an action begins now; leave `at` out, and let time pass first")
+            raise SwarmsimError("an action takes effect immediately; remove `at`, and advance the simulation first")
         words = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
         self.known()
         entry = self._read(words)

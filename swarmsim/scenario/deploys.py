@@ -33,7 +33,7 @@ def stack_name(path: str) -> str:
 
 def check_stack_name(name: Any) -> str:
     if not isinstance(name, str) or not _NAME.fullmatch(name):
-        raise ValueError(f"{said(name)} is no name of a stack; write letters, digits, - and _")
+        raise ValueError(f"{said(name)} is not a valid stack name; use letters, digits, - and _")
     return name
 
 
@@ -75,7 +75,7 @@ def _there(entry: Wanted, file: str, problems: Problems) -> bool:
     files = [one for one in entry.step.deploy if not (piped and one == STANDARD_INPUT)]
     missing = [one for one in files if not (Path(file).parent / one).exists()]
     for one in missing:
-        text = f"`deploy`: {one}: no such file; write the path of a stack file, from this file on"
+        text = f"`deploy`: {one}: no such file; the path of a stack file is relative to this file"
         problems.add(("timeline", entry.at, "deploy"), text)
     return not missing
 

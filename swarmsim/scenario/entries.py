@@ -50,18 +50,20 @@ def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
         draft.ordinal = ordinals[draft.verb] = ordinals.get(draft.verb, 0) + 1
         draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in many else draft.verb)
         if draft.name in names:
-            problems.add(("timeline", draft.index, "name"), f"two entries are called `{draft.name}`; names are unique")
+            problems.add(
+                ("timeline", draft.index, "name"), f"two entries are called `{draft.name}`; names must be unique"
+            )
         elif draft.name:
             names[draft.name] = draft.index
     for draft in found:
         if not draft.name and draft.label in names:
-            text = f"a `{draft.verb}` without a name is called `{draft.label}`, too; write another name"
+            text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
             problems.add(("timeline", names[draft.label], "name"), text)
     every = [repeated(draft) for draft in found]
     for one in (again for _, *others in every for again in others):
         if one.name in names:
-            text = f"`{one.name}` is also what a repetition is called (line {problems.line(('timeline', one.index))})"
-            problems.add(("timeline", names[one.name], "name"), f"{text}; write another name")
+            text = f"`{one.name}` is also the name of a repetition (line {problems.line(('timeline', one.index))})"
+            problems.add(("timeline", names[one.name], "name"), f"{text}; choose another name")
     return [one for some in every for one in some], len(found) == len(read)
 
 
@@ -76,7 +78,7 @@ def read_draft(index: int, words: Any, problems: Problems) -> Draft | None:
         problems.add(path, f"an entry must be a mapping, not {said(words)}; write - {{at: 10s, crash: w1}}")
         return None
     if "live" in words:
-        problems.add((*path, "live"), f"`live` must be true, not {said(words['live'])}; otherwise leave it out")
+        problems.add((*path, "live"), f"`live` must be true, not {said(words['live'])}; otherwise remove it")
         return None
     verb = _verb(words, path, problems)
     if verb is None:
@@ -112,7 +114,7 @@ def _wait(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
     if "wait" not in words:
         return (0, 0)
     if "when" not in words:
-        text = "`wait` counts from the condition of `when`, and there is none; write at: crash + 1s"
+        text = "`wait` requires `when`; to wait after another entry, write at: crash + 1s"
         problems.add((*path, "wait"), text)
         return (0, 0)
     found = problems.check((*path, "wait"), partial(keyed, "wait", partial(parse_times, words["wait"])))
@@ -148,7 +150,7 @@ def _verb(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
         return str(verbs[0])
     if len(verbs) > 1:
         said_ = " and ".join(f"`{v}`" for v in verbs)
-        problems.add((*path, verbs[1]), f"{said_} in one entry; an entry has one verb, write two entries")
+        problems.add((*path, verbs[1]), f"{said_} in one entry; an entry can have only one verb, so split it in two")
         return None
     for key in words:
         glued = str(key).split(":")[0]
@@ -164,7 +166,7 @@ def _verb(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
             return None
     strange = next((key for key in words if key not in known), None)
     if strange is not None:
-        problems.add((*path, strange), f"unknown verb `{strange}`; there are {', '.join(VERBS)}")
+        problems.add((*path, strange), f"unknown verb `{strange}`; choose from {', '.join(VERBS)}")
     else:
         problems.add(path, f"an entry needs a verb; write one of {', '.join(VERBS)}")
     return None
@@ -205,7 +207,7 @@ def entries(
             awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
             for key, aim in aims.items() if not awaits_event else ():
                 if TargetOf(NODE_OF_EVENT) in flat(aim):
-                    text = f"`{NODE_OF_EVENT}` needs an event; write when: {{event: TaskPlaced}} beside it"
+                    text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
                     problems.add((*path, key), text)
             if isinstance(draft.what, Request) and aims.get("request"):
                 specs = [spec for one in stacks(stack, deploys) for spec in one.services]
@@ -248,7 +250,7 @@ def _newcomers(found: list[Draft], known: Known, problems: Problems) -> None:
         if name in known.names and (known.bare or any(_may_forget(d.what) for d in found)):
             continue  # whether it was that host, and in time, the run tells
         if name in known.names:
-            text = f"`join`: the cluster has a node `{name}` already; write another name for the new one"
+            text = f"`join`: the cluster already has a node `{name}`; choose another name for the new node"
             problems.add(path, text)
         elif draft.what.role == "manager":
             known.managers = [*known.managers, name]
@@ -326,11 +328,17 @@ def _created_once(built: list[Entry], stack: Any, problems: Problems) -> None:
             continue
         path = ("timeline", entry.index, "create")
         if service in seen:
-            text = f"`create`: {service} is created by `{seen[service].label}` already; a service is created once"
+            text = (
+                f"`create`: {service} is already created by `{seen[service].label}`; a service can be created only once"
+            )
             problems.add(path, text)
         elif not any(spec.name == service for spec in stack.services):
             problems.add(
-                path, f"`create`: {service} comes with a `deploy`; write it under services:, or leave this out"
+                path,
+                (
+                    f"`create`: {service} is already created by a `deploy`; define it under services:, or "
+                    "remove this entry"
+                ),
             )
         seen[service] = entry
 
@@ -349,4 +357,4 @@ def check_anchors(built: list[Entry], timeline: Moments, problems: Problems) -> 
         problems.check(path, partial(keyed, "at", partial(timeline.check, entry.at)))
         for part in (part for aim in entry.aims.values() for part in selectors.flat(aim)):
             if isinstance(part, selectors.TargetOf) and part.entry == entry.label:
-                problems.add(path, f"`{part.entry}.target` is named by `{part.entry}` itself; name another entry")
+                problems.add(path, f"`{part.entry}.target` is used by `{part.entry}` itself; refer to another entry")

@@ -27,11 +27,13 @@ def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems
         return _event(data, path, problems)
     timed = [key for key in ("within", "after", "from", "until") if key in data]
     if timed:
-        problems.add((*path, timed[0]), f"`{timed[0]}` has no place in `when`; write wait: 1s beside it, or at: crash")
+        problems.add(
+            (*path, timed[0]), f"`{timed[0]}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash"
+        )
         return None
     found = _expectation(0, data, known, problems, False, path)
     if found is not None and (found.counter or found.subject in ("convergence", "violates")):
-        problems.add(path, f"`{found.text}` is no state of things, and cannot be waited for")
+        problems.add(path, f"`{found.text}` is not a state, so `when` cannot wait for it")
         return None
     return found
 
@@ -45,12 +47,12 @@ def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
         problems.add((*path, "event"), f"unknown event `{name}`; {instead}")
         return None
     if type(count) is not int or count < 1:
-        problems.add((*path, "count"), f"`count: {count}` is no number of events; write count: 3")
+        problems.add((*path, "count"), f"`count: {count}` is not a valid number of events; write count: 3")
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
     for key in fields:
         if key not in kinds[name]._fields:
             has = listed(kinds[name]._fields)
-            problems.add((*path, key), f"`{name}` has no `{key}`; it has {has}")
+            problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {has}")
     return EventAwaited(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
 
 
@@ -123,12 +125,14 @@ def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems
         return str(subjects[0])
     if subjects:
         said_ = " and ".join(f"`{s}`" for s in subjects)
-        text = f"{said_} in one expectation; an expectation has one subject, write two"
+        text = f"{said_} in one expectation; an expectation can have only one subject, so split it in two"
         problems.add((*path, subjects[1]), text)
         return None
     for key in words:
         if key in KEYS_NOT_YET:
-            problems.add((*path, key), f"`{key}` is not yet in the language; see docs/scenarios.md#reserved-words")
+            problems.add(
+                (*path, key), f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
+            )
             return None
         glued = str(key).split(":")[0]
         if glued != key and glued in SUBJECTS:
@@ -146,9 +150,9 @@ def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems
 def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems) -> str:
     given = [p for p in type(model).properties if getattr(model, p) is not None]
     if subject == "service" and given == ["tasks"] and model.state is None:
-        problems.add(path, "`tasks` counts those in one state; write state: running beside it")
+        problems.add(path, "`tasks` requires `state`; add state: running")
     if subject == "service" and model.state is not None and given != ["tasks"]:
-        problems.add((*path, "state"), "`state` says which tasks are counted; write tasks: 3 beside it")
+        problems.add((*path, "state"), "`state` requires `tasks`; add tasks: 3")
     if len(given) > 1:
         said_ = " and ".join(f"`{p}`" for p in given)
         problems.add((*path, given[1]), f"{said_} in one expectation; write two expectations")
@@ -158,22 +162,28 @@ def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems)
         problems.add(path, f"`{subject}` needs a property; write {instead}")
         return ""
     if getattr(model, "error", None) and "pending" not in given:
-        problems.add((*path, "error"), "`error` says which pending tasks are meant; write pending: 1.. beside it")
+        problems.add((*path, "error"), "`error` requires `pending`; add pending: 1..")
     return given[0] if given else ""
 
 
 def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], problems: Problems) -> None:
     has = {key for key in ("within", "after", "from_", "until") if getattr(model, key, None) is not None}
     if has & {"within", "after"} and has & {"from_", "until"}:
-        problems.add(path, "`within` and `after` do not go with `from` and `until`; write two expectations")
+        problems.add(path, "`within` and `after` cannot be combined with `from` and `until`; write two expectations")
     elif aspect == "lost" and has:
-        problems.add(path, "`lost` counts all requests of a run; let the client send them from `at` on, `for` a time")
+        problems.add(
+            path,
+            (
+                "`lost` counts the requests of the whole run; to limit the period, set `at` and `for` on the "
+                "`request` entry"
+            ),
+        )
     elif "within" in has and "after" not in has:
         problems.add((*path, "within"), "`within` needs `after`; write after: 0s, or after: crash")
     elif "after" in has and "within" not in has:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
     elif "within" in has and aspect in COUNTERS:
-        text = f"`{aspect}` is a counter and does not go with `within`; write from: and until: around what it counts"
+        text = f"`{aspect}` is a counter and cannot be used with `within`; use from: and until: to set the period"
         problems.add((*path, "within"), text)
 
 
@@ -198,7 +208,7 @@ def _check_span(model: Any, path: tuple[Any, ...], problems: Problems) -> None:
     if start is None or stop is None or start.anchor != stop.anchor:
         return
     if start.low >= stop.low:
-        problems.add(path, f"`from: {start}` is not before `until: {stop}`; nothing lies between")
+        problems.add(path, f"`from: {start}` must be earlier than `until: {stop}`")
 
 
 def _expected_target(model: Any, subject: str, known: Known, path: tuple[Any, ...], problems: Problems) -> Any:

@@ -139,8 +139,8 @@ class Scenario:
                 raise SwarmsimError(f"{option}: {wrong}")
         for rule in on:
             if rule not in self.without:
-                left = f"the file leaves off {', '.join(self.without)}" if self.without else "the file leaves none off"
-                raise SwarmsimError(f"--with: `{rule}` is in force already; {left}")
+                left = f"the file disables {', '.join(self.without)}" if self.without else "the file disables no rules"
+                raise SwarmsimError(f"--with: `{rule}` is already enabled; {left}")
         self.restored = tuple(rule for rule in dict.fromkeys([*self.restored, *on]) if rule in on or rule not in off)
         self.without = tuple(rule for rule in dict.fromkeys([*self.without, *off]) if rule not in on)
         if off or on:
@@ -159,7 +159,7 @@ class Scenario:
         for image, name in wanted.items():
             if name not in used:
                 raise SwarmsimError(
-                    f"--missing: no service has the image `{image}`; there are {', '.join(sorted(used))}"
+                    f"--missing: no service has the image `{image}`; the images are {', '.join(sorted(used))}"
                 )
         known = {**self.cluster.images, **dict.fromkeys(wanted.values())}
         self.cluster = self.cluster.model_copy(update={"images": known})
@@ -357,7 +357,9 @@ def _said_twice(cluster: ClusterWords, known: Known) -> None:
             for label, value in (what.labels or {}).items():
                 before = seen.setdefault((name, label), value)
                 if before != value:
-                    raise SwarmsimError(f"--label: {name} gets {label}={before} and {label}={value}; write one of them")
+                    raise SwarmsimError(
+                        f"--label: {name} is given both {label}={before} and {label}={value}; keep only one"
+                    )
 
 
 def beside(file: str, first: str) -> str:
@@ -426,8 +428,10 @@ def _build(
     """Read everything into `made`, or raise `ScenarioError`. `own`: the stack, where it has been read already."""
     problems = Problems(file, line)
     if not isinstance(data, Mapping) or not data:
-        what = "the file is empty" if not data else f"a scenario is a mapping, not {said(data)}"
-        raise ScenarioError([Problem(file, 0, f"{what}; write cluster: {{managers: 3}} and what runs on it")])
+        what = "the file is empty" if not data else f"a scenario must be a mapping, not {said(data)}"
+        raise ScenarioError(
+            [Problem(file, 0, f"{what}; start with cluster: {{managers: 3}} and add the services to run")]
+        )
     _top(data, problems)
     duration, stop_at = _duration(data, "duration", problems), _duration(data, "stop_at", problems)
     seed = _seed(data, problems)
@@ -436,11 +440,13 @@ def _build(
     budget = problems.model(BudgetWords, data["budget"], ("budget",), "`budget`") if "budget" in data else None
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
-        what = f"`checks`: {said(checks)} is unknown; write {', '.join(CHECK_SETS)}, or your own under `expect`"
+        what = (
+            f"`checks`: {said(checks)} is unknown; write {', '.join(CHECK_SETS)}, or add your own checks under `expect`"
+        )
         problems.add(("checks",), what)
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):
-        problems.add(("name",), f"`name`: {said(name)} is no name; write a text")
+        problems.add(("name",), f"`name`: {said(name)} is not a valid name; expected a string")
     cluster = problems.model(ClusterWords, data["cluster"], ("cluster",), "`cluster`") if "cluster" in data else None
     hosts = _hosts(cluster, problems) if cluster else []
     stack = _stack(data, file, problems) if own is None else own
@@ -555,7 +561,7 @@ def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros |
         except ValueError as error:
             raise ValueError(f"`{key}`: {error}") from None
         if not 0 < micros <= TEN_YEARS:
-            raise ValueError(f"`{key}`: `{data[key]}` is not possible; write more than 0s, at most ten years")
+            raise ValueError(f"`{key}`: `{data[key]}` is out of range; it must be more than 0s and at most ten years")
         return micros
 
     found: Micros | None = problems.check((key,), read)
@@ -565,7 +571,7 @@ def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros |
 def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
     seed = data.get("seed", 1)
     if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed <= MAX_SEED:
-        problems.add(("seed",), f"`seed`: {said(seed)} is no seed; write a whole number from 0 to 2^63-1")
+        problems.add(("seed",), f"`seed`: {said(seed)} is not a valid seed; expected an integer from 0 to 2^63-1")
         return 1
     return seed
 
@@ -586,7 +592,7 @@ def _without(data: Mapping[Any, Any], problems: Problems) -> tuple[str, ...]:
         if wrong:
             problems.add(("without", i), f"`without`: {wrong}")
         elif rule in rules[:i]:
-            problems.add(("without", i), f"`without`: `{rule}` stands there twice; once is enough")
+            problems.add(("without", i), f"`without`: `{rule}` is listed twice")
     return tuple(map(str, rules))
 
 
@@ -620,7 +626,7 @@ def _no_rule(name: Any) -> str:
         return ""
     close = did_you_mean(str(name), RULES)
     return f"there is no rule {said(name)}; " + (
-        f"did you mean `{close}`?" if close else "`swarmsim list rules` has them all"
+        f"did you mean `{close}`?" if close else "`swarmsim list rules` shows them all"
     )
 
 
@@ -633,9 +639,9 @@ def _hosts(cluster: ClusterWords, problems: Problems) -> list[HostWords]:
     names = [*cluster.managers, *cluster.workers]
     twice = sorted({n for n in names if names.count(n) > 1}) if len(set(names)) < len(names) else []
     for name in twice:
-        problems.add(("cluster",), f"two nodes are called `{name}`; give each a name of its own")
+        problems.add(("cluster",), f"two nodes are called `{name}`; names must be unique")
     if len(names) > MAX_NODES:
-        problems.add(("cluster",), f"{len(names)} nodes are too many; write at most {MAX_NODES} in all")
+        problems.add(("cluster",), f"too many nodes ({len(names)}); the limit is {MAX_NODES}")
     hosts = {n: HostWords(n, "manager").under(cluster.defaults) for n in cluster.managers}
     hosts |= {n: HostWords(n, "worker").under(cluster.defaults) for n in cluster.workers}
     known = Known(cluster.managers, cluster.workers)
@@ -668,7 +674,7 @@ def _spare(cluster: ClusterWords, known: Known, problems: Problems) -> tuple[str
         return ()
     path = ("cluster", "raft", "spare")
     if not cluster.only:
-        problems.add(path, "`spare` is of a Raft group by itself; write only: raft, or let a host `join`")
+        problems.add(path, "`spare` requires a Raft-only cluster; write only: raft, or add a host with `join`")
     return problems.check(path, partial(spare, words, known)) or ()
 
 
@@ -678,7 +684,9 @@ def _lagging(words: str, count: int, known: Known) -> tuple[str, ...]:
     if workers:
         raise ValueError(f"`behind`: `{workers[0]}` is a worker and has no log; write {known.managers[-1]}: 1")
     if count and known.managers[0] in names:
-        raise ValueError(f"`behind`: `{known.managers[0]}` leads at 0s and has the whole log; write another manager")
+        raise ValueError(
+            f"`behind`: `{known.managers[0]}` is the leader at 0s and has the whole log; choose another manager"
+        )
     return names
 
 
@@ -687,22 +695,24 @@ def _only_raft(
 ) -> None:
     """`only: raft`: there is no swarm to run services, to ask or to look at."""
     if cluster.workers:
-        problems.add(("cluster", "workers"), "`only: raft` has managers alone; leave `workers` out")
+        problems.add(("cluster", "workers"), "`only: raft` allows only managers; remove `workers`")
     for key in ("stack", "stacks", *COMPOSE_KEYS):
         if data.get(key):
-            problems.add((key,), f"`only: raft` runs no services; leave `{key}` out")
+            problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
     for entry in built:
         if "tasks" in entry.what.aims.values() or not (entry.is_fault or isinstance(entry.what, RaftStep)):
             problems.add(
                 ("timeline", entry.index),
-                f"`{entry.verb}`: with `only: raft` there is no swarm to act on; write {_raft_verbs()}, or faults of "
-                "managers and links",
+                (
+                    f"`{entry.verb}` needs a swarm, which `only: raft` does not have; use {_raft_verbs()}, or "
+                    "faults of managers and links"
+                ),
             )
     for one in expect:
         if one.subject in ("service", "node"):
             problems.add(
                 ("expect", one.index),
-                f"`{one.subject}`: with `only: raft` there is no swarm; write leader or leader_changes",
+                f"`{one.subject}` needs a swarm, which `only: raft` does not have; use leader or leader_changes",
             )
 
 
@@ -713,7 +723,7 @@ def _raft_verbs() -> str:
 def _not_of_a_swarm(built: list[Entry], problems: Problems) -> None:
     for entry in built:
         if isinstance(entry.what, RaftStep):
-            text = f"`{entry.verb}` is asked of a Raft group by itself; write only: raft under cluster:"
+            text = f"`{entry.verb}` requires a Raft-only cluster; write only: raft under cluster:"
             problems.add(("timeline", entry.index), text)
 
 
@@ -749,7 +759,7 @@ def _platforms_unsaid(
         if "unsupported platform" in one.error and one.counts and one.counts[0]:
             spec = _services(stack).get(one.target)
             image = spec.task.container.image if spec is not None else "web:1"
-            text = "nothing says which platforms the image is made for, so it runs on all"
+            text = "the image's platforms are not specified, so it is assumed to run on all of them"
             instead = f'write cluster: {{images: {{"{image}": linux/amd64}}}}'
             problems.add(("expect", one.index, "error"), f"`error`: {text}; {instead}")
 
@@ -790,7 +800,7 @@ def _env(data: Mapping[Any, Any], problems: Problems) -> dict[str, str]:
         return {}
     for key, value in env.items():
         if isinstance(value, dict | list):
-            problems.add(("env", key), f"variable `{key}` must be a text, not {said(value)}; write {key}: …")
+            problems.add(("env", key), f"variable `{key}` must be a string, not {said(value)}; write {key}: …")
     return {str(k): _plain(v) for k, v in env.items()}
 
 

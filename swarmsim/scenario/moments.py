@@ -56,12 +56,14 @@ def parse(value: Any, *, times: bool = False) -> Moment:
     """Read a moment; `times` where a range may stand for the DURATION (in `at`)."""
     if not isinstance(value, str):
         hint = f"{value}s" if isinstance(value, int) and not isinstance(value, bool) and value >= 0 else "10s"
-        raise ValueError(f"`{value}` is no moment; write a duration with its unit such as {hint}, or an anchor")
+        raise ValueError(f"`{value}` is not a valid time; write a duration with a unit, such as {hint}, or an anchor")
     if value[:1].isdigit() or value[:1] in "-.":
         return Moment(None, *_offset(value, times))
     found = _SUM.fullmatch(value)
     if found is None or not _ANCHOR.fullmatch(found["anchor"]):
-        raise ValueError(f"`{value}` is no moment; write 10s, steady, crash or crash.end, and + 5s after an anchor")
+        raise ValueError(
+            f"`{value}` is not a valid time; write 10s, an anchor (steady, crash, crash.end), or an anchor + 5s"
+        )
     if not found["sign"]:
         return Moment(found["anchor"])
     if not found["rest"]:
@@ -74,7 +76,7 @@ def _offset(text: str, times: bool) -> tuple[Micros, Micros]:
         low, high = parse_times(text)
         return low, high
     if ".." in text:
-        raise ValueError(f"`{text}` is a range, and a moment is one point; write one duration")
+        raise ValueError(f"`{text}` is a range, but a single time is required; write one duration")
     micros = parse_duration(text)
     return micros, micros
 
@@ -134,7 +136,9 @@ class Moments:
         if len(same) == 1:
             return same[0]
         if same:
-            raise ValueError(f"`{anchor}` occurs {len(same)} times; give the one you mean a `name:` and say that")
+            raise ValueError(
+                f"`{anchor}` occurs {len(same)} times; give the entry that you mean a `name:` and refer to that name"
+            )
         names = [*self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
         raise ValueError(_unknown(anchor, names))
 
@@ -143,8 +147,8 @@ class Moments:
         if moment.entry is not None:
             entry = self.find(moment.entry)
             if moment.at_end and not entry.ends:
-                why = "is over at once" if entry.what.instant else "lasts to the end of the run; give it a `for:`"
-                raise ValueError(f"`{moment.anchor}`: `{moment.entry}` has no end, it {why}")
+                why = "is instantaneous" if entry.what.instant else "lasts until the end of the run; give it a `for:`"
+                raise ValueError(f"`{moment.anchor}`: `{moment.entry}` has no end because it {why}")
         if self.duration is None:
             return
         earliest = self.earliest(moment)
@@ -152,7 +156,7 @@ class Moments:
             # A plain moment is said once; what is added to an anchor is worth saying.
             at = "" if moment.anchor is None else f", not before {format_duration(earliest)}"
             raise ValueError(
-                f"`{moment}` lies after the end of the run{at}; duration is {format_duration(self.duration)}"
+                f"`{moment}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
             )
 
     def earliest(self, moment: Moment, path: tuple[str, ...] = ()) -> Micros | None:
@@ -165,7 +169,9 @@ class Moments:
             return None
         if entry.label in path:
             circle = [*path[path.index(entry.label) :], entry.label]
-            raise ValueError(f"anchors go in a circle: {' waits for '.join(circle)}; begin one of them at a time")
+            raise ValueError(
+                f"circular anchors: {' waits for '.join(circle)}; start one of these entries at a fixed time"
+            )
         if entry.label not in self._earliest:
             self._earliest[entry.label] = self.earliest(entry.at, (*path, entry.label))
         begun = self._earliest[entry.label]
@@ -188,7 +194,7 @@ def _unknown(anchor: str, names: list[str]) -> str:
 
     close = did_you_mean(anchor, [*names, STEADY])
     if close:
-        return f"no entry of the timeline is called `{anchor}`; did you mean `{close}`?"
+        return f"no timeline entry is called `{anchor}`; did you mean `{close}`?"
     if names:
-        return f"no entry of the timeline is called `{anchor}`; there are steady, {listed(names)}"
-    return f"no entry of the timeline is called `{anchor}`; the timeline is empty"
+        return f"no timeline entry is called `{anchor}`; the anchors are steady, {listed(names)}"
+    return f"no timeline entry is called `{anchor}`; the timeline is empty"

@@ -43,11 +43,11 @@ def parse_latency(value: Any) -> Latency:
         return times
     found = _NORMAL.fullmatch(value)
     if found is None:
-        raise ValueError(f"`{value}` is no latency; write normal MEAN DEVIATION, such as normal 5ms 3ms")
+        raise ValueError(f"`{value}` is not a valid latency; write normal MEAN DEVIATION, such as normal 5ms 3ms")
     mean, deviation = parse_duration(found[1]), parse_duration(found[2])
     if deviation > 2 * mean:
         # Below zero is drawn again: with a wider bell that would be most of the draws, and the mean none of theirs.
-        raise ValueError(f"`{value}` would mostly be negative; the deviation may be at most twice the mean")
+        raise ValueError(f"`{value}` would often be negative; the deviation must be at most twice the mean")
     return Normal(mean, deviation)
 
 
@@ -69,7 +69,7 @@ class LinkWords(Physics):
     @model_validator(mode="after")
     def _says_something(self) -> Self:
         if self.latency is None and self.loss is None:
-            raise ValueError("a link that differs in nothing; write latency: 20ms..60ms, or loss: 1%")
+            raise ValueError("this link overrides nothing; write latency: 20ms..60ms, or loss: 1%")
         return self
 
 
@@ -85,7 +85,7 @@ NETWORKS = {"lan": NetworkWords(), "wan": NetworkWords(latency="20ms..60ms", los
 def parse_network(value: Any) -> Any:
     if isinstance(value, str):
         if value not in NETWORKS:
-            raise ValueError(f"`{value}` is no network; write lan, wan or {{latency: 200us..1ms, loss: 0%}}")
+            raise ValueError(f"`{value}` is not a valid network; write lan, wan or {{latency: 200us..1ms, loss: 0%}}")
         return NETWORKS[value]
     return value
 
@@ -106,7 +106,9 @@ def spare(value: Any, known: Known) -> tuple[str, ...]:
     """The managers that are no members at 0s; raises `ValueError` where nobody would lead."""
     names = tuple(dict.fromkeys(_names(value, known, "`spare` takes")))
     if known.managers[0] in names:
-        raise ValueError(f"`spare`: `{known.managers[0]}` leads at 0s and cannot be spare; write another manager")
+        raise ValueError(
+            f"`spare`: `{known.managers[0]}` is the leader at 0s and cannot be a spare; choose another manager"
+        )
     return names
 
 
@@ -128,16 +130,18 @@ def parse_tick(value: Any) -> Micros:
         return CLOCK
     micros: Micros = parse_duration(value)
     if micros <= 0:
-        raise ValueError(f"`{value}` is no tick; write for instance 1s, or clock for timers without ticks")
+        raise ValueError(
+            f"`{value}` is not a valid tick; write a duration such as 1s, or clock for timers without ticks"
+        )
     return micros
 
 
 def _behind(value: Any) -> dict[str, int]:
     if not isinstance(value, Mapping):
-        raise ValueError(f"`{value}` says of nobody how much is missing; write {{m2: 1}}")
+        raise ValueError(f"`{value}` must map managers to their number of missing entries; write {{m2: 1}}")
     for name, count in value.items():
         if isinstance(count, bool) or not isinstance(count, int) or not 0 <= count <= MAX_BEHIND:
-            raise ValueError(f"`{name}: {count}` is no number of entries; write 0 to {MAX_BEHIND}")
+            raise ValueError(f"`{name}: {count}` is not a valid number of entries; write 0 to {MAX_BEHIND}")
     return {str(name): count for name, count in value.items()}
 
 
@@ -168,10 +172,12 @@ class RaftWords(Physics):
     @model_validator(mode="after")
     def _fits(self) -> Self:
         if self.tick == CLOCK and (self.election is None or self.heartbeat is None):
-            raise ValueError("`tick: clock` needs times; write election: 150ms..300ms and heartbeat: 50ms")
+            raise ValueError(
+                "`tick: clock` requires explicit timeouts; write election: 150ms..300ms and heartbeat: 50ms"
+            )
         if self.rules != "refloated" and (self.candidate is not None or self.backoff):
             key = "backoff" if self.candidate is None else "candidate"
-            raise ValueError(f"`{key}` is of `rules: refloated`; write that, or leave `{key}` out")
+            raise ValueError(f"`{key}` requires `rules: refloated`; add that, or remove `{key}`")
         for key in ("election", "heartbeat", "candidate"):
             self._whole_ticks(key)
         return self
@@ -183,7 +189,7 @@ class RaftWords(Physics):
             return
         if any(not time or time % self.unit for time in times):
             tick = format_duration(self.unit)
-            raise ValueError(f"`{key}`: {format_times(times)} is not in whole ticks of {tick}; write tick: clock")
+            raise ValueError(f"`{key}`: {format_times(times)} is not a multiple of the tick, {tick}; write tick: clock")
 
     @property
     def unit(self) -> Micros:

@@ -57,9 +57,9 @@ def _never(constraint: Constraint) -> str:
             instead = close if is_known(close) else f"{LABEL}{key[len('node.') :]}"
         else:
             instead = f"{LABEL}{key}"
-        return f"`{key}` is nothing that nodes have; write {instead}"
+        return f"`{key}` is not a node attribute; write {instead}"
     machine = _MACHINES.get(value.lower()) if key.lower() == "node.platform.arch" and constraint.equal else None
-    return f"no engine calls its machine {value}; write {machine}" if machine else ""
+    return f"no engine reports its architecture as {value}; write {machine}" if machine else ""
 
 
 def _opposed(constraints: Sequence[Constraint]) -> list[str]:
@@ -67,11 +67,11 @@ def _opposed(constraints: Sequence[Constraint]) -> list[str]:
     wanted: dict[str, str] = {}
     for one in constraints:
         if one.equal and wanted.setdefault(one.key.lower(), one.value).lower() != one.value.lower():
-            return [f"no node has two values of {one.key}, so one of them has to go"]
+            return [f"a node cannot have two values for {one.key}, so remove one of these constraints"]
     refused = [
         one for one in constraints if not one.equal and wanted.get(one.key.lower(), "").lower() == one.value.lower()
     ]
-    return [f"these two say the opposite of {one.key}, so one of them has to go" for one in refused[:1]]
+    return [f"these two constraints on {one.key} contradict each other, so remove one of them" for one in refused[:1]]
 
 
 def _advice(constraints: Sequence[Constraint], hosts: Sequence[HostWords], options: bool) -> str:

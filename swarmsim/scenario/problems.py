@@ -137,17 +137,19 @@ def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) ->
             named = f"`{key}`" if isinstance(key, str) and key else where
             return f"{named}: {item['ctx']['error']}"
         case "literal_error":
-            return f"`{key}`: `{item['input']}` is not possible; write {item['ctx']['expected'].replace(chr(39), '')}"
+            return (
+                f"`{key}`: `{item['input']}` is not a valid value; write {item['ctx']['expected'].replace(chr(39), '')}"
+            )
         case "bool_type" | "bool_parsing":
-            return f"`{key}`: {said(item['input'])} is no boolean; write true or false"
+            return f"`{key}`: {said(item['input'])} is not a boolean; write true or false"
         case "model_type" | "dict_type" | "model_attributes_type":
             return f"`{key}` must be a mapping, not {said(item['input'])}; write {key}: {{…}}"
         case "tuple_type" | "list_type":
             return f"`{key}` must be a list, not {said(item['input'])}; write {key}: […]"
         case "string_type":
-            return f"`{key}` must be a text, not {said(item['input'])}; put it into quotes"
+            return f"`{key}` must be a string, not {said(item['input'])}; put it in quotes"
         case _:
-            return f"`{key}`: {said(item['input'])} is not possible here ({item['msg'].lower()})"
+            return f"`{key}`: {said(item['input'])} is not valid here ({item['msg'].lower()})"
 
 
 def _keys(kind: type[BaseModel], data: Any, path: Path) -> list[str]:
@@ -171,18 +173,18 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     """`unknown key ... in ...`, with what was probably meant."""
     text = f"unknown key `{key}` in {where}"
     if not isinstance(key, str):
-        return f"{text}; keys are words: {listed(known)}"
+        return f"{text}; valid keys are {listed(known)}"
     if ":" in key and key.split(":")[0] in known:
         return f"{text}; a space is missing after the colon"
     several = _several(key, owner, known)
     if several is not None:
-        return f"{text}; several are a list: [{', '.join(several)}]" if several else ""
+        return f"{text}; write multiple values as a list: [{', '.join(several)}]" if several else ""
     if key in KEYS_NOT_YET:
-        return f"`{key}` is not yet in the language; see docs/scenarios.md#reserved-words"
+        return f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
     close = did_you_mean(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"
-    return f"{text}; its keys are {listed(known)}"
+    return f"{text}; valid keys are {listed(known)}"
 
 
 def _several(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
@@ -222,9 +224,9 @@ def yaml_slip(text: str) -> str:
     """Better words for a line that is no YAML, or ""."""
     compared = _COMPARED.search(text)
     if compared:
-        return f"no YAML at `{compared[0]}`; {comparison(compared[1], int(compared[2]))}"
+        return f"invalid YAML at `{compared[0]}`; {comparison(compared[1], int(compared[2]))}"
     tagged = _TAGGED.search(text)
     if tagged:
-        instead = "followers" if tagged[1] == "leader" else "the nodes that are meant"
-        return f"no YAML at `!{tagged[1]}`; there is no `not`, write {instead}"
+        instead = "followers" if tagged[1] == "leader" else "the nodes to include"
+        return f"invalid YAML at `!{tagged[1]}`; negation is not supported, so write {instead}"
     return ""

@@ -35,7 +35,7 @@ def read_nodes(file: str) -> dict[str, Any]:
     elif isinstance(data, Mapping) and "managers" in data:
         words = dict(data)
     else:
-        raise ScenarioError([Problem(file, 0, f"says nothing of nodes; {HOW}")])
+        raise ScenarioError([Problem(file, 0, f"contains no nodes; {HOW}")])
     problems = Problems(file, line_in(lines) if not inspected else lambda path: 0)
     problems.model(ClusterWords, words, prefix, "`cluster`")
     problems.stop()

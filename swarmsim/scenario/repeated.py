@@ -70,22 +70,22 @@ def read(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) ->
     for key, least in (("times", 2), ("parallel", 1)):
         value = words.get(key, least)
         if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= MOST:
-            text = f"`{key}`: {said(value)} is not possible; write a whole number from {least} to {MOST}"
+            text = f"`{key}`: {said(value)} is not valid; expected an integer from {least} to {MOST}"
             problems.add((*path, key), text)
             return ONCE
     if "times" in words and "parallel" in words:
-        problems.add((*path, "parallel"), "`times` and `parallel` in one entry; write one of them")
+        problems.add((*path, "parallel"), "`times` and `parallel` cannot be used in the same entry")
     elif "times" in words and "every" not in words:
-        problems.add((*path, "times"), "`times` needs `every`, from one beginning to the next; write every: 10s")
+        problems.add((*path, "times"), "`times` requires `every`, the interval between starts; write every: 10s")
     elif "every" in words and "times" not in words and "parallel" not in words:
-        problems.add((*path, "every"), "`every` needs `times`, how often in all; write times: 5")
+        problems.add((*path, "every"), "`every` requires `times`, the total number of repetitions; write times: 5")
     return Repeat(every, words.get("times", 1), words.get("parallel"))
 
 
 def _period(value: Any) -> Micros:
     micros: Micros = parse_duration(value)
     if not micros:
-        raise ValueError(f"`{value}` is no time between two beginnings; write 10s")
+        raise ValueError(f"`{value}` is not a valid interval; write 10s")
     return micros
 
 
@@ -108,10 +108,12 @@ def _turns(draft: Draft, known: Known, problems: Problems) -> list[Draft]:
     entry = ("timeline", draft.index)
     path = (*entry, "parallel")
     if draft.what.aims[draft.verb] != "nodes":
-        problems.add(path, f"`parallel` takes nodes in turns, and `{draft.verb}` has none; leave it out")
+        problems.add(
+            path, f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
+        )
         return [draft]
     if every is None and not draft.ends:
-        problems.add(path, f"`parallel`: the first turn of `{draft.verb}` has no end; write for: 30s, or every: 1m")
+        problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")
         return [draft]
     aim = partial(selectors.nodes, getattr(draft.what, draft.verb), known)
     selector = problems.check((*entry, draft.verb), partial(keyed, draft.verb, aim))
@@ -123,7 +125,7 @@ def _turns(draft: Draft, known: Known, problems: Problems) -> list[Draft]:
         return [draft]
     names = list(dict.fromkeys(name for part in parts for name in part.names))
     if len(names) > many * MOST:
-        problems.add(path, f"`parallel`: {len(names)} nodes need more than {MOST} turns; write a larger number")
+        problems.add(path, f"`parallel`: {len(names)} nodes need more than {MOST} batches; write a larger number")
         return [draft]
     turns: list[Draft] = []
     for n, start in enumerate(range(0, len(names), many)):

@@ -52,15 +52,15 @@ def parse_counts(value: Any) -> Counts:
         raise ValueError(_no_counts(value))
     low, high = int(found[1] or 0), int(found[2]) if found[2] else None
     if high is not None and high < low:
-        raise ValueError(f"`{value}` is backwards; write {high}..{low}")
+        raise ValueError(f"`{value}` is in descending order; write {high}..{low}")
     return low, high
 
 
 def _no_counts(value: Any) -> str:
     compared = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
     if compared is None:
-        return f"`{value}` is no count; write 12, 10..12, 6.. or ..6"
-    return f"`{value}` is no count; {comparison(compared[1], int(compared[2]))}"
+        return f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
+    return f"`{value}` is not a valid count; {comparison(compared[1], int(compared[2]))}"
 
 
 def comparison(sign: str, n: int) -> str:
@@ -83,16 +83,16 @@ def format_counts(counts: Counts) -> str:
 
 def _cpus(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 < value <= 100_000:
-        raise ValueError(f"`{value}` is no number of CPUs; write for instance 4 or 0.5")
+        raise ValueError(f"`{value}` is not a valid number of CPUs; for example, write 4 or 0.5")
     return float(value)
 
 
 def _labels(value: Any) -> dict[str, str]:
     if not isinstance(value, dict):
-        raise ValueError(f"labels are a mapping, not `{value}`; write {{zone: a}}")
+        raise ValueError(f"labels must be a mapping, not `{value}`; write {{zone: a}}")
     for key, item in value.items():
         if isinstance(item, dict | list) or item is None:
-            raise ValueError(f"label `{key}` needs a text; write {{{key}: a}}")
+            raise ValueError(f"label `{key}` must have a string value; write {{{key}: a}}")
     return {str(k): str(v).lower() if isinstance(v, bool) else str(v) for k, v in value.items()}
 
 
@@ -116,7 +116,7 @@ def _private(value: Any) -> tuple[str, ...]:
 def _images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
     """`{"web:2": missing, "redis:7": linux/x86_64}`: by the names that the client sends."""
     if not isinstance(value, dict):
-        raise ValueError(f'{said(value)} is not possible; write images: {{"web:2": missing}}')
+        raise ValueError(f'{said(value)} is not valid; write images: {{"web:2": missing}}')
     found: dict[str, tuple[Platform, ...] | None] = {}
     for image, words in value.items():
         found[sent(str(image))] = None if words == "missing" else read_platforms(words)
@@ -131,7 +131,7 @@ def _generic(value: Any) -> tuple[GenericResource, ...]:
     try:
         return generic_resources.parse(",".join(map(str, words)))
     except generic_resources.ParseError:
-        raise ValueError(f"{said(value)} is not possible; write [gpu=2] or [gpu=a, gpu=b]") from None
+        raise ValueError(f"{said(value)} is not valid; write [gpu=2] or [gpu=a, gpu=b]") from None
 
 
 #: The kind of plugin that cluster volumes need.
@@ -144,10 +144,12 @@ def _plugins(value: Any) -> tuple[tuple[str, str], ...]:
     for text in value if isinstance(value, list | tuple) else [value]:
         kind, colon, name = text.partition(":") if isinstance(text, str) else ("", "", "")
         if kind.lower() not in ("volume", "network", "log", "csi") or not colon or not name.strip():
-            raise ValueError(f"{said(text)} is no plugin; write volume:NAME, network:NAME, log:NAME or csi:NAME")
+            raise ValueError(
+                f"{said(text)} is not a valid plugin; write volume:NAME, network:NAME, log:NAME or csi:NAME"
+            )
         found.append((kind.capitalize(), name.strip()))
     if sum(kind == CSI for kind, _ in found) > 1:
-        raise ValueError("a node can have one csi plugin only; leave the others out")
+        raise ValueError("a node can have only one CSI plugin; remove the others")
     return tuple(found)
 
 
@@ -155,13 +157,19 @@ def _name_or_count(least: int, most: int, thing: str, letter: str) -> Any:
     def parse(value: Any) -> tuple[str, ...]:
         if isinstance(value, int) and not isinstance(value, bool):
             if not least <= value <= most:
-                raise ValueError(f"{value} {thing} are not possible; write {least} to {most:,}".replace(",", " "))
+                raise ValueError(
+                    f"cannot have {value} {thing}; the allowed range is {least} to {most:,}".replace(",", " ")
+                )
             return tuple(f"{letter}{i}" for i in range(1, value + 1))
         if not isinstance(value, list | tuple):
-            raise ValueError(f"`{value}` is no number of {thing}; write 3, or their names: [{letter}1, {letter}2]")
+            raise ValueError(
+                f"`{value}` is not a valid number of {thing}; write 3, or their names: [{letter}1, {letter}2]"
+            )
         names = tuple(check_host(name) for name in value)
         if not least <= len(names) <= most:
-            raise ValueError(f"{len(names)} {thing} are not possible; write {least} to {most:,}".replace(",", " "))
+            raise ValueError(
+                f"cannot have {len(names)} {thing}; the allowed range is {least} to {most:,}".replace(",", " ")
+            )
         return names
 
     return parse
@@ -170,7 +178,7 @@ def _name_or_count(least: int, most: int, thing: str, letter: str) -> Any:
 def _whole(least: int, most: int) -> Any:
     def parse(value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
-            raise ValueError(f"`{value}` is not possible here; write a whole number from {least} to {most}")
+            raise ValueError(f"`{value}` is not valid here; expected an integer from {least} to {most}")
         return value
 
     return parse
@@ -189,7 +197,7 @@ CountsWord = Annotated[Any, BeforeValidator(parse_counts), WithJsonSchema(_COUNT
 MomentWord = Annotated[
     Moment,
     BeforeValidator(_moment),
-    WithJsonSchema({"type": "string", "description": "a moment: 10s, steady, crash, crash.end, crash + 5s"}),
+    WithJsonSchema({"type": "string", "description": "a time: 10s, steady, crash, crash.end, crash + 5s"}),
 ]
 SizeWord = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "string", "examples": ["8GiB"]})]
 CpusWord = Annotated[float, BeforeValidator(_cpus), WithJsonSchema({"type": "number", "exclusiveMinimum": 0})]
@@ -197,7 +205,7 @@ LabelsWord = Annotated[dict[str, str], BeforeValidator(_labels), WithJsonSchema(
 ImagesWord = Annotated[
     dict[str, tuple[Platform, ...] | None],
     BeforeValidator(_images),
-    WithJsonSchema({"type": "object", "description": "image: missing, or the platforms that it is made for"}),
+    WithJsonSchema({"type": "object", "description": "for each image: `missing`, or the platforms that it supports"}),
 ]
 PlatformWord = Annotated[Platform, BeforeValidator(read_platform), WithJsonSchema({"type": "string", "pattern": "/"})]
 GenericWord = Annotated[
@@ -255,13 +263,13 @@ def _pools(value: Any) -> tuple[str, ...]:
         try:
             found.append(IPv4Network(text, strict=False))
         except (ValueError, TypeError):
-            raise ValueError(f"`{text}` is no pool of addresses; write a subnet such as 10.0.0.0/8") from None
+            raise ValueError(f"`{text}` is not a valid address pool; write a subnet such as 10.0.0.0/8") from None
     for i, pool in enumerate(found):
         other = next((other for other in found[:i] if pool.overlaps(other)), None)
         if other is not None:
             raise ValueError(f"the pools {other} and {pool} overlap")
     if not found:
-        raise ValueError("no pool of addresses; write a subnet such as 10.0.0.0/8")
+        raise ValueError("at least one address pool is required; write a subnet such as 10.0.0.0/8")
     return tuple(map(str, found))
 
 
@@ -324,11 +332,11 @@ class ClusterWords(Words):
         said = self.swarm.model_fields_set
         for tick, time in (("election_tick", "election"), ("heartbeat_tick", "heartbeat")):
             if tick in said and getattr(self.raft, time) is not None:
-                raise ValueError(f"`swarm.{tick}` and `raft.{time}` say the same; write one of them")
+                raise ValueError(f"`swarm.{tick}` and `raft.{time}` set the same value; keep only one")
         beat, election = numbers(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
         if beat >= election:
             times = [format_duration(ticks * self.raft.unit) for ticks in (beat, election)]
-            raise ValueError(f"a heartbeat every {times[0]} is too late for an election timeout of {times[1]}")
+            raise ValueError(f"a heartbeat interval of {times[0]} is too long for an election timeout of {times[1]}")
         return self
 
 
@@ -373,7 +381,7 @@ def _one_of(values: tuple[str, ...], what: str) -> Any:
 
     def check(value: Any) -> str:
         if value not in values:
-            raise ValueError(f"`{value}` is no {what}; write {listed(values, 20)}")
+            raise ValueError(f"`{value}` is not a valid {what}; write {listed(values, 20)}")
         return str(value)
 
     return BeforeValidator(check)
@@ -563,18 +571,18 @@ def _most(value: Any) -> int | Share:
     try:
         parse_share(value)
     except ValueError:
-        raise ValueError(f"{said(value)} is not possible; write minority, majority, 30% or a number") from None
+        raise ValueError(f"{said(value)} is not valid; write minority, majority, 30% or a number") from None
     return Share(value)
 
 
 def _verbs(value: Any) -> tuple[str, ...]:
     verbs = [value] if isinstance(value, str) else value
     if not isinstance(verbs, list | tuple) or not verbs:
-        raise ValueError(f"{said(value)} is no list of faults and steps; write [crash, partition]")
+        raise ValueError(f"{said(value)} is not a list of faults and steps; write [crash, partition]")
     for verb in verbs:
         if verb not in VERBS:
             close = did_you_mean(str(verb), VERBS)
-            hint = f"did you mean `{close}`?" if close else "`swarmsim list faults` and `list steps` have them all"
+            hint = f"did you mean `{close}`?" if close else "`swarmsim list faults` and `list steps` show them all"
             raise ValueError(f"unknown verb {said(verb)}; {hint}")
     return tuple(verbs)
 
@@ -632,9 +640,16 @@ def json_schema() -> dict[str, Any]:
             **{key: {"type": "object", "description": "Compose"} for key in COMPOSE_KEYS},
             "timeline": {"type": "array", "items": {"oneOf": [_entry_schema(of, verb) for verb in VERBS]}},
             "expect": {"type": "array", "items": {"oneOf": [of(model) for model in SUBJECTS.values()]}},
-            "without": {"type": "array", "items": {"enum": list(RULES)}, "description": "rules that are off"},
-            "components": {"type": "array", "items": {"type": "string"}, "description": "module:Class of your own"},
-            "checks": {"enum": list(CHECK_SETS), "description": "invariants: judge as swarmsim explore does"},
+            "without": {"type": "array", "items": {"enum": list(RULES)}, "description": "rules to disable"},
+            "components": {
+                "type": "array",
+                "items": {"type": "string"},
+                "description": "your own components, as module:Class",
+            },
+            "checks": {
+                "enum": list(CHECK_SETS),
+                "description": "invariants: also check the invariants that swarmsim explore checks",
+            },
             "budget": of(BudgetWords),
             "duration": _DURATION,
             "stop_at": _DURATION,
@@ -649,12 +664,12 @@ def _entry_schema(of: Any, verb: str) -> dict[str, Any]:
     schema: dict[str, Any] = of(VERBS[verb])
     schema["properties"] = {
         "at": {"type": "string", "description": "when: 10s, steady + 5s, crash.end + 1s..3s"},
-        "when": {"type": "object", "description": "a condition in the words of `expect`"},
-        "wait": {"type": "string", "description": "how long after `when` came true: 1s, 1s..3s"},
+        "when": {"type": "object", "description": "a condition, in the syntax of `expect`"},
+        "wait": {"type": "string", "description": "delay after `when` becomes true: 1s, 1s..3s"},
         "name": {"type": "string", "pattern": "^[A-Za-z][A-Za-z0-9_-]*$"},
-        "times": {"type": "integer", "minimum": 2, "description": "how often in all, with `every`"},
-        "every": {"type": "string", "description": "from one beginning to the next: 10s"},
-        "parallel": {"type": "integer", "minimum": 1, "description": "so many nodes at a time"},
+        "times": {"type": "integer", "minimum": 2, "description": "total number of repetitions; requires `every`"},
+        "every": {"type": "string", "description": "interval between the starts of repetitions: 10s"},
+        "parallel": {"type": "integer", "minimum": 1, "description": "number of nodes to act on at a time"},
         "live": {"const": True, "description": "recorded in a live simulation"},
         **schema["properties"],
     }

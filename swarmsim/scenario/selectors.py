@@ -135,7 +135,7 @@ class Known:
     def service(self, word: Any) -> str:
         """The full name of a service; `web` will do for `shop_web` where one service ends so."""
         if not isinstance(word, str):
-            raise ValueError(f"`{word}` is no service; {self._services()}")
+            raise ValueError(f"`{word}` is not a service; {self._services()}")
         if word in self.services:
             return word
         full = self.aliases.get(word)
@@ -159,7 +159,7 @@ class Known:
         if name in self.images:
             return str(name)
         close = did_you_mean(str(name), self.images)
-        there = f"there are {listed(self.images)}" if self.images else "no service has one with a tag"
+        there = f"the images are {listed(self.images)}" if self.images else "no service has an image with a tag"
         raise ValueError(f"no service has the image `{word}`; " + (f"did you mean `{close}`?" if close else there))
 
     # -- nodes --
@@ -179,7 +179,7 @@ class Known:
         names = self.names
         start, stop = names.index(self.node(first)), names.index(self.node(last))
         if start > stop:
-            raise ValueError(f"`{text}` is backwards; write {last}..{first}")
+            raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
         return Names(tuple(names[start : stop + 1]))
 
     def group(self, word: str) -> Group | None:
@@ -207,10 +207,10 @@ def nodes(value: Any, known: Known) -> NodeSelector:
     """Read the words of a node selector."""
     if isinstance(value, list | tuple):
         if not value:
-            raise ValueError("an empty list means no node; leave it out or name some")
+            raise ValueError("the list of nodes is empty; name at least one node, or remove the key")
         return Many(tuple(nodes(part, known) for part in value))
     if not isinstance(value, str):
-        raise ValueError(f"`{value}` is no node; {_examples(known)}")
+        raise ValueError(f"`{value}` is not a node; {_examples(known)}")
     text = _SPACES.sub(" ", value.strip())
     if text == "leader":
         return Leader()
@@ -231,9 +231,9 @@ def nodes(value: Any, known: Known) -> NodeSelector:
     if ".." in text:
         return known.range(text)
     if "," in text:
-        raise ValueError(f"`{text}`: several are a list; write [{text}]")
+        raise ValueError(f"`{text}`: multiple nodes must be a list; write [{text}]")
     if text in ("all", "all nodes"):
-        raise ValueError(f"unknown node `{text}`; all of them is written nodes")
+        raise ValueError(f"unknown node `{text}`; to select all nodes, write nodes")
     raise ValueError(known._unknown(text))
 
 
@@ -258,7 +258,7 @@ def _number(word: str) -> int | Share:
         return int(word)
     if word in ("minority", "majority") or (word.endswith("%") and parse_share(word) > 0):
         return Share(word)
-    raise ValueError(f"`{word} of`: `{word}` is no count; write one, 2, 3 …, 30%, minority or majority")
+    raise ValueError(f"`{word} of`: `{word}` is not a valid count; write one, 2, 3 …, 30%, minority or majority")
 
 
 def _count(count: str, group: str, known: Known) -> CountOf:
@@ -268,7 +268,7 @@ def _count(count: str, group: str, known: Known) -> CountOf:
         close = did_you_mean(group, GROUPS)
         groups = "groups are nodes, managers, workers, followers, LABEL=VALUE"
         hint = f"did you mean `{count} of {close}`?" if close else groups
-        raise ValueError(f"`{group}` is no group; {hint}")
+        raise ValueError(f"`{group}` is not a group; {hint}")
     most = len(found.names) - (found.word == "followers")
     if not 0 < how_many(n, most) <= most:
         raise ValueError(f"`{count} of {group}` can never match; there {_are(most, group)}")
@@ -283,7 +283,7 @@ def _target(entry: str, known: Known) -> TargetOf:
     assert known.entries is not None, "no timeline to look in"
     found = known.entries.find(entry)
     if found.what.aims[found.verb] not in ("nodes", "host", "tasks"):
-        raise ValueError(f"`{entry}.target`: `{entry}` has no nodes as its target; name a fault, or a drain")
+        raise ValueError(f"`{entry}.target`: `{entry}` does not target nodes; refer to a fault or a drain")
     return TargetOf(found.label)
 
 
@@ -291,10 +291,10 @@ def tasks(value: Any, known: Known) -> Tasks | Many:
     """Read the words of a task selector."""
     if isinstance(value, list | tuple):
         if not value:
-            raise ValueError("an empty list means no task; leave it out or name some")
+            raise ValueError("the list of tasks is empty; name at least one task, or remove the key")
         return Many(tuple(tasks(part, known) for part in value))
     if not isinstance(value, str):
-        raise ValueError(f"`{value}` is no task; write web, web.3 or one of web")
+        raise ValueError(f"`{value}` is not a task; write web, web.3 or one of web")
     text = _SPACES.sub(" ", value.strip())
     counted = _OF.fullmatch(text)
     if counted:
@@ -303,7 +303,7 @@ def tasks(value: Any, known: Known) -> Tasks | Many:
     if task is not None:
         return task
     if text in known.names and text not in known.services:
-        raise ValueError(f"`{text}` is a node and no task; write for instance {_any(known)}.1, or crash: {text}")
+        raise ValueError(f"`{text}` is a node, not a task; for example, write {_any(known)}.1, or crash: {text}")
     return Tasks(known.service(text), word=text)
 
 
@@ -323,7 +323,7 @@ def _task(text: str, known: Known) -> Tasks | None:
                 service = known.service(word)
                 return Tasks(service, name=f"{service}.{rest}", word=text)
             if rest == "0":
-                raise ValueError(f"`{text}`: slots count from 1; write {word}.1")
+                raise ValueError(f"`{text}`: slot numbers start at 1; write {word}.1")
             raise ValueError(f"`{rest}` is neither a slot nor a node; write {word}.1")
     service, _, rest = text.rpartition(".")
     known.service(service)
@@ -336,7 +336,7 @@ def manager(value: Any, known: Known, refused: bool = False) -> str:
         return value
     if isinstance(value, str) and value in known.workers:
         raise ValueError(
-            f"`{value}` is a worker, and only managers are asked; the managers are {listed(known.managers)}"
+            f"`{value}` is a worker, but only managers accept commands; the managers are {listed(known.managers)}"
         )
     raise ValueError(f"unknown manager `{value}`; the managers are {listed(known.managers)}")
 
@@ -357,7 +357,7 @@ def expected_nodes(value: Any, known: Known) -> NodeSelector:
     for part in flat(found):
         if isinstance(part, CountOf | NodesRunning | Leader) or (isinstance(part, Group) and part.word == "followers"):
             raise ValueError(
-                f"`{value}` changes while a run goes on; in expect stand names, ranges, groups and .target"
+                f"`{value}` can change during a run; `expect` accepts only names, ranges, groups and .target"
             )
     return found
 

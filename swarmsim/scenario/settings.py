@@ -31,7 +31,7 @@ class Setting(NamedTuple):
     def parse(cls, text: str) -> Setting:
         path, equals, value = text.partition("=")
         if not equals or not path.strip():
-            raise SwarmsimError(f"--set: `{text}` is not PATH=VALUE; write for instance cluster.managers=5")
+            raise SwarmsimError(f"--set: `{text}` is not PATH=VALUE; for example, write cluster.managers=5")
         return cls(path.strip(), value.strip())
 
     def __str__(self) -> str:

@@ -79,7 +79,11 @@ def check_size(
         if sum(found.values()) > MAX_TASKS:
             name = max(found, key=lambda name: found[name])
             problems.add(
-                ("duration",), f"{_too_many(name, found[name])}, or a shorter duration: they end and start again"
+                ("duration",),
+                (
+                    f"{_too_many(name, found[name])}, or use a shorter duration, because these tasks keep "
+                    "exiting and restarting"
+                ),
             )
             return []
     at_most = dict(found)
@@ -109,10 +113,8 @@ def _away(hosts: Sequence[HostWords], timeline: Sequence[Entry], duration: Micro
         seconds = length / HOUR * SECONDS_AN_HOUR
         names = [name for name in candidates(entry.aims[entry.verb]) if name in managers]
         if names and len(managers) > 1 and seconds > LONG:
-            away = f"{names[0]} is away for {format_duration(length)}"
-            return [
-                f"{away}, with all heartbeats of the managers simulated: the run takes about {seconds / 60:.0f} min"
-            ]
+            away = f"{names[0]} is unavailable for {format_duration(length)}"
+            return [f"{away}, so every manager heartbeat is simulated: the run takes about {seconds / 60:.0f} min"]
     return []
 
 
@@ -126,7 +128,7 @@ def _later(entry: Entry) -> int:
 
 
 def _too_many(who: str, number: int) -> str:
-    return f"{who}: {number:,} tasks are too many to simulate; write at most {MAX_TASKS:,} in all".replace(",", " ")
+    return f"{who}: {number:,} tasks are too many to simulate; the limit is {MAX_TASKS:,} in total".replace(",", " ")
 
 
 def _cost(number: int) -> str:

@@ -37,7 +37,7 @@ def stack_words(words: Any, path: KeyPath, file: str, problems: Problems, more: 
         return None
     for flag in ("stand_in", "with_registry_auth"):
         if not isinstance(words.get(flag, False), bool):
-            problems.add((*path, flag), f"`{flag}`: {said(words[flag])} is no boolean; write true or false")
+            problems.add((*path, flag), f"`{flag}`: {said(words[flag])} is not a boolean; write true or false")
     if not isinstance(words.get("set", {}), Mapping):
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = words.get("name", stack_name(files[0]))
@@ -94,7 +94,7 @@ def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: P
     """`depends_on: needs` at the top of a scenario."""
     value = data.get("depends_on", "ignored")
     if value not in ("ignored", "needs"):
-        problems.add(("depends_on",), f"`depends_on`: {said(value)} is not possible; write needs or ignored")
+        problems.add(("depends_on",), f"`depends_on`: {said(value)} is not valid; write needs or ignored")
     for stack in stacks if value == "needs" else ():
         stack.treat_depends_on_as_needs()
 
@@ -106,14 +106,15 @@ def check_needs(stacks: Sequence[Any], problems: Problems) -> None:
         graph = {spec.name: [name for name, _ in _needs(spec)] for spec in stack.services}
         for service, needed in graph.items():
             for name in (name for name in needed if name not in known):
-                text = f"{stack.short(service)} needs `{name}`, and there is no such service"
+                text = f"{stack.short(service)} needs `{name}`, but there is no such service"
                 problems.found.append(stack.problem_with_needs(service, f"{text}; {_instead(name, stack, known)}"))
         try:
             TopologicalSorter(graph).prepare()
         except CycleError as error:
             circle = error.args[1][::-1]
             text = (
-                f"{' needs '.join(map(stack.short, circle))}: none of them could ever serve; remove one of these needs"
+                f"{' needs '.join(map(stack.short, circle))}: circular dependency, so none of them could "
+                "ever serve; remove one of these needs"
             )
             problems.found.append(stack.problem_with_needs(circle[0], text))
 
@@ -123,7 +124,9 @@ def _instead(name: str, stack: Any, known: Sequence[str]) -> str:
     close = elsewhere[0] if elsewhere else did_you_mean(name, [*map(stack.short, known), *known])
     if close:
         return f"did you mean `{close}`?"
-    return f"there are {listed(list(dict.fromkeys(known)))}; a service of another stack is written STACK_SERVICE"
+    return (
+        f"the services are {listed(list(dict.fromkeys(known)))}; refer to a service of another stack as STACK_SERVICE"
+    )
 
 
 def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:

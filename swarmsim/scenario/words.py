@@ -63,18 +63,18 @@ _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight"
 def check_name(value: object) -> str:
     """A `name:` of an entry: letters, digits, `-`, `_`, and no word of the language."""
     if not isinstance(value, str) or not _NAME.fullmatch(value):
-        raise ValueError(f"`{value}` is no name; write letters, digits, - and _, beginning with a letter")
+        raise ValueError(f"`{value}` is not a valid name; use letters, digits, - and _, starting with a letter")
     if value in LANGUAGE:
-        raise ValueError(f"`{value}` is a word of the language and cannot be a name; write for instance `my-{value}`")
+        raise ValueError(f"`{value}` is a reserved word and cannot be used as a name; for example, write `my-{value}`")
     return value
 
 
 def check_host(value: object) -> str:
     """A node's name: a hostname, and no word of the language."""
     if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
-        raise ValueError(f"`{value}` is no hostname; write letters, digits, -, _ and single dots")
+        raise ValueError(f"`{value}` is not a valid hostname; use letters, digits, -, _ and single dots")
     if value in LANGUAGE or value.isdigit() or value.endswith((".target", ".end")):
-        raise ValueError(f"`{value}` means something in the language and cannot name a node; write `node-{value}`")
+        raise ValueError(f"`{value}` is a reserved word and cannot be used as a node name; write `node-{value}`")
     return value
 
 

@@ -24,7 +24,7 @@ from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
 
 _KINDS = {kind.__name__: kind for kind in EVENTS}
 _UNREADABLE = (OSError, EOFError, zlib.error, UnicodeError)
-_NO_EVENT = "no event of a trace"
+_NO_EVENT = "not a trace event"
 _HOW = "write one with swarmsim run --trace"
 
 

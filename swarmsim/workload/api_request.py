@@ -18,7 +18,7 @@ Body = Annotated[Any, WithJsonSchema({"type": ["object", "string"], "description
 
 
 class ApiRequest(Step):
-    """A request of the Docker Engine API that changes something, such as `POST /services/create`."""
+    """Send a Docker Engine API request that changes something, such as `POST /services/create`."""
 
     verb: ClassVar[str] = "api"
     aims: ClassVar[dict[str, str]] = {"api": "cluster"}

@@ -22,7 +22,7 @@ class SetAvailability(Step):
 
 
 class Drain(SetAvailability):
-    """Nodes take no tasks any more, and theirs are moved away."""
+    """Drain nodes: they accept no new tasks, and their tasks are rescheduled on other nodes."""
 
     verb: ClassVar[str] = "drain"
     aims: ClassVar[dict[str, str]] = {"drain": "nodes"}
@@ -33,7 +33,7 @@ class Drain(SetAvailability):
 
 
 class Pause(SetAvailability):
-    """Nodes take no new tasks, and keep theirs (Docker's availability; nothing is frozen)."""
+    """Set the availability of nodes to pause: they accept no new tasks, and their tasks keep running."""
 
     verb: ClassVar[str] = "pause"
     aims: ClassVar[dict[str, str]] = {"pause": "nodes"}
@@ -43,7 +43,7 @@ class Pause(SetAvailability):
 
 
 class Activate(SetAvailability):
-    """Nodes take tasks again."""
+    """Set the availability of nodes to active, so that they accept tasks again."""
 
     verb: ClassVar[str] = "activate"
     aims: ClassVar[dict[str, str]] = {"activate": "nodes"}

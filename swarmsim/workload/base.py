@@ -46,9 +46,11 @@ _FRAMED = re.compile(
 def text(value: Any) -> str:
     """TEXT: a part of the real text, case and all; numbers need no quotes."""
     if isinstance(value, bool) or not isinstance(value, str | int | float):
-        raise ValueError(f"`{value}` is no text; put it into quotes")
+        raise ValueError(f"`{value}` is not a string; put it in quotes")
     if not str(value).strip():
-        raise ValueError("an empty text is a part of every text; write what docker says, such as `no suitable node`")
+        raise ValueError(
+            "an empty string would match every error; write part of Docker's message, such as `no suitable node`"
+        )
     found = _FRAMED.sub("", str(value))
     for before, now in _FORMERLY.items():
         found = found.replace(before, now)
@@ -57,7 +59,7 @@ def text(value: Any) -> str:
 
 def _name(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int) or not re.fullmatch(r"\w[\w./:@-]*", str(value)):
-        raise ValueError(f"{said(value)} is no name; write one, of letters, digits, - and _")
+        raise ValueError(f"{said(value)} is not a valid name; use letters, digits, - and _")
     return str(value)
 
 
@@ -195,12 +197,12 @@ class Step(BaseModel):
 class DirectStep(Step):
     """Base of what is said to the targets themselves, one after the other: `via` would mean nothing."""
 
-    no_via: ClassVar[str] = "`{verb}` is said to the node itself, and no manager is asked"
+    no_via: ClassVar[str] = "`{verb}` runs on the node itself, not through a manager"
 
     @model_validator(mode="after")
     def _has_no_via(self) -> Self:
         if self.via is not None:
-            raise ValueError(f"{self.no_via.format(verb=self.verb)}; leave `via` out")
+            raise ValueError(f"{self.no_via.format(verb=self.verb)}; remove `via`")
         return self
 
     def asked(self, cluster: Cluster, order: Order) -> str:

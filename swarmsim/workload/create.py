@@ -22,7 +22,7 @@ Concurrent = Annotated[int, BeforeValidator(whole), WithJsonSchema({"type": "int
 
 
 class Create(Step):
-    """A service of this file is created at this moment instead of at 0s."""
+    """Create a service of this file at this time instead of at 0s."""
 
     verb: ClassVar[str] = "create"
     aims: ClassVar[dict[str, str]] = {"create": "service"}

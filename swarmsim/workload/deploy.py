@@ -57,7 +57,7 @@ def files(value: Any) -> list[str]:
     """One file, or several that lie over one another."""
     found = value if isinstance(value, list | tuple) else [value]
     if not found or not all(isinstance(file, str) and file for file in found):
-        raise ValueError(f"`{value}` is no stack file; write shop.yml, or [shop.yml, shop.override.yml]")
+        raise ValueError(f"`{value}` is not a valid stack file name; write shop.yml, or [shop.yml, shop.override.yml]")
     return list(found)
 
 
@@ -71,7 +71,7 @@ def resolve_image(value: Any) -> str:
 def variables(value: Any) -> dict[str, str]:
     """Of the client's environment, for this deploy."""
     if not isinstance(value, dict) or any(isinstance(item, dict | list) for item in value.values()):
-        raise ValueError("variables are a mapping of texts; write env: {TAG: '1.28'}")
+        raise ValueError("variables must be a mapping of strings; write env: {TAG: '1.28'}")
     return {str(key): _plain(item) for key, item in value.items()}
 
 
@@ -92,7 +92,7 @@ FOLDER_END = "/./"
 
 
 class Deploy(Step):
-    """A stack file is deployed, for the first time or again: what changed is updated, what is new is made."""
+    """Deploy or redeploy a stack file: create new services and update existing ones."""
 
     verb: ClassVar[str] = "deploy"
     aims: ClassVar[dict[str, str]] = {"deploy": "stack"}

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 class RaftStep(DirectStep):
     """Base of all four: each target is asked itself, one after the other."""
 
-    no_via: ClassVar[str] = "the server that it names is asked"
+    no_via: ClassVar[str] = "the request goes to the server that the entry names"
 
     def request(self, cluster: Cluster, order: Order) -> Any:
         raise NotImplementedError
@@ -45,7 +45,7 @@ class RaftStep(DirectStep):
 
 
 class Propose(RaftStep):
-    """A leader shall append entries; it answers when they are in its log, committed or not."""
+    """Ask the leader to append entries; it answers once they are in its log, committed or not."""
 
     verb: ClassVar[str] = "propose"
     aims: ClassVar[dict[str, str]] = {"propose": "nodes"}
@@ -65,7 +65,7 @@ class Propose(RaftStep):
 
 
 class ChangeMembers(RaftStep):
-    """A leader shall change who belongs to the group: one member by a plain entry, several by joint consensus."""
+    """Change the Raft membership: one member with a single entry, or several with joint consensus."""
 
     verb: ClassVar[str] = "change_members"
     aims: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
@@ -100,7 +100,7 @@ def _raft_id(cluster: Cluster, name: str) -> int:
 
 
 class Read(RaftStep):
-    """A server is asked for a linearizable read; it answers once it knows as of which index it may."""
+    """Ask a server for a linearizable read; it answers once it knows the read index."""
 
     verb: ClassVar[str] = "read"
     aims: ClassVar[dict[str, str]] = {"read": "nodes"}
@@ -115,7 +115,7 @@ class Read(RaftStep):
 
 
 class Campaign(RaftStep):
-    """A server shall start an election now, without waiting for its timeout."""
+    """Make a server start an election now, without waiting for its timeout."""
 
     verb: ClassVar[str] = "campaign"
     aims: ClassVar[dict[str, str]] = {"campaign": "nodes"}

@@ -20,11 +20,11 @@ ANOTHER = "swarmsim follows one swarm in a run, and there was one already"
 
 
 class InitSwarm(DirectStep):
-    """A host begins a swarm, and is its first manager."""
+    """Initialize a swarm on a host, which becomes its first manager."""
 
     verb: ClassVar[str] = "init_swarm"
     aims: ClassVar[dict[str, str]] = {"init_swarm": "nodes"}
-    no_via: ClassVar[str] = "`{verb}` is said to the host itself, and no manager is asked"
+    no_via: ClassVar[str] = "`{verb}` runs on the host itself, not through a manager"
 
     init_swarm: Aim
     force_new_cluster: StrictBool = False

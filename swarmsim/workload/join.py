@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Join(Step):
-    """A new host, with the defaults of `cluster`, joins: `as: manager` with that token, else as a worker.
+    """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
 
     So does one of the cluster's that is in no swarm; it keeps its own settings. Several are told at the same time.
     `token`: another than the one in force, as a `join_token` entry has shown it, or as it stands there.

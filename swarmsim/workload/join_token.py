@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class JoinToken(Step):
-    """The token of a role is shown; with `rotate: true` it is a new one, and the old one lets nobody in any more."""
+    """Show the join token of a role; `rotate: true` replaces it and invalidates the old token."""
 
     verb: ClassVar[str] = "join_token"
     aims: ClassVar[dict[str, str]] = {"join_token": "cluster"}

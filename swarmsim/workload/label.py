@@ -21,10 +21,10 @@ if TYPE_CHECKING:
 
 def _labels(value: Any) -> dict[str, str | None]:
     if not isinstance(value, dict) or not value:
-        raise ValueError("labels are a mapping; write labels: {zone: b}, or {zone: null} to take one away")
+        raise ValueError("labels must be a mapping; write labels: {zone: b}, or {zone: null} to remove one")
     for key, text in value.items():
         if isinstance(text, dict | list) or not str(key).strip():
-            raise ValueError(f"label `{key}` must have a text, or null to take it away")
+            raise ValueError(f"label `{key}` must be a string, or null to remove it")
     return {str(k): None if v is None else str(v).lower() if isinstance(v, bool) else str(v) for k, v in value.items()}
 
 
@@ -36,7 +36,7 @@ Labels = Annotated[
 
 
 class Label(Step):
-    """Nodes get labels, or lose those whose value is null."""
+    """Add labels to nodes; a null value removes the label."""
 
     verb: ClassVar[str] = "label"
     aims: ClassVar[dict[str, str]] = {"label": "nodes"}

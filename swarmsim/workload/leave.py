@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Leave(DirectStep):
-    """Nodes leave the swarm by themselves, and no manager is told; a manager needs `force: true`."""
+    """Make nodes leave the swarm without notifying the managers; a manager requires `force: true`."""
 
     verb: ClassVar[str] = "leave"
     aims: ClassVar[dict[str, str]] = {"leave": "nodes"}

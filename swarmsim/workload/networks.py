@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class CreateNetwork(Step):
-    """An overlay network is created, or one of the file that was removed is created again."""
+    """Create an overlay network, or recreate one of the file's networks after it was removed."""
 
     verb: ClassVar[str] = "create_network"
     aims: ClassVar[dict[str, str]] = {"create_network": "network"}
@@ -27,7 +27,7 @@ class CreateNetwork(Step):
 
 
 class RemoveNetwork(Step):
-    """A network that no service and no task uses is removed."""
+    """Remove a network that no service or task uses."""
 
     verb: ClassVar[str] = "remove_network"
     aims: ClassVar[dict[str, str]] = {"remove_network": "network"}

@@ -22,11 +22,11 @@ Platforms = Annotated[tuple[Platform, ...], BeforeValidator(read_platforms), Wit
 
 
 class Push(DirectStep):
-    """An image is pushed anew under its name: from now on that means another version."""
+    """Push a new version of an image under the same tag."""
 
     verb: ClassVar[str] = "push"
     aims: ClassVar[dict[str, str]] = {"push": "image"}
-    no_via: ClassVar[str] = "an image is pushed to the registry, and no manager is asked"
+    no_via: ClassVar[str] = "an image is pushed to the registry, not through a manager"
 
     push: Image
     platforms: Platforms = ()

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class Remove(Step):
-    """A service is removed, its tasks with it."""
+    """Remove a service and its tasks."""
 
     verb: ClassVar[str] = "remove"
     aims: ClassVar[dict[str, str]] = {"remove": "service"}

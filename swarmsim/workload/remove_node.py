@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class RemoveNodes(Step):
-    """Nodes are struck off the list; refused for managers, and for nodes that are READY unless `force: true`."""
+    """Remove nodes from the swarm; refused for managers, and for READY nodes unless `force: true`."""
 
     verb: ClassVar[str] = "remove_node"
     aims: ClassVar[dict[str, str]] = {"remove_node": "nodes"}

@@ -28,7 +28,7 @@ _REMOVED: tuple[tuple[str, Any], ...] = (
 
 
 class RemoveStack(Step):
-    """All that has the stack's label is removed: services, secrets, configs, networks."""
+    """Remove a stack's services, secrets, configs and networks."""
 
     verb: ClassVar[str] = "remove_stack"
     aims: ClassVar[dict[str, str]] = {"remove_stack": "stack"}

@@ -37,15 +37,17 @@ class Rate(NamedTuple):
 def rate(value: Any) -> Rate:
     found = _RATE.fullmatch(str(value).strip())
     if not found or not int(found[1]):
-        raise ValueError(f"`{value}` is no rate; write requests for each second, minute or hour, such as 50/s or 10/m")
+        raise ValueError(
+            f"`{value}` is not a valid rate; write requests per second, minute or hour, such as 50/s or 10/m"
+        )
     result = Rate(int(found[1]), UNITS[found[2].removesuffix("in")])
     if result.count * UNITS["s"] > MAX_RATE * result.per:
-        raise ValueError(f"`{value}` is too many; at most {MAX_RATE}/s")
+        raise ValueError(f"`{value}` is too high; the limit is {MAX_RATE}/s")
     return result
 
 
 class Request(Step):
-    """A client asks a published port of the swarm's nodes, or containers of another service ask by name."""
+    """Send requests to a service: from a client to a published port, or from another service by name."""
 
     verb: ClassVar[str] = "request"
     aims: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
@@ -65,9 +67,11 @@ class Request(Step):
         if self.via is not None:
             raise ValueError("requests go to nodes, not to a manager; write to: w1 instead of `via`")
         if self.from_ is not None and (self.to is not None or self.port is not None):
-            raise ValueError("another service asks by name; leave `to` and `port` out, or `from`")
+            raise ValueError(
+                "a service named in `from` connects by service name; remove `to` and `port`, or remove `from`"
+            )
         if self.keepalive is not None and not self.reuse:
-            raise ValueError("`keepalive` is for connections that are reused; write reuse: true, or leave it out")
+            raise ValueError("`keepalive` applies only to reused connections; write reuse: true, or remove it")
         return self
 
     def unfit(self, specs: Iterable[ServiceSpec], service: str, source: str | None) -> str:
@@ -79,7 +83,8 @@ class Request(Step):
             which = f"port {self.port}" if self.port else "no port"
             verb = "does not publish" if self.port else "publishes"
             return (
-                f"{service} {verb} {which}; write ports: for the service, or from: and a service that asks it by name"
+                f"{service} {verb} {which}; add ports: to the service, or use from: to send the requests "
+                "from another service"
             )
         if _common([spec for spec in specs if spec.name == source], found):
             return ""

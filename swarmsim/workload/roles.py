@@ -25,7 +25,7 @@ class SetRole(Step):
 
 
 class Promote(SetRole):
-    """Workers shall be managers: each gets a manager's certificate and joins the Raft group."""
+    """Promote workers to managers: each gets a manager certificate and joins the Raft group."""
 
     verb: ClassVar[str] = "promote"
     aims: ClassVar[dict[str, str]] = {"promote": "nodes"}
@@ -35,7 +35,7 @@ class Promote(SetRole):
 
 
 class Demote(SetRole):
-    """Managers shall be workers: each leaves the Raft group, a leader after handing over."""
+    """Demote managers to workers: each leaves the Raft group, and a leader first transfers leadership."""
 
     verb: ClassVar[str] = "demote"
     aims: ClassVar[dict[str, str]] = {"demote": "nodes"}

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class Rollback(Step):
-    """A service gets its previous spec back."""
+    """Roll a service back to its previous spec."""
 
     verb: ClassVar[str] = "rollback"
     aims: ClassVar[dict[str, str]] = {"rollback": "service"}

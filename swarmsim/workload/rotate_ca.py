@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class RotateCa(Step):
-    """The swarm gets another root certificate; every node renews its own."""
+    """Rotate the swarm's root certificate; every node then renews its own certificate."""
 
     verb: ClassVar[str] = "rotate_ca"
     aims: ClassVar[dict[str, str]] = {"rotate_ca": "cluster"}

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 def whole(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"`{value}` is no number of replicas; write a whole number such as 6")
+        raise ValueError(f"`{value}` is not a valid number of replicas; expected an integer such as 6")
     return value
 
 
@@ -30,7 +30,7 @@ Replicas = Annotated[int, BeforeValidator(whole), WithJsonSchema({"type": "integ
 
 
 class Scale(Step):
-    """A replicated service gets another number of replicas."""
+    """Change the number of replicas of a replicated service."""
 
     verb: ClassVar[str] = "scale"
     aims: ClassVar[dict[str, str]] = {"scale": "service"}

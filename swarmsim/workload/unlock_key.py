@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class UnlockKey(Step):
-    """The key that managers need when their engines start is shown, or (`rotate`) replaced by a new one."""
+    """Show the key that unlocks managers after a restart, or replace it with `rotate: true`."""
 
     verb: ClassVar[str] = "unlock_key"
     aims: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class UnlockSwarm(DirectStep):
-    """Managers that are locked start, with the key that they need, or with one that an `unlock_key` entry has shown."""
+    """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
 
     verb: ClassVar[str] = "unlock_swarm"
     aims: ClassVar[dict[str, str]] = {"unlock_swarm": "nodes"}

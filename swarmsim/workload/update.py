@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class Update(Step):
-    """A service gets another spec: any Compose service key; `force: true` replaces its tasks all the same."""
+    """Update a service with any Compose service key; `force: true` replaces its tasks even without a change."""
 
     # The other keys are Compose's, read by swarmsim.compose.
     model_config = ConfigDict(extra="allow", frozen=True, defer_build=True)

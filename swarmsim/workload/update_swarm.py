@@ -39,14 +39,14 @@ _DURATIONS = ("dispatcher_heartbeat", "cert_expiry")
 
 def count(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"`{value}` is no whole number; write one such as 100")
+        raise ValueError(f"`{value}` is not an integer; write one such as 100")
     return value
 
 
 def history(value: Any) -> int:
     """Docker takes a negative number, too: old tasks are never deleted then."""
     if isinstance(value, bool) or not isinstance(value, int):
-        raise ValueError(f"`{value}` is no whole number; write one such as 100, or -1 to keep all old tasks")
+        raise ValueError(f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks")
     return value
 
 
@@ -63,7 +63,9 @@ def external(value: Any) -> Any:
     if value == "none":
         return ()
     if not isinstance(value, str) or not value.startswith(("https://", "http://")):
-        raise ValueError(f"`{value}` is no external CA; write its address, such as https://ca.example, or none")
+        raise ValueError(
+            f"`{value}` is not a valid external CA; write its address, such as https://ca.example, or none"
+        )
     return (ExternalCa(value),)
 
 
@@ -82,7 +84,7 @@ def _said(name: str, value: Any) -> str:
 
 
 class UpdateSwarm(Step):
-    """Settings of the whole swarm change: the history limit, heartbeats, certificates, snapshots, ticks."""
+    """Change swarm-wide settings: the task history limit, heartbeats, certificates, snapshots and ticks."""
 
     verb: ClassVar[str] = "update_swarm"
     aims: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}

@@ -26,7 +26,7 @@ SHARINGS = {
 
 
 class CreateVolume(Step):
-    """A cluster (CSI) volume is created; tasks can use it once its driver has made it."""
+    """Create a cluster (CSI) volume; tasks can use it once its driver has provisioned it."""
 
     verb: ClassVar[str] = "create_volume"
     aims: ClassVar[dict[str, str]] = {"create_volume": "volume"}
@@ -55,7 +55,7 @@ class CreateVolume(Step):
 
 
 class UpdateVolume(Step):
-    """A cluster volume is open to new tasks or not; one that is drained loses its tasks."""
+    """Set the availability of a cluster volume; draining it stops the tasks that use it."""
 
     verb: ClassVar[str] = "update_volume"
     aims: ClassVar[dict[str, str]] = {"update_volume": "volume"}
@@ -74,7 +74,7 @@ class UpdateVolume(Step):
 
 
 class RemoveVolume(Step):
-    """A cluster volume is removed: one that a node still has only by force."""
+    """Remove a cluster volume; a volume that is still published on a node requires `force: true`."""
 
     verb: ClassVar[str] = "remove_volume"
     aims: ClassVar[dict[str, str]] = {"remove_volume": "volume"}

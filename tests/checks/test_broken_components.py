@@ -164,7 +164,7 @@ def test_an_agent_that_reports_an_illegal_state_is_found_out(monkeypatch: pytest
 
     found = failed(scenario(duration="30s"))
 
-    assert "the dispatcher observed it in REMOVE, which is only ever desired" in found["task transitions"]
+    assert "the dispatcher set its state to REMOVE, which is valid only as a desired state" in found["task transitions"]
 
 
 def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -189,7 +189,10 @@ def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch
 
     found = failed(scenario({"at": "10s", "scale": "web", "replicas": 1}, duration="40s"))
 
-    assert "the orchestrator moved it from RUNNING to SHUTDOWN, which is not its own" in found["task transitions"]
+    assert (
+        "the orchestrator moved it from RUNNING to SHUTDOWN, a transition that belongs to another component"
+        in found["task transitions"]
+    )
 
 
 # ---- convergence -------------------------------------------------------------------------------------------------
@@ -260,17 +263,17 @@ LEADER = {"at": "10s", "crash": "m1"}
 @pytest.mark.parametrize(
     ("broken", "entries", "duration", "seen"),
     [
-        (two_tasks_a_slot, [], "60s", "web.1: 2 tasks are wanted"),
+        (two_tasks_a_slot, [], "60s", "web.1: 2 tasks are desired"),
         (forgets_dead_tasks, [KILL], "60s", "web.1: its task is FAILED: task: non-zero exit (137)"),
         (never_starts_again, [KILL], "60s", "web.1: its task is READY, to start later"),
         (never_places, [], "60s", "web.1: its task is PENDING"),
-        (never_expires, [CRASH], "120s", "its container does not run on w1, though managers say RUNNING"),
-        (starts_nothing, [], "60s", "its container does not run on"),
+        (never_expires, [CRASH], "120s", "its container is not running on w1, though the managers report RUNNING"),
+        (starts_nothing, [], "60s", "its container is not running on"),
         (
             stops_nothing,
             [{"at": "10s", "scale": "web", "replicas": 1}],
             "60s",
-            "web: 1 more containers run than are meant, on",
+            "web: 1 more containers are running than desired, on",
         ),
         (never_leads, [LEADER], "300s", "no manager leads"),
     ],
@@ -324,7 +327,9 @@ def test_a_control_api_that_accepts_what_it_should_refuse_is_found_out() -> None
     """Here it is the file that is wrong; to the check that is the same."""
     found = failed(scenario({**SCALE, "refused": "out of sequence"}, duration="40s"))
 
-    assert found["timeline"].startswith("`scale` was accepted at 10.0 s, not refused with `out of sequence`")
+    assert found["timeline"].startswith(
+        "`scale` was accepted at 10.0 s, but was expected to be refused with `out of sequence`"
+    )
 
 
 def test_a_control_api_that_does_not_answer_leaves_it_undecided(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -75,7 +75,7 @@ FAILS: dict[str, Story] = {
     "web: 2 of 1 slots are filled": well().running("t2", "w2", slot=2),
     "web.w1: no task": global_service().task("t-w1", S.RUNNING, action="REMOVE").exits("t-w1", "w1"),
     # -- exactly one task
-    "web.1: 2 tasks are wanted": well().running("t2", "w2"),
+    "web.1: 2 tasks are desired": well().running("t2", "w2"),
     # -- up to date
     "web.1: its task is not up to date": well().service(template="t2"),
     # -- on a READY node
@@ -84,13 +84,16 @@ FAILS: dict[str, Story] = {
     "web.1: its task is on w1, which is DISCONNECTED": well().node("w1", state=NodeState.DISCONNECTED),
     "web.1: its task is on w1, which is gone": well().node("w1", action="REMOVE"),
     # -- its container really running
-    "web.1: its container does not run on w1, though managers say RUNNING": well().exits(),
-    "web.1: its container does not run on w2, though managers say RUNNING": Story().service().task(node="w2").runs(),
+    "web.1: its container is not running on w1, though the managers report RUNNING": well().exits(),
+    "web.1: its container is not running on w2, though the managers report RUNNING": Story()
+    .service()
+    .task(node="w2")
+    .runs(),
     # -- and no other container of it on READY nodes
-    "web: 1 more containers run than are meant, on w1, w2": well()
+    "web: 1 more containers are running than desired, on w1, w2": well()
     .task("t0", S.SHUTDOWN, desired=S.SHUTDOWN)
     .runs("t0", "w2"),
-    "web: 1 more containers run than are meant, on w1": well()
+    "web: 1 more containers are running than desired, on w1": well()
     .task("t1", S.SHUTDOWN, desired=S.REMOVE)
     .service(action="REMOVE"),
     # -- a task on its way
@@ -113,15 +116,15 @@ FAILS: dict[str, Story] = {
     "web.2: its task is RUNNING": job()
     .task("t1", S.COMPLETE, iteration=0)
     .running("t2", "w2", slot=2, desired=S.COMPLETE, iteration=0),
-    "web.w2: no task of the current run": Story(0, 0)
+    "web.w2: no task for the job's current run": Story(0, 0)
     .node("w2", action="CREATE")
     .service(mode="global-job", iteration=1)
     .task("t0", S.COMPLETE, slot=0, node="w2", iteration=0),
     # -- global services and their nodes
-    "web.w1: its task is still wanted on w1, which is drained": global_service().node(
+    "web.w1: its task is still desired on w1, which is drained": global_service().node(
         "w1", availability=Availability.DRAIN
     ),
-    "web.w1: its task is still wanted on w1, which is excluded by the constraints": global_service().service(
+    "web.w1: its task is still desired on w1, which is excluded by the constraints": global_service().service(
         constraints=("node.role == manager",)
     ),
 }
@@ -137,26 +140,26 @@ def test_after_the_bound_the_check_fails_with_the_reason(why: str) -> None:
     verdict = judge(FAILS[why])
 
     assert verdict.state is FAIL
-    assert verdict.seen.startswith("not even 300.0 s after the start, bound ")
+    assert verdict.seen.startswith("not converged 300.0 s after the start, bound ")
     assert why in "\n".join((verdict.seen, *verdict.details))
     assert verdict.details[-1].startswith("bound ")
 
 
 def test_a_service_that_is_gone_means_no_container_whatever_its_tasks_say() -> None:
     """Its object goes first; its task is still wanted until the orchestrator comes to it."""
-    assert reasons(well().service(action="REMOVE")) == ["web: 1 more containers run than are meant, on w1"]
+    assert reasons(well().service(action="REMOVE")) == ["web: 1 more containers are running than desired, on w1"]
 
 
 def test_what_is_right_of_a_service_is_not_complained_of() -> None:
     """Its one slot is filled; only the container of the past is wrong."""
     story = well().task("t0", S.SHUTDOWN, desired=S.SHUTDOWN).runs("t0", "w2")
 
-    assert reasons(story) == ["web: 1 more containers run than are meant, on w1, w2"]
+    assert reasons(story) == ["web: 1 more containers are running than desired, on w1, w2"]
 
 
 def test_a_global_job_is_owed_by_every_eligible_node() -> None:
     story = Story().service(mode="global-job", iteration=0)
-    missing = len([r for r in reasons(story) if r.endswith("no task of the current run")])
+    missing = len([r for r in reasons(story) if r.endswith("no task for the job's current run")])
     for name in (*story.managers, *story.workers):
         story.task(f"t-{name}", S.COMPLETE, slot=0, node=name, iteration=0)
 
@@ -173,13 +176,13 @@ def test_a_global_job_owes_nothing_to_a_node_that_came_after_it() -> None:
     assert reasons(story) == []
 
     story.service(iteration=1)  # a new run is owed by all
-    assert reasons(story) == ["web.m1: no task of the current run", "web.w9: no task of the current run"]
+    assert reasons(story) == ["web.m1: no task for the job's current run", "web.w9: no task for the job's current run"]
 
 
 def test_a_global_job_owes_nothing_to_a_node_that_went_down_and_came_back() -> None:
     story = Story(1, 1).service(mode="global-job", iteration=0, ends_alone=True)
     story.task("t1", S.COMPLETE, slot=0, node="m1", iteration=0, name="web.m1")
-    assert reasons(story) == ["web.w1: no task of the current run"]
+    assert reasons(story) == ["web.w1: no task for the job's current run"]
 
     story.node("w1", state=NodeState.DOWN).node("w1", state=NodeState.READY)
 
@@ -187,7 +190,7 @@ def test_a_global_job_owes_nothing_to_a_node_that_went_down_and_came_back() -> N
 
 
 def test_a_job_of_which_nothing_may_run_says_so() -> None:
-    assert reasons(job(replicas=0)) == ["web: 0 of 2 completed, for its max-concurrent is 0"]
+    assert reasons(job(replicas=0)) == ["web: 0 of 2 completed, because its max-concurrent is 0"]
 
 
 def test_a_job_waits_for_the_node_of_its_task_when_that_goes_down() -> None:
@@ -217,7 +220,7 @@ def test_a_task_that_was_pending_when_its_service_changed_will_not_be_tried_agai
 
     story.service(spec_version=2)
 
-    said = "PENDING and will not be tried again, for its service has changed since: no suitable node"
+    said = "PENDING and will not be retried, because its service has changed since: no suitable node"
     assert reasons(story) == [f"web.1: its task is {said}"]
 
 
@@ -226,7 +229,7 @@ def test_a_task_that_waits_to_be_restarted_says_how_the_one_before_ended() -> No
 
     story.task("t2", S.PREPARING, desired=S.READY)
 
-    before = "the one before was REJECTED: No such image: nope:1"
+    before = "the previous task was REJECTED: No such image: nope:1"
     assert reasons(story) == [f"web.1: its task is PREPARING, to start later: {before}"]
 
     story.task("t2", S.PREPARING, desired=S.RUNNING)
@@ -243,7 +246,7 @@ def test_an_update_that_waits_for_a_dead_node_says_so() -> None:
 
     story.node("w1", state=NodeState.DOWN)
 
-    awaited = "the update waits, without limit, for web.1, assigned to w1, which is DOWN"
+    awaited = "the update waits indefinitely for web.1, assigned to w1, which is DOWN"
     assert reasons(story) == [
         "web.1: its task is ASSIGNED on w1, which is DOWN",
         f"web.2: its task is not up to date; {awaited}",
@@ -254,7 +257,7 @@ def test_an_update_that_waits_for_a_dead_node_says_so() -> None:
 
     story.task("t3", S.ASSIGNED, desired=S.RUNNING, action="REMOVE")
     assert reasons(story) == [
-        "web.2: its task is not up to date; the update waits, without limit, for web.1, which was deleted"
+        "web.2: its task is not up to date; the update waits indefinitely for web.1, which was deleted"
     ]
 
 
@@ -267,9 +270,9 @@ def test_an_update_that_waits_for_a_task_that_fits_nowhere_says_so() -> None:
     story.add(TaskNotPlaced("t3", "web.1", "no suitable node", (), "w1"))
 
     held = "the old web.1 on w1 holds what it needs, and with start-first stays until it runs"
-    awaited = f"the update waits, without limit, for web.1, which is PENDING: no suitable node; {held}"
+    awaited = f"the update waits indefinitely for web.1, which is PENDING: no suitable node; {held}"
     assert reasons(story)[:2] == [
-        f"web.1: 2 tasks are wanted; {awaited}",
+        f"web.1: 2 tasks are desired; {awaited}",
         f"web.2: its task is not up to date; {awaited}",
     ]
 
@@ -300,7 +303,7 @@ def test_many_slots_that_are_not_right_are_told_in_short() -> None:
 
     assert len(told) == 9
     assert told[0] == "web.1: its task is PENDING"
-    assert told[-1] == "web: 12 more slots are not right"
+    assert told[-1] == "web: 12 more slots have problems"
 
 
 def test_what_was_placed_is_no_longer_said_to_suit_no_node() -> None:
@@ -325,7 +328,7 @@ PASSES: dict[str, tuple[Story, tuple[str, ...]]] = {
     ),
     "a service whose containers exit by themselves": (
         Story().service(ends_alone=True, replicas=3),
-        ("web owes nothing: its containers exit by themselves",),
+        ("web is not required to keep running: its containers exit by themselves",),
     ),
     "a job that is done, though its containers exit by themselves": (
         job(ends_alone=True).task("t1", S.COMPLETE, iteration=0).task("t2", S.COMPLETE, slot=2, iteration=0),
@@ -419,13 +422,18 @@ def test_reached_after_the_bound_is_too_late() -> None:
 
     verdict = judge(story)
 
-    assert (verdict.state, verdict.seen) == (FAIL, "only 18.0 s after the last disturbance, bound 17.5 s")
+    assert (verdict.state, verdict.seen) == (
+        FAIL,
+        "converged too late, 18.0 s after the last disturbance, bound 17.5 s",
+    )
 
 
 def test_to_the_end_of_the_run_a_later_failure_counts() -> None:
     """Nothing disturbs it, and a container is gone at 100 s: not converged."""
     assert judge(well().at(100).exits()).state is FAIL
-    assert judge(well().at(100).exits().at(120).runs()).seen == "only 120.0 s after the start, bound 17.5 s"
+    assert (
+        judge(well().at(100).exits().at(120).runs()).seen == "converged too late, 120.0 s after the start, bound 17.5 s"
+    )
 
 
 def test_the_state_after_the_whole_microsecond_counts() -> None:
@@ -440,7 +448,7 @@ def test_the_state_after_the_whole_microsecond_counts() -> None:
     [
         (20.0, UNKNOWN, "the run ended 15.0 s after the last disturbance, bound 64.0 s: no manager leads"),
         (68.9, UNKNOWN, "the run ended 63.9 s after the last disturbance, bound 64.0 s: no manager leads"),
-        (69.0, FAIL, "not even 64.0 s after the last disturbance, bound 64.0 s: no manager leads"),
+        (69.0, FAIL, "not converged 64.0 s after the last disturbance, bound 64.0 s: no manager leads"),
     ],
 )
 def test_a_run_that_ends_before_the_bound_leaves_it_unknown(end: float, state: object, seen: str) -> None:
@@ -454,8 +462,8 @@ def test_a_run_that_ends_before_the_bound_leaves_it_unknown(end: float, state: o
 @pytest.mark.parametrize(
     ("end", "state", "seen"),
     [
-        (40.0, UNKNOWN, "the run ended 10.0 s after it, quiet time 17.0 s"),
-        (46.9, UNKNOWN, "the run ended 16.9 s after it, quiet time 17.0 s"),
+        (40.0, UNKNOWN, "the run ended 10.0 s after convergence, which must last 17.0 s"),
+        (46.9, UNKNOWN, "the run ended 16.9 s after convergence, which must last 17.0 s"),
         (47.0, PASS, "25.0 s after the last disturbance, bound 64.0 s"),
     ],
 )
@@ -492,14 +500,14 @@ def test_a_shorter_bound_fails_and_is_said_to_be_the_scenario_s() -> None:
     verdict = judge(story, 20, Expectation("convergence", bound=3 * SECOND))
 
     assert verdict.state is FAIL
-    assert verdict.details[-1] == "bound 3.0 s, as the scenario says"
+    assert verdict.details[-1] == "bound 3.0 s, set by the scenario"
 
 
 def test_it_may_be_waived_and_the_report_says_so_and_what_was_seen() -> None:
     verdict = judge(Story().service(), wanted=Expectation("convergence", waived=True))
 
     assert verdict.state is PASS
-    assert verdict.seen.startswith("waived, no demand is made; not even 300.0 s after the start")
+    assert verdict.seen.startswith("waived by the scenario; not converged 300.0 s after the start")
 
 
 # ---- incremental: an event costs the same however many tasks there are ------------------------------------------

@@ -180,7 +180,10 @@ def test_what_was_true_at_the_moment_itself_and_stayed_so_needed_no_time() -> No
     story = Story().service().running().at(10).fault("crash", "w2")
 
     assert said(running(story, after=10, within=5)) == ("PASS", "after 0.0 s, to the end")
-    assert said(running(story, after=10, within=(1, 5))) == ("FAIL", "already at the moment itself, sooner than 1.0 s")
+    assert said(running(story, after=10, within=(1, 5))) == (
+        "FAIL",
+        "already true at the `after` time, sooner than 1.0 s",
+    )
 
 
 def test_in_the_instant_of_the_moment_the_state_after_the_whole_microsecond_counts() -> None:
@@ -195,7 +198,7 @@ def test_true_in_passing_is_not_enough() -> None:
 
     assert said(running(story, after=10, within=5)) == (
         "FAIL",
-        "only in passing, from 12.0 s to 14.0 s, then 0; again after 30.0 s",
+        "only temporarily, from 12.0 s to 14.0 s, then 0; again after 30.0 s",
     )
     assert running(story, after=10, within=30).state is PASS
 
@@ -228,9 +231,9 @@ def test_never_true_is_said_so() -> None:
 @pytest.mark.parametrize(
     ("end", "state", "seen"),
     [
-        (9.0, "UNKNOWN", "the run ended at 9.0 s, before the moment it counts from"),
-        (20.0, "UNKNOWN", "the run ended 10.0 s after the moment: 0"),
-        (24.999999, "UNKNOWN", "the run ended 15.0 s after the moment: 0"),
+        (9.0, "UNKNOWN", "the run ended at 9.0 s, before the `after` time"),
+        (20.0, "UNKNOWN", "the run ended 10.0 s into the `within` period: 0"),
+        (24.999999, "UNKNOWN", "the run ended 15.0 s into the `within` period: 0"),
         (30.0, "FAIL", "0 from 10.0 s to the end"),
     ],
 )
@@ -257,11 +260,11 @@ def test_true_at_the_end_of_a_short_run_passes() -> None:
         (10, 25, "FAIL", "0 from 10.0 s to 25.0 s"),
         (25, None, "PASS", "1 throughout"),
         (24.999999, None, "FAIL", "0 from 25.0 s to 25.0 s"),
-        (25, 90, "UNKNOWN", "the run ended at 60.0 s, before 90.0 s; so far it held"),
+        (25, 90, "UNKNOWN", "the run ended at 60.0 s, before 90.0 s; it held until then"),
         (12, 90, "FAIL", "0 from 12.0 s to 25.0 s"),
         (70, 90, "UNKNOWN", "the run ended at 60.0 s, before 70.0 s"),
-        (30, 20, "UNKNOWN", "nothing lies between 30.0 s and 20.0 s"),
-        (30, 30, "UNKNOWN", "nothing lies between 30.0 s and 30.0 s"),
+        (30, 20, "UNKNOWN", "the period from 30.0 s to 20.0 s is empty"),
+        (30, 30, "UNKNOWN", "the period from 30.0 s to 30.0 s is empty"),
     ],
 )
 def test_true_at_every_instant_between(from_: float, until: float | None, state: str, seen: str) -> None:
@@ -320,8 +323,8 @@ def test_a_counter_counts_between_the_moments(asked: Any, number: int, seen: str
 
 
 def test_too_many_are_told_with_the_one_too_many() -> None:
-    assert said(started(three_starts(), 0, 2)) == ("FAIL", "3, not at most 2; the one too many at 20.0 s")
-    assert said(started(three_starts(), 1, 1, from_=5)) == ("FAIL", "2, not 1; the one too many at 20.0 s")
+    assert said(started(three_starts(), 0, 2)) == ("FAIL", "3, not at most 2; the limit was exceeded at 20.0 s")
+    assert said(started(three_starts(), 1, 1, from_=5)) == ("FAIL", "2, not 1; the limit was exceeded at 20.0 s")
     assert said(started(three_starts(), 4, 5)) == ("FAIL", "3, not 4 to 5")
 
 
@@ -335,7 +338,7 @@ def test_a_counter_is_decided_early_only_by_too_many() -> None:
     assert said(started(three_starts(), 1, None, from_=70)) == ("UNKNOWN", "the run ended at 60.0 s, before 70.0 s")
     assert said(started(three_starts(), 0, 0, from_=30, until=20)) == (
         "UNKNOWN",
-        "nothing lies between 30.0 s and 20.0 s",
+        "the period from 30.0 s to 20.0 s is empty",
     )
 
 
@@ -345,16 +348,16 @@ def test_leader_changes_may_be_counted_in_a_part_of_the_run() -> None:
     assert said(judge(leaders(), "leader_changes", wanted=(0, 0), from_=0, until=10)) == ("PASS", "m1 led throughout")
     assert said(judge(leaders(), "leader_changes", wanted=(0, 0), from_=0, until=15)) == (
         "PASS",
-        "nobody else became leader",
+        "no other manager became leader",
     )
 
 
 # ---- what never came --------------------------------------------------------------------------------------------
 @pytest.mark.parametrize("subject", ["service", "leader_changes", "node"])
 def test_a_moment_that_never_came_leaves_it_unknown_and_is_named(subject: str) -> None:
-    verdict = judge(Story(), subject, "w1", property="running", wanted=(0, 0), missing="`steady` never came")
+    verdict = judge(Story(), subject, "w1", property="running", wanted=(0, 0), missing="`steady` was never reached")
 
-    assert said(verdict) == ("UNKNOWN", "`steady` never came")
+    assert said(verdict) == ("UNKNOWN", "`steady` was never reached")
     assert (verdict.name, verdict.line) == ("what is asked", 7)
 
 

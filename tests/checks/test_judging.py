@@ -142,7 +142,7 @@ def test_steady_that_never_came_is_named() -> None:
 
     found = judge(scenario({"service": "web", "running": 1, "from": "steady"}), story)[0]
 
-    assert (found.state, found.seen) == (UNKNOWN, "`steady` never came")
+    assert (found.state, found.seen) == (UNKNOWN, "`steady` was never reached")
 
 
 def test_the_reason_why_an_entry_did_not_fire_is_passed_on() -> None:
@@ -164,7 +164,10 @@ def test_refused_is_read_from_the_file() -> None:
 
     found = judge(scenario(timeline=wants), story.end(300))
 
-    assert state_of(found, "timeline") == "FAIL `scale` was accepted at 5.0 s, not refused with `out of sequence`"
+    assert (
+        state_of(found, "timeline")
+        == "FAIL `scale` was accepted at 5.0 s, but was expected to be refused with `out of sequence`"
+    )
 
 
 # ---- violates, and convergence with words of its own --------------------------------------------------------------
@@ -185,7 +188,7 @@ def test_a_check_that_must_fail_counts_as_passed_when_it_does() -> None:
 def test_and_as_failed_when_it_passes() -> None:
     verdicts = verdicts_of(run(crash=False), [Expectation("violates", wanted="raft safety", text="violates")])
 
-    assert (verdicts[0].state, verdicts[0].seen) == (FAIL, "nothing violated it")
+    assert (verdicts[0].state, verdicts[0].seen) == (FAIL, "it was not violated")
     assert state_of(verdicts, "raft safety") == "PASS always checked"
 
 

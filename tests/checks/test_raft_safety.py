@@ -575,7 +575,10 @@ def test_a_failure_says_what_was_seen_and_when() -> None:
     verdict = judged(*formed(), *elect("m2", 3))
 
     assert verdict.state is FAIL
-    assert verdict.seen == "a leader has a majority: m2 leads in term 3 with 1 of 3 votes at 1.500 s (event 7)"
+    assert (
+        verdict.seen
+        == "a leader has a majority: m2 became leader of term 3 with only 1 of 3 votes at 1.500 s (event 7)"
+    )
     assert verdict.always
 
 
@@ -583,7 +586,7 @@ def test_a_failure_says_what_was_seen_and_when() -> None:
 def test_a_forgotten_vote_is_named(voted: str, said: str) -> None:
     verdict = judged(*formed(), VoteGranted("m3", 3, "m1"), back("m3", 3, voted, 2, 2))
 
-    assert f"m3 voted for m1 in term 3 and came back with {said} at" in verdict.seen
+    assert f"m3 voted for m1 in term 3 and restarted with {said} at" in verdict.seen
 
 
 def test_a_trace_without_violations_passes() -> None:
@@ -615,7 +618,7 @@ def test_a_member_whose_log_was_wiped_owes_nothing() -> None:
 def test_a_log_that_is_gone_without_being_wiped_is_named(wiped: DiskWiped) -> None:
     verdict = judged(*formed(), wiped, HostCrashed("m3", "power"), back("m3", 0, "", 0, 0, 0))
 
-    assert "m3 came back in term 0, having been in 2" in verdict.seen
+    assert "m3 restarted in term 0 after reaching term 2" in verdict.seen
 
 
 def test_a_wiped_member_is_excused_once() -> None:
@@ -624,7 +627,7 @@ def test_a_wiped_member_is_excused_once() -> None:
 
     verdict = judged(*formed(), DiskWiped("m3", ("raft",)), HostCrashed("m3", "power"), fresh, *votes)
 
-    assert "m3 came back in term 0, having been in 3" in verdict.seen
+    assert "m3 restarted in term 0 after reaching term 3" in verdict.seen
 
 
 # ---- members come and go ---------------------------------------------------------------------------------------

@@ -37,25 +37,27 @@ def test_a_formed_swarm_agrees() -> None:
 def test_a_promoted_node_must_get_a_managers_certificate_and_join_the_group() -> None:
     """One after the other, until all agree."""
     story = Story()
-    assert reasons(story.node("w1", desired_role=MANAGER)) == ["w1 shall be a manager, and has a worker's certificate"]
+    assert reasons(story.node("w1", desired_role=MANAGER)) == ["w1 should be a manager but has a worker's certificate"]
     story.node("w1", role=MANAGER)
-    assert reasons(story.add(RoleTaken("w1", "w1", MANAGER))) == ["w1 is a manager, and no member of the Raft group"]
+    assert reasons(story.add(RoleTaken("w1", "w1", MANAGER))) == [
+        "w1 is a manager but is not a member of the Raft group"
+    ]
     assert reasons(members(story, "m1", "m2", "m3", "w1")) == []
 
 
 def test_a_demoted_node_must_leave_the_group_and_get_a_workers_certificate() -> None:
     story = members(Story().node("m3", desired_role=WORKER), "m1", "m2")
-    assert reasons(story) == ["m3 shall be a worker, and has a manager's certificate"]
+    assert reasons(story) == ["m3 should be a worker but has a manager's certificate"]
     story.node("m3", role=WORKER)
     assert reasons(story.add(RoleTaken("m3", "m3", WORKER))) == []
-    assert reasons(members(story, "m1", "m2", "m3")) == ["m3 is a member of the Raft group, and no manager"]
+    assert reasons(members(story, "m1", "m2", "m3")) == ["m3 is a member of the Raft group but is not a manager"]
 
 
 def test_nothing_is_asked_of_a_node_that_is_off() -> None:
     """But a worker that is off may not be a member."""
     story = Story().node("w1", desired_role=MANAGER).add(HostCrashed("w1", "power"))
     assert reasons(story) == []
-    assert reasons(members(story, "m1", "m2", "m3", "w2")) == ["w2 is a member of the Raft group, and no manager"]
+    assert reasons(members(story, "m1", "m2", "m3", "w2")) == ["w2 is a member of the Raft group but is not a manager"]
 
 
 # ---- on real runs, with a fault of old ------------------------------------------------------------------------
@@ -72,7 +74,7 @@ def test_it_fails_where_a_promoted_node_asks_a_dead_manager_for_ever(monkeypatch
     monkeypatch.setattr(Supervisor, "_other_than", lambda self, manager, out: "m1")
     monkeypatch.setattr("swarmsim.agent.session.Remotes.pick", lambda self, rng, but="": "m1")
 
-    assert "w1 shall be a manager, and has a worker's certificate" in convergence(*replaced)
+    assert "w1 should be a manager but has a worker's certificate" in convergence(*replaced)
 
 
 def test_it_fails_where_a_demoted_node_joins_the_group_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -89,4 +91,4 @@ def test_it_fails_where_a_demoted_node_joins_the_group_again(monkeypatch: pytest
     monkeypatch.setattr(Supervisor, "_certified", goes_on)
     monkeypatch.setattr(Guard, "refusal", lambda self, packet: None)
 
-    assert "m3 is a member of the Raft group, and no manager" in convergence(demoted)
+    assert "m3 is a member of the Raft group but is not a manager" in convergence(demoted)

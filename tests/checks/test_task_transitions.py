@@ -106,14 +106,14 @@ def test_a_failure_says_who_did_what_to_which_task_and_when() -> None:
     story = came_to(S.PENDING).at(2.5).task("t1", S.RUNNING, component=C.ALLOCATOR)
 
     assert judge(story).seen == (
-        "web.1#1: the allocator moved it from PENDING to RUNNING, which is not its own "
-        f"at 2.500 s (event {len(story.trace)})"
+        "web.1#1: the allocator moved it from PENDING to RUNNING, a transition that belongs to another "
+        f"component at 2.500 s (event {len(story.trace)})"
     )
 
 
 #: what is wrong -> (the last change that makes it so, the same without the slip)
 CASES: dict[str, tuple[Story, Story]] = {
-    "the scheduler observed it in REMOVE, which is only ever desired": (
+    "the scheduler set its state to REMOVE, which is valid only as a desired state": (
         came_to(S.PENDING).task("t1", S.REMOVE, component=C.SCHEDULER),
         came_to(S.PENDING).task("t1", S.PENDING, desired=S.REMOVE, component=C.ORCHESTRATOR),
     ),
@@ -141,7 +141,7 @@ CASES: dict[str, tuple[Story, Story]] = {
         Story().task("t1", S.PENDING),
         Story().task("t1", S.NEW),
     ),
-    "the orchestrator created it for no service": (
+    "the orchestrator created it without a service": (
         Story().task("t1", S.NEW, service=""),
         Story().task("t1", S.NEW, service="web"),
     ),

@@ -163,7 +163,7 @@ def test_a_damaged_line_in_the_middle_is_an_error(command: Command, text: str) -
     Path("damaged").write_text("\n".join([*lines[:9], lines[9][:20], *lines[10:]]))
     Path("twice").write_text(text + text)
 
-    assert command("replay damaged").err.startswith("damaged:10: no event of a trace")
+    assert command("replay damaged").err.startswith("damaged:10: not a trace event")
     assert "a second trace begins here" in command("replay twice").err
 
 
@@ -171,7 +171,7 @@ def test_a_damaged_line_in_the_middle_is_an_error(command: Command, text: str) -
 def test_a_field_of_the_wrong_type_is_an_error_with_its_line(text: str, old: str, new: str) -> None:
     line = text[: text.index(old)].count("\n") + 1
 
-    with pytest.raises(SwarmsimError, match=f"t.jsonl:{line}: no event of a trace"):
+    with pytest.raises(SwarmsimError, match=f"t.jsonl:{line}: not a trace event"):
         read_trace(text.replace(old, new, 1).splitlines(), "t.jsonl")
 
 

@@ -136,11 +136,11 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
         ),
         (
             IMPORT + "class Mine(Placement):\n  def choose(self, task): pass",
-            "mine.py:3: `choose` is called in another way; write def choose(self, task, nodes):",
+            "mine.py:3: `choose` has the wrong signature; write def choose(self, task, nodes):",
         ),
         (
             IMPORT + "class Mine(RestartSupervisor):\n  def delay_off(self, task): return 0",
-            "mine.py:2: `Mine` changes nothing of RestartSupervisor; did you mean `delay_of`?",
+            "mine.py:2: `Mine` overrides nothing in RestartSupervisor; did you mean `delay_of`?",
         ),
         (
             IMPORT + "class Mine(Placement):\n  def choose(self, task, nodes): return 'w1'",
@@ -152,7 +152,10 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
         ),
         (
             IMPORT + "class Mine(Orchestrator):\n  def handle(self, changes, out):\n    yield out.update(None)",
-            "mine:Mine led to what swarmsim holds impossible, or it is a bug there: TypeError: 'NoneType' object",
+            (
+                "mine:Mine caused a state that swarmsim treats as impossible, or swarmsim has a bug: "
+                "TypeError: 'NoneType' object"
+            ),
         ),
         (
             IMPORT + "class Mine(RawNode):\n  def may_vote_for(self, m): return m.colour",
@@ -189,11 +192,16 @@ def test_a_mistake_in_a_scenario_has_its_line(here: Path, capsys: pytest.Capture
     assert main(["validate", "shop.yaml"]) == 2
 
     assert capsys.readouterr().err.splitlines() == [
-        "shop.yaml:1: `components`: `3` is no component; write module:Class, such as mypackage:BinPack",
+        "shop.yaml:1: `components`: `3` is not a valid component name; write module:Class, such as mypackage:BinPack",
         "shop.yaml:1: `components`: `mine` has no class `Frist`; did you mean `First`?",
-        "shop.yaml:1: `components`: `mine` is no component; write module:Class, such as mypackage:BinPack",
-        "shop.yaml:1: `components`: there is no module `mime` in . or among installed packages; "
-        "write module:Class, where module.py is there",
+        (
+            "shop.yaml:1: `components`: `mine` is not a valid component name; "
+            "write module:Class, such as mypackage:BinPack"
+        ),
+        (
+            "shop.yaml:1: `components`: there is no module `mime` in . or among installed packages; write "
+            "module:Class, and make sure that module.py exists"
+        ),
     ]
 
 
@@ -203,7 +211,7 @@ def test_two_that_decide_the_same_are_refused() -> None:
             return None
 
     cluster = {"managers": 1}
-    with pytest.raises(ScenarioError, match="both `BinPack` and `Other` have `choose`; name one"):
+    with pytest.raises(ScenarioError, match="both `BinPack` and `Other` define `choose`; use only one"):
         swarmsim.Scenario(cluster=cluster, components=[BinPack, Other])
     assert len(swarmsim.Scenario(cluster=cluster, components=[BinPack, Rebalancer]).components) == 2
 

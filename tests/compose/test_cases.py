@@ -358,7 +358,7 @@ def test_an_external_network_is_taken_to_be_there(tmp_path: Path) -> None:
 
     assert stack.networks == (NetworkSpec("n", attachable=True),)
     assert stack.services[0].task.networks == (NetworkAttachmentConfig("n", ("a",)),)
-    assert stack.warnings == ["network n is external: taken to be there, an attachable overlay network"]
+    assert stack.warnings == ["network n is external and is assumed to exist, an attachable overlay network"]
 
 
 @pytest.mark.parametrize("name", ["host", "bridge"])

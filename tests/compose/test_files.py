@@ -137,7 +137,7 @@ def test_an_external_secret_is_made_beforehand_if_some_service_uses_it(tmp_path:
 
     assert [(s.name, s.labels, s.data) for s in stack.secrets] == [("own", {}, STAND_IN)]
     assert stack.services[0].task.container.secrets[0].name == "own"
-    assert stack.warnings == ["secret own is external: taken to be there"]
+    assert stack.warnings == ["secret own is external and is assumed to exist"]
 
 
 def test_modes_are_octal(tmp_path: Path) -> None:

@@ -80,7 +80,7 @@ def test_words_of_python_will_do() -> None:
 
 @pytest.mark.parametrize("value", [object(), {1, 2}, b"bytes", lambda: 1])
 def test_words_that_mean_nothing(value: Any) -> None:
-    with pytest.raises(ScenarioError, match="means nothing here"):
+    with pytest.raises(ScenarioError, match="is not supported"):
         load_inline({"services": {"a": {"image": value}}}, file="<notebook>", base=Path(), env={})
 
 
@@ -127,20 +127,22 @@ def test_without_x_sim_the_defaults_hold() -> None:
         ("{'start:1s': }", "unknown key `start:1s` in `x-sim`; a space is missing after the colon"),
         (
             "{foo: 1}",
-            "unknown key `foo` in `x-sim`; its keys are pull, start, stop, health, listen, run, exit, on_stop, "
-            "stop_exit, fail, paths, missing, shared",
+            (
+                "unknown key `foo` in `x-sim`; valid keys are pull, start, stop, health, listen, run, exit, "
+                "on_stop, stop_exit, fail, paths, missing, shared"
+            ),
         ),
-        ("{stop_exit: -1}", "`x-sim`: `stop_exit`: `-1` is no exit code; write a whole number from 0 to 255"),
+        ("{stop_exit: -1}", "`x-sim`: `stop_exit`: `-1` is not a valid exit code; expected an integer from 0 to 255"),
         (
             "{missing: /srv}",
-            "`x-sim`: `missing`: `/srv` is not possible; write paths by node: {w1: /srv/data}",
+            "`x-sim`: `missing`: `/srv` is not valid; write paths by node: {w1: /srv/data}",
         ),
-        ("{missing: {w1: 3}}", "`x-sim`: `missing`: `3` is no path; write one such as /srv/data"),
+        ("{missing: {w1: 3}}", "`x-sim`: `missing`: `3` is not a valid path; write one such as /srv/data"),
         ("{pull: 5}", "`x-sim`: `pull`: `5` has no unit; write 5s"),
-        ("{pull: 3s..1s}", "`x-sim`: `pull`: `3s..1s` is backwards; write 1s..3s"),
-        ("{exit: 300}", "`x-sim`: `exit`: `300` is no exit code; write a whole number from 0 to 255"),
-        ("{on_stop: crash}", "`x-sim`: `on_stop`: `crash` is not possible; write shutdown or complete"),
-        ("{fail: stop}", "`x-sim`: `fail`: `stop` is not possible; write pull, start or none"),
+        ("{pull: 3s..1s}", "`x-sim`: `pull`: `3s..1s` is in descending order; write 1s..3s"),
+        ("{exit: 300}", "`x-sim`: `exit`: `300` is not a valid exit code; expected an integer from 0 to 255"),
+        ("{on_stop: crash}", "`x-sim`: `on_stop`: `crash` is not valid; write shutdown or complete"),
+        ("{fail: stop}", "`x-sim`: `fail`: `stop` is not valid; write pull, start or none"),
         ("[1]", "`x-sim` must be a mapping, not a list; write x-sim: {start: 200ms}"),
     ],
 )

@@ -175,7 +175,7 @@ def test_a_variable_without_a_value_is_empty_and_warned_of_once(tmp_path: Path) 
     stack = load(tmp_path, text_of("hostname: h$X\nuser: $X$E\nworking_dir: ${Y:-/}"), env=ENV)
 
     assert stack.services[0].task.container.hostname == "h"
-    assert [w.split(",")[0] for w in stack.warnings] == ["variable X is not set and empty"]
+    assert [w.split(",")[0] for w in stack.warnings] == ["variable X is not set and defaults to an empty string"]
     assert "0.yml:4" in stack.warnings[0]
 
 

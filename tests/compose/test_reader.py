@@ -102,7 +102,7 @@ def test_data_can_be_changed_and_is_as_written_when_the_same_text_is_read_again(
         ("a: [1, 2\nb: 3\n", "did not find expected ',' or ']'; close the [ of line 1"),
         ("a: *nobody\n", "f.yml:1: yaml: unknown anchor 'nobody' referenced"),
         ("a: {<<: 5}\n", "map merge requires map or sequence of maps as the value"),
-        ("a: !!float2 b\n", "f.yml:1: a tag, `!!float2`, means nothing here"),
+        ("a: !!float2 b\n", "f.yml:1: the tag `!!float2` is not supported"),
         ("a: 1\n \tb: 2\n", "found a tab character that violates indentation; indent with spaces"),
         (
             "a: {{.Node.Hostname}}\n",
@@ -126,7 +126,7 @@ def test_what_is_no_yaml_has_a_line_and_words(text: str, said: str) -> None:
 
 def test_only_the_first_document_of_a_stack_file_is_read() -> None:
     assert parse("a: 1\n---\nb: 2\n") == {"a": 1}
-    assert "a second document begins here" in wrong("a: 1\n---\nb: 2\n", "1.2")
+    assert "a second YAML document starts here" in wrong("a: 1\n---\nb: 2\n", "1.2")
 
 
 def test_aliases_are_expanded_under_a_limit() -> None:
@@ -151,7 +151,7 @@ def test_bytes_that_are_no_text(data: bytes, tmp_path: Path) -> None:
 def test_a_file_that_is_too_large(tmp_path: Path) -> None:
     (tmp_path / "f.yml").write_bytes(b"#" * (MAX_BYTES + 1))
 
-    with pytest.raises(ScenarioError, match="more than 1 MiB"):
+    with pytest.raises(ScenarioError, match="larger than the limit of 1 MiB"):
         read_yaml(tmp_path / "f.yml")
 
 
@@ -172,4 +172,4 @@ def test_a_tab_is_a_space_where_no_key_may_begin(text: str, data: object) -> Non
 def test_tags_of_compose_are_ignored_in_a_stack_file() -> None:
     """`!reset` and `!override` mean something to docker compose alone."""
     assert parse("a: !reset [1]\nb: !override {c: 1}\nd: !reset null\n") == {"a": [1], "b": {"c": 1}, "d": "null"}
-    assert "means nothing here" in wrong("a: !reset [1]\n", "1.2")
+    assert "is not supported" in wrong("a: !reset [1]\n", "1.2")

@@ -66,11 +66,11 @@ def test_versions_that_there_are_not(said: str, tmp_path: Path) -> None:
 
 #: (fragment, more of the file, what Docker says, what to write)
 SAID = [
-    ("foo: 1", "", "services.a Additional property foo is not allowed", "leave it out"),
+    ("foo: 1", "", "services.a Additional property foo is not allowed", "so remove it"),
     ("imgae: i", "", "services.a Additional property imgae is not allowed", "did you mean image?"),
     ("scale: 3", "", "services.a Additional property scale is not allowed", "write deploy: {replicas: 3}"),
     ("mem_reservation: 1g", "", "Additional property mem_reservation is not allowed", "reservations: {memory: 512M}"),
-    ("profiles: [a]", "", "services.a Additional property profiles is not allowed", "docker stack does not know it"),
+    ("profiles: [a]", "", "services.a Additional property profiles is not allowed", "docker stack does not support it"),
     ("deploy: {x-any: 1}", "", "services.a.deploy Additional property x-any is not allowed", ""),
     ("healthcheck: {interval:5s}", "", "Additional property interval:5s is not allowed", "a space is missing"),
     ("ports: [{target: 80, published: '80'}]", "", "services.a.ports.0.published must be a integer", "without quotes"),
@@ -93,7 +93,7 @@ SAID = [
     ("hostname: h", "name: x", "(root) Additional property name is not allowed", ""),
     ("hostname: h", "networks: {n: {enable_ipv6: true}}", "networks.n Additional property enable_ipv6", ""),
     ("hostname: h", "networks: {n: {external: 'true'}}", "networks.n.external must be a boolean or mapping", ""),
-    ("hostname: h", "volumes: {a b: }", "volumes Additional property a b is not allowed", "names are made of"),
+    ("hostname: h", "volumes: {a b: }", "volumes Additional property a b is not allowed", "names may contain only"),
     ("hostname: h", "volumes: {a: 5}", "volumes.a must be a mapping or null", ""),
     ("hostname: h", "secrets: {s: }", "secrets.s must be a mapping", ""),
     ("hostname: h", "secrets: {s: {environment: X}}", "secrets.s Additional property environment", ""),

@@ -153,9 +153,9 @@ def test_depends_on_is_ignored_with_a_warning_unless_it_is_treated_as_needs() ->
 @pytest.mark.parametrize(
     ("needs", "error"),
     [
-        ("bd", "stack.yml:4: app needs `bd`, and there is no such service"),
-        ("app", "stack.yml:4: app needs app: none of them could ever serve"),
-        ("{db: crash}", "stack.yml:4: `x-sim`: `needs`: `crash` is not possible for db"),
+        ("bd", "stack.yml:4: app needs `bd`, but there is no such service"),
+        ("app", "stack.yml:4: app needs app: circular dependency, so none of them could ever serve"),
+        ("{db: crash}", "stack.yml:4: `x-sim`: `needs`: `crash` is not valid for db"),
         ("[[db]]", "is not a service"),
     ],
 )

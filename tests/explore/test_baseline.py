@@ -58,7 +58,7 @@ def test_a_service_that_is_short_for_longer_than_tolerated_fails(
 
     out = capsys.readouterr().out
     assert "killed.yaml  FAIL " in out
-    assert "  web: short for 15." in out
+    assert "  web: under-replicated for 15." in out
     assert f"; {before} s in kept/times.json\n" in out
     assert "db:" not in out
     assert 'failures="1"' in Path("junit.xml").read_text()
@@ -92,12 +92,12 @@ def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.Cap
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ('{"seconds short": {}, "seeds": "1..9"}', "has the times of other seeds; write --seeds 1..9, or"),
-        ('{"seconds short": {}, "seeds": null}', "has the times of other seeds; leave --seeds out, or"),
+        ('{"seconds short": {}, "seeds": "1..9"}', "was recorded with different seeds; write --seeds 1..9, or"),
+        ('{"seconds short": {}, "seeds": null}', "was recorded with different seeds; omit --seeds, or"),
         ('{\n"seconds short": {,', "times.json:2: no JSON"),
-        ("[]", "is no baseline: `seconds short` is missing"),
-        ('{"seconds short": {"a.yaml": 3}}', "`a.yaml`: `3` is no mapping of services to seconds"),
-        ('{"seconds short": {"a.yaml": {"web": "3s"}}}', "`a.yaml`: `web`: `3s` is no number of seconds"),
+        ("[]", "is not a baseline file: `seconds short` is missing"),
+        ('{"seconds short": {"a.yaml": 3}}', "`a.yaml`: `3` is not a mapping of services to seconds"),
+        ('{"seconds short": {"a.yaml": {"web": "3s"}}}', "`a.yaml`: `web`: `3s` is not a valid number of seconds"),
     ],
 )
 def test_a_file_that_cannot_be_compared_is_told(

@@ -50,7 +50,7 @@ def test_a_node_that_lost_touch_without_a_word_is_found() -> None:
     result.cluster.hosts["w1"].halt("agent", 0)
     result.cluster.run(result.ended_at + 30_000_000)
 
-    assert [problem.text for problem in end_problems(Snapshot(result))] == ["w1 is up, and DOWN: heartbeat failure"]
+    assert [problem.text for problem in end_problems(Snapshot(result))] == ["w1 is up but is DOWN: heartbeat failure"]
     assert end_of(result) != before
 
 

@@ -58,14 +58,16 @@ def test_all_that_is_drawn_is_within_the_bounds(group: bool) -> None:
 
 
 def test_where_nothing_can_be_drawn_that_is_told() -> None:
-    with pytest.raises(SwarmsimError, match="`budget`: none of `only` can be drawn; write only"):
+    with pytest.raises(
+        SwarmsimError, match="`budget`: none of the verbs in `only` can be generated for this cluster; write only"
+    ):
         draw(1, swarm(only=["wipe"]))
 
 
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        ("managers: minorty", "`managers`: `minorty` is not possible; write minority, majority, 30% or a number"),
+        ("managers: minorty", "`managers`: `minorty` is not valid; write minority, majority, 30% or a number"),
         ("worker: 1", "unknown key `worker` in `budget`; did you mean `workers`?"),
         ("for: 30", "`for`: `30` has no unit; write 30s"),
         ("only: [crsh]", "`only`: unknown verb `crsh`; did you mean `crash`?"),

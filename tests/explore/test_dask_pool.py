@@ -151,7 +151,7 @@ def test_the_cluster_decides_how_many_runs_go_on_at_once(
 ) -> None:
     assert cli.main(["test", "shop.yml", "--dask", address, "--jobs", "2"]) == 2
 
-    assert "--jobs is for this machine" in capsys.readouterr().err
+    assert "--jobs cannot be used" in capsys.readouterr().err
 
 
 def test_a_run_that_does_not_end_is_given_up_on_a_worker_too(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -170,7 +170,11 @@ def _never_done() -> None:
 def test_a_worker_with_another_version_is_told(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarmsim.explore.dask_pool.program", lambda: "another")
 
-    with on_dask(address), pool_of(1) as pool, pytest.raises(SwarmsimError, match="has another version of swarmsim"):
+    with (
+        on_dask(address),
+        pool_of(1) as pool,
+        pytest.raises(SwarmsimError, match="has a different version of swarmsim"),
+    ):
         pool.submit(abs, -1).result()
 
 
@@ -239,7 +243,7 @@ def test_a_worker_with_another_copy_of_a_module_is_refused(
     (library / "elsewhere_index.py").write_text("INDEX = 99\n")
 
     assert cli.main([*ELSEWHERE, "--dask", address]) == 2
-    assert "has another version of the module `elsewhere_index`" in capsys.readouterr().err
+    assert "has a different version of the module `elsewhere_index`" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("command", ["test", "explore"])

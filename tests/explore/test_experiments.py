@@ -128,7 +128,7 @@ def test_v3_the_table_counts_the_quantiles_that_are_off() -> None:
     table = EXPERIMENTS["V3"].table(faked(EXPERIMENTS["V3"]))
 
     (within,) = [demand for demand in table.demands if "p10, p50 and p90 within 6%" in demand.text]
-    (others,) = [note for note in table.notes if "of theirs these are" in note]
+    (others,) = [note for note in table.notes if "in their data, these do" in note]
     near, of = map(int, re.findall(r"(\d+) of (\d+)", within.text)[0])
     assert (of, within.held) == (108, False)
     assert len(table.notes) - table.notes.index(others) - 1 == of - near
@@ -308,7 +308,7 @@ def test_the_command_prints_the_table_and_exits_by_it(
 
 def test_an_unknown_experiment_is_the_users_mistake(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["experiment", "V9"]) == 2
-    assert "unknown experiment `V9`; there are V1, V2, V3, V4, V5, V6, gossip-formation, " in capsys.readouterr().err
+    assert "unknown experiment `V9`; choose from V1, V2, V3, V4, V5, V6, gossip-formation, " in capsys.readouterr().err
 
 
 def test_one_command_does_all_with_gossip(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:

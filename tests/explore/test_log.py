@@ -117,7 +117,7 @@ def test_a_component_without_a_source_file_cannot_be_logged(monkeypatch: pytest.
     monkeypatch.setitem(sys.modules, "notebook", type(sys)("notebook"))
     kind = type("Typed", (BinPack,), {"__module__": "notebook"})
 
-    with pytest.raises(SwarmsimError, match="cannot notice changes in `notebook`"):
+    with pytest.raises(SwarmsimError, match="cannot detect changes in `notebook`"):
         open_log("log", swarmsim.Scenario(cluster={"managers": 1}, components=[kind]))
 
 
@@ -145,7 +145,7 @@ def test_a_last_line_that_was_partly_written_costs_at_most_its_run(cut: int, lef
 def test_a_file_that_is_not_a_log_is_left_alone(text: str) -> None:
     Path("log").write_text(text)
 
-    with pytest.raises(SwarmsimError, match="is not a log of swarmsim"):
+    with pytest.raises(SwarmsimError, match="is not a swarmsim log"):
         saved()
     assert Path("log").read_text() == text
 

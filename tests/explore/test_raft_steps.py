@@ -418,7 +418,7 @@ MISTAKES: list[tuple[Entry, dict[str, Any], str]] = [
     (
         {"at": "1s", "propose": "m1"},
         {},
-        "`propose` is asked of a Raft group by itself; write only: raft under cluster:",
+        "`propose` requires a Raft-only cluster; write only: raft under cluster:",
     ),
     (
         {"at": "1s", "change_members": "m1"},
@@ -428,7 +428,7 @@ MISTAKES: list[tuple[Entry, dict[str, Any], str]] = [
     (
         {"at": "1s", "read": "m1", "via": "m2"},
         RAFT,
-        "`read`: the server that it names is asked; leave `via` out",
+        "`read`: the request goes to the server that the entry names; remove `via`",
     ),
     (
         {"at": "1s", "change_members": "m1", "add": "m9"},
@@ -438,12 +438,12 @@ MISTAKES: list[tuple[Entry, dict[str, Any], str]] = [
     (
         {"at": "1s", "campaign": "m2"},
         {**RAFT, "raft": {"spare": "m1"}},
-        "`spare`: `m1` leads at 0s and cannot be spare; write another manager",
+        "`spare`: `m1` is the leader at 0s and cannot be a spare; choose another manager",
     ),
     (
         {"at": "1s", "crash": "m2"},
         {"raft": {"spare": "m3"}},
-        "`spare` is of a Raft group by itself; write only: raft, or let a host `join`",
+        "`spare` requires a Raft-only cluster; write only: raft, or add a host with `join`",
     ),
     (
         {"at": "1s", "crash": "m2"},

@@ -161,38 +161,42 @@ def test_raft_alone_runs_nothing_else() -> None:
 
 
 MISTAKES = {
-    "raft: {tick: clock}": "3: `raft`: `tick: clock` needs times; write election: 150ms..300ms and heartbeat: 50ms",
-    "raft: {election: 150ms..300ms}": (
-        "3: `raft`: `election`: 150ms..300ms is not in whole ticks of 1s; write tick: clock"
+    "raft: {tick: clock}": (
+        "3: `raft`: `tick: clock` requires explicit timeouts; write election: 150ms..300ms and heartbeat: 50ms"
     ),
-    "raft: {candidate: 1s}": "3: `raft`: `candidate` is of `rules: refloated`; write that, or leave `candidate` out",
-    "raft: {backoff: true}": "3: `raft`: `backoff` is of `rules: refloated`; write that, or leave `backoff` out",
-    "raft: {tick: 0s}": "3: `tick`: `0s` is no tick; write for instance 1s, or clock for timers without ticks",
-    "raft: {rules: etcd}": "3: `rules`: `etcd` is not possible; write swarmkit, paper or refloated",
-    "raft: {pre_vote: yes}": "3: `pre_vote`: `yes` is no boolean; write true or false",
+    "raft: {election: 150ms..300ms}": (
+        "3: `raft`: `election`: 150ms..300ms is not a multiple of the tick, 1s; write tick: clock"
+    ),
+    "raft: {candidate: 1s}": "3: `raft`: `candidate` requires `rules: refloated`; add that, or remove `candidate`",
+    "raft: {backoff: true}": "3: `raft`: `backoff` requires `rules: refloated`; add that, or remove `backoff`",
+    "raft: {tick: 0s}": (
+        "3: `tick`: `0s` is not a valid tick; write a duration such as 1s, or clock for timers without ticks"
+    ),
+    "raft: {rules: etcd}": "3: `rules`: `etcd` is not a valid value; write swarmkit, paper or refloated",
+    "raft: {pre_vote: yes}": "3: `pre_vote`: `yes` is not a boolean; write true or false",
     "raft: {tik: 1s}": "3: unknown key `tik` in `raft` of `cluster`; did you mean `tick`?",
-    "raft: {behind: 3}": "3: `behind`: `3` says of nobody how much is missing; write {m2: 1}",
-    "raft: {behind: {m2: -1}}": "3: `behind`: `m2: -1` is no number of entries; write 0 to 1000",
-    "raft: {behind: {m1: 1}}": "3: `behind`: `m1` leads at 0s and has the whole log; write another manager",
+    "raft: {behind: 3}": "3: `behind`: `3` must map managers to their number of missing entries; write {m2: 1}",
+    "raft: {behind: {m2: -1}}": "3: `behind`: `m2: -1` is not a valid number of entries; write 0 to 1000",
+    "raft: {behind: {m1: 1}}": "3: `behind`: `m1` is the leader at 0s and has the whole log; choose another manager",
     "raft: {behind: {m9: 1}}": "3: unknown node `m9`; the cluster has m1, m2, m3",
     "raft: {tick: 1ms, election: 150ms, heartbeat: 200ms}": (
-        "1: `cluster`: a heartbeat every 200ms is too late for an election timeout of 150ms"
+        "1: `cluster`: a heartbeat interval of 200ms is too long for an election timeout of 150ms"
     ),
     "swarm: {election_tick: 5, heartbeat_tick: 7}": (
-        "1: `cluster`: a heartbeat every 7s is too late for an election timeout of 5s"
+        "1: `cluster`: a heartbeat interval of 7s is too long for an election timeout of 5s"
     ),
     "raft: {election: 10s..15s}\n  swarm: {election_tick: 5}": (
-        "1: `cluster`: `swarm.election_tick` and `raft.election` say the same; write one of them"
+        "1: `cluster`: `swarm.election_tick` and `raft.election` set the same value; keep only one"
     ),
-    "only: gossip": "3: `only`: `gossip` is not possible; write raft",
+    "only: gossip": "3: `only`: `gossip` is not a valid value; write raft",
     "network: {latency: normal 5ms}": (
-        "3: `latency`: `normal 5ms` is no latency; write normal MEAN DEVIATION, such as normal 5ms 3ms"
+        "3: `latency`: `normal 5ms` is not a valid latency; write normal MEAN DEVIATION, such as normal 5ms 3ms"
     ),
     "network: {latency: normal 1ms 5ms}": (
-        "3: `latency`: `normal 1ms 5ms` would mostly be negative; the deviation may be at most twice the mean"
+        "3: `latency`: `normal 1ms 5ms` would often be negative; the deviation must be at most twice the mean"
     ),
     "network: {links: [{nodes: m1}]}": (
-        "3: `network.links` of `cluster`: a link that differs in nothing; write latency: 20ms..60ms, or loss: 1%"
+        "3: `network.links` of `cluster`: this link overrides nothing; write latency: 20ms..60ms, or loss: 1%"
     ),
     "network: {links: {nodes: m1, loss: 1%}}": "3: `links` must be a list, not a mapping; write links: […]",
     "network: {links: [{nodes: leader, loss: 1%}]}": (
@@ -220,11 +224,13 @@ def test_raft_alone_has_nothing_to_act_on_or_to_look_at() -> None:
     said = wrong("only: raft\n  workers: 2\nservices: {web: {image: nginx}}", below)
 
     assert said == [
-        "4: `only: raft` has managers alone; leave `workers` out",
-        "5: `only: raft` runs no services; leave `services` out",
-        "7: `drain`: with `only: raft` there is no swarm to act on; "
-        "write propose, change_members, read, campaign, or faults of managers and links",
-        "9: `node`: with `only: raft` there is no swarm; write leader or leader_changes",
+        "4: `only: raft` allows only managers; remove `workers`",
+        "5: `only: raft` runs no services; remove `services`",
+        (
+            "7: `drain` needs a swarm, which `only: raft` does not have; use propose, change_members, read, "
+            "campaign, or faults of managers and links"
+        ),
+        "9: `node` needs a swarm, which `only: raft` does not have; use leader or leader_changes",
     ]
 
 

@@ -141,7 +141,9 @@ def test_finds_on_a_stack_file_are_told_too(tmp_path: Path) -> None:
 def test_a_service_named_as_the_probe_is_refused() -> None:
     base = swarmsim.Scenario(cluster={"managers": 1}, services={"probe": {"image": "nginx"}})
 
-    with pytest.raises(SwarmsimError, match="a service `probe` is created at the end of all; rename yours"):
+    with pytest.raises(
+        SwarmsimError, match="`explore` creates its own service `probe` at the end of each run; rename yours"
+    ):
         list(search(base, [1], 1))
 
 

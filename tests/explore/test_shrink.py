@@ -117,7 +117,7 @@ def test_the_command_writes_a_scenario_that_fails_by_itself(file: Path, capsys: 
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        (["fine.yaml"], "fine.yaml: does not fail with seed 1; write --seed and a seed with which it fails"),
+        (["fine.yaml"], "fine.yaml: does not fail with seed 1; use --seed to give a seed that fails"),
         (["big.yaml", "--out", "fine.yaml"], "fine.yaml: already exists and is not overwritten"),
         (["big.yaml", "--out", "fine.yaml/x.yaml"], "fine.yaml/x.yaml: cannot be written"),
         (["nowhere.yaml"], "nowhere.yaml: no such file"),

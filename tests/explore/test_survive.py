@@ -169,7 +169,7 @@ def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
     ("arguments", "said"),
     [
         (["--within", "30"], "--within: `30` has no unit; write 30s"),
-        (["--seeds", "5..1"], "--seeds: `5..1` is backwards"),
+        (["--seeds", "5..1"], "--seeds: `5..1` is in descending order"),
         (["--fail-on", "data,outages"], "--fail-on: `outages` is not a category; choose from outage, data"),
         (["--fix", "shop.yml"], "shop.yml: already exists and is not overwritten"),
         (["--failure", "flood"], "there is no failure `flood` of this stack"),
@@ -231,7 +231,7 @@ def test_an_update_that_never_ends_is_no_update_that_was_survived(tmp_path: Path
 
     assert (trial.state, trial.short) == ("FAIL", None)
     assert "the old shop_web.m" in trial.stuck
-    assert "waits, without limit" in trial.stuck
+    assert "waits indefinitely" in trial.stuck
 
 
 def test_a_stack_that_cannot_be_deployed_survives_nothing(

@@ -46,7 +46,7 @@ def read(result: Any) -> list[str]:
         ({"eavesdrop": "w1", "peers": "m1"}, [WEB_READ]),
         ({"eavesdrop": "w1..w2", "peers": "w1..w2"}, [DB_READ]),
         ({"eavesdrop": "workers"}, [DB_READ, WEB_READ]),
-        ({"eavesdrop": "w3"}, ["no request passed by"]),
+        ({"eavesdrop": "w3"}, ["no request crossed the link"]),
     ],
 )
 def test_it_reads_what_crosses_its_links_while_it_lasts(link: dict[str, str], found: list[str]) -> None:
@@ -68,7 +68,7 @@ def test_of_several_links_it_says_how_much_crossed_each() -> None:
 def test_encrypted_networks_tell_nothing_and_published_ports_do() -> None:
     ear = {"at": "15.06s", "eavesdrop": "w1", "for": "5s"}
 
-    assert read(run(TO_DB, ear, encrypted=True)) == ["50 requests passed by, all encrypted"]
+    assert read(run(TO_DB, ear, encrypted=True)) == ["50 requests crossed the link, all encrypted"]
     assert read(run(TO_DB, TO_WEB, ear, encrypted=True)) == [WEB_READ]
 
 
@@ -76,8 +76,8 @@ def test_what_does_not_leave_a_node_or_never_arrives_is_not_read() -> None:
     at_home = {**TO_WEB, "to": "w1"}
     cut = {"at": "9s", "partition": "w2", "port": 4789}
 
-    assert read(run(at_home, {"at": "5s", "eavesdrop": "w1"})) == ["no request passed by"]
-    assert read(run(TO_DB, cut, {"at": "5s", "eavesdrop": "w1"})) == ["no request passed by"]
+    assert read(run(at_home, {"at": "5s", "eavesdrop": "w1"})) == ["no request crossed the link"]
+    assert read(run(TO_DB, cut, {"at": "5s", "eavesdrop": "w1"})) == ["no request crossed the link"]
 
 
 def test_who_listens_changes_nothing() -> None:

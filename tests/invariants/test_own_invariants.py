@@ -120,7 +120,7 @@ def test_an_invariant_that_would_never_run_is_refused() -> None:
         def at_ends(self, swarm: Swarm) -> bool:
             return False
 
-    with pytest.raises(ComponentError, match="changes nothing of Invariant"):
+    with pytest.raises(ComponentError, match="overrides nothing in Invariant"):
         swarmsim.run("shop.yaml", components=[Empty])
     with pytest.raises(ComponentError, match="did you mean `at_end`"):
         swarmsim.run("shop.yaml", components=[Misspelt])

@@ -25,7 +25,7 @@ def _found(*timeline: Mapping[str, object]) -> set[str]:
 
 
 @pytest.mark.parametrize(
-    ("replicas", "said"), [(1, "more containers run than are meant, on w1"), (7, "its task is ASSIGNED")]
+    ("replicas", "said"), [(1, "more containers are running than desired, on w1"), (7, "its task is ASSIGNED")]
 )
 def test_what_a_node_missed_while_it_was_cut_off_it_hears_without_another_command(
     replicas: int, said: str, monkeypatch: pytest.MonkeyPatch

@@ -56,5 +56,5 @@ def test_a_worker_refuses_every_swarm_command(verb: str) -> None:
 def test_a_worker_that_is_asked_by_mistake_is_found_in_the_file() -> None:
     timeline = [{"at": "3s", "drain": "m1", "via": "w1"}]
 
-    with pytest.raises(ScenarioError, match="`w1` is a worker, and only managers are asked"):
+    with pytest.raises(ScenarioError, match="`w1` is a worker, but only managers accept commands"):
         swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, timeline=timeline)

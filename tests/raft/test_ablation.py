@@ -511,7 +511,7 @@ def test_several_rules_go_together() -> None:
 
 def test_unknown_rule_is_refused_with_a_list_of_the_known() -> None:
     """`core`."""
-    with pytest.raises(ValueError, match=r"no rule named 'paxos'; there are persist-vote, "):
+    with pytest.raises(ValueError, match="no rule named 'paxos'; choose from persist-vote, "):
         core(["paxos"])
 
 

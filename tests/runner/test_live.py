@@ -219,14 +219,14 @@ def test_a_stack_that_is_deployed_live_is_deployed_in_the_export(tmp_path: Path)
 @pytest.mark.parametrize(
     ("action", "error"),
     [
-        ({"at": "5s", "crash": "w1"}, "leave `at` out"),
+        ({"at": "5s", "crash": "w1"}, "remove `at`"),
         ({"crash": "w1", "times": 2, "every": "1s"}, "`times` is not possible in a live action"),
         ({"kill": "web"}, "`kill`: web wanted, 0 containers"),
         ({"push": "nginx:1.27"}, "digests: true"),
         ({"propose": "m1"}, "only: raft"),
         ({"scale": "web", "replicas": 2_000_000}, "too many"),
         ({"create": "db", "service": {"imagee": "x"}}, "imagee"),
-        ("crash w1", "an action is a mapping"),
+        ("crash w1", "an action must be a mapping"),
     ],
 )
 def test_an_action_that_is_refused_is_not_recorded(action: Any, error: str) -> None:

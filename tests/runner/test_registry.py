@@ -54,7 +54,7 @@ def test_a_missing_image_must_be_one_that_the_run_uses() -> None:
 
 
 def test_what_is_no_platform_is_told() -> None:
-    with pytest.raises(ScenarioError, match="`arm` is no platform"):
+    with pytest.raises(ScenarioError, match="`arm` is not a valid platform"):
         run({"redis:7": "arm"})
 
 

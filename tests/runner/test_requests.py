@@ -92,10 +92,10 @@ def test_a_port_in_host_mode_answers_only_where_a_container_runs() -> None:
 @pytest.mark.parametrize(
     ("request_", "said"),
     [
-        ({"rate": "10"}, "is no rate; write requests for each second"),
+        ({"rate": "10"}, "is not a valid rate; write requests per second"),
         ({"rate": "10/s", "port": 81}, "web does not publish port 81"),
         ({"rate": "10/s", "from": "db"}, "db and web have no network in common"),
-        ({"rate": "10/s", "from": "db", "to": "m1"}, "another service asks by name"),
+        ({"rate": "10/s", "from": "db", "to": "m1"}, "a service named in `from` connects by service name"),
         ({"rate": "10/s", "via": "m1"}, "write to: w1 instead of `via`"),
     ],
 )

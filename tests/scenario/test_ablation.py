@@ -99,11 +99,11 @@ def test_scenario_in_python_takes_it_as_the_file_does() -> None:
     ("rules", "text"),
     [
         (["orphanin"], "`without`: there is no rule `orphanin`; did you mean `orphaning`?"),
-        (["xyzzy"], "`without`: there is no rule `xyzzy`; `swarmsim list rules` has them all"),
+        (["xyzzy"], "`without`: there is no rule `xyzzy`; `swarmsim list rules` shows them all"),
         ([3], "`without`: there is no rule `3`"),
         ("orphaning", "`without` must be a list of rules, not `orphaning`; write without: [orphaning]"),
         (None, "`without` must be a list of rules, not nothing"),
-        (["debounce", "debounce"], "`without`: `debounce` stands there twice"),
+        (["debounce", "debounce"], "`without`: `debounce` is listed twice"),
     ],
 )
 def test_mistakes_are_told(rules: object, text: str) -> None:

@@ -40,12 +40,12 @@ def test_what_a_file_is(text: str, stack: bool, tmp_path: Path) -> None:
     [
         ("apiVersion: v1\nkind: Pod\nspec: {}\n", 2, "this is a Kubernetes manifest, Pod; write its containers as"),
         ("apiVersion: chaos-mesh.org/v1alpha1\nkind: PodChaos\n", 2, "this is a Chaos Mesh experiment, PodChaos; "),
-        ("My scenario\ncluster: {managers: 3}\n", 1, "line 1 is a text without a key, write # before it"),
-        ("# x\n\nMy scenario\n\ncluster: {managers: 3}\n", 3, "line 3 is a text without a key, write # before it"),
+        ("My scenario\ncluster: {managers: 3}\n", 1, "line 1 is text without a key, so comment it out with #"),
+        ("# x\n\nMy scenario\n\ncluster: {managers: 3}\n", 3, "line 3 is text without a key, so comment it out with #"),
         (
             "cluster: {managers: 1}\nservices: {a: {image: \u201cx\u201d}}\n",
             2,
-            '\u201c is no quotation mark of YAML, write "',
+            '“ is not a YAML quotation mark, so replace it with "',
         ),
     ],
 )
@@ -66,14 +66,18 @@ WEB = "services:\n  web:\n    image: nginx\n"
 @pytest.mark.parametrize(
     ("text", "line", "said"),
     [
-        ("```yaml\n" + WEB + "```\n", 1, "leave out the lines with ```, which are Markdown"),
+        ("```yaml\n" + WEB + "```\n", 1, "remove the lines with ```, which are Markdown"),
         (WEB.replace("nginx", "{{ image }}:1"), 3, "this is a template; fill it in first"),
-        (WEB.replace("nginx", "{{.Node.Hostname}}"), 3, "put what begins with {{ into quotes"),
-        ("services:\n  web:\n<<<<<<< HEAD\n    image: a\n=======\n    image: b\n>>>>>>> x\n", 3, "a merge conflict"),
+        (WEB.replace("nginx", "{{.Node.Hostname}}"), 3, "quote values that start with {{"),
+        (
+            "services:\n  web:\n<<<<<<< HEAD\n    image: a\n=======\n    image: b\n>>>>>>> x\n",
+            3,
+            "unresolved merge conflict",
+        ),
         (WEB.replace("image: ", "image:") + "    ports: [80]\n", 3, "a space is missing after the colon"),
         (WEB.replace(": nginx", ":\u00a0nginx") + "    ports: [80]\n", 3, "there is a no-break space in column 11"),
         (WEB.replace("nginx", "nginx:1\u200b"), 3, "there is a zero width space in column 19"),
-        (WEB + "    ports:\n      \u2013 80\n", 4, "\u2013 begins no item of a list, write -"),
+        (WEB + "    ports:\n      \u2013 80\n", 4, "– does not start a list item, so replace it with -"),
         (WEB + "    environment:\n      - TZ: UTC\n", 5, "write TZ=UTC"),
         ("web:\n  image: nginx\n", 1, "write services: above the services, and indent them"),
         ("cluster {managers: 3}\n", 1, "a colon is missing after cluster"),
@@ -96,8 +100,8 @@ def test_what_only_looks_like_a_stack_file_is_told_by_its_cause(
 @pytest.mark.parametrize(
     ("constraints", "said"),
     [
-        ("[node.labels.zone == a, node.labels.zone == b]", "no node has two values of node.labels.zone"),
-        ("[node.labels.zone == a, node.labels.zone != a]", "these two say the opposite of node.labels.zone"),
+        ("[node.labels.zone == a, node.labels.zone == b]", "a node cannot have two values for node.labels.zone"),
+        ("[node.labels.zone == a, node.labels.zone != a]", "these two constraints on node.labels.zone"),
     ],
 )
 def test_constraints_that_no_node_can_meet_are_told_without_labels_to_add(
@@ -117,7 +121,7 @@ def test_names_that_became_verbs_later_may_still_be_given() -> None:
     services = {"web": {"image": "nginx"}}
 
     assert Scenario(cluster=cluster, services=services, timeline=timeline).workers == ["registry"]
-    with pytest.raises(ScenarioError, match="a `push` without a name is called `push`, too; write another name"):
+    with pytest.raises(ScenarioError, match="an unnamed `push` is already called `push`; choose another name"):
         Scenario(cluster=cluster, services=services, timeline=[*timeline, {"at": "1s", "push": "nginx"}])
 
 
@@ -134,7 +138,7 @@ def test_a_manager_that_is_away_for_months_is_told_to_take_minutes() -> None:
 
     (warning,) = Scenario(cluster={"managers": 3}, timeline=timeline, duration="96d").warnings
 
-    assert warning.startswith("m2 is away for 95d")
+    assert warning.startswith("m2 is unavailable for 95d")
     assert Scenario(cluster={"managers": 3}, timeline=timeline, duration="1h").warnings == []
 
 

@@ -62,10 +62,10 @@ def test_a_text_that_is_no_constraint_is_left_to_the_api() -> None:
 @pytest.mark.parametrize(
     ("constraint", "instead"),
     [
-        ("server.type == front", "`server.type` is nothing that nodes have; write node.labels.server.type"),
-        ("node.label.disk == ssd", "`node.label.disk` is nothing that nodes have; write node.labels.disk"),
-        ("node.name == w1", "`node.name` is nothing that nodes have; write node.hostname"),
-        ("node.platform.arch == amd64", "no engine calls its machine amd64; write x86_64"),
+        ("server.type == front", "`server.type` is not a node attribute; write node.labels.server.type"),
+        ("node.label.disk == ssd", "`node.label.disk` is not a node attribute; write node.labels.disk"),
+        ("node.name == w1", "`node.name` is not a node attribute; write node.hostname"),
+        ("node.platform.arch == amd64", "no engine reports its architecture as amd64; write x86_64"),
     ],
 )
 def test_what_no_node_of_any_swarm_meets_comes_with_what_to_write(constraint: str, instead: str) -> None:

@@ -78,7 +78,10 @@ def test_the_words_of_a_scenario_describe_nodes_too(prefix: str, tmp_path: Path)
     ("text", "told"),
     [
         ("managers: 1\nwokers: 2\n", "nodes:2: unknown key `wokers` in `cluster`; did you mean `workers`"),
-        ("# all\nmanagers: 1\nswarm: {election_tick: 2, heartbeat_tick: 9}\n", "nodes:2: `cluster`: a heartbeat every"),
+        (
+            "# all\nmanagers: 1\nswarm: {election_tick: 2, heartbeat_tick: 9}\n",
+            "nodes:2: `cluster`: a heartbeat interval of",
+        ),
     ],
 )
 def test_a_mistake_is_told_with_its_line(text: str, told: str, tmp_path: Path) -> None:

@@ -42,7 +42,7 @@ def test_an_entry_is_repeated() -> None:
 def test_no_entry_is_called_as_a_repetition_is() -> None:
     flap = {"at": "10s", "drain": "w1", "every": "5s", "times": 3, "name": "flap"}
 
-    with pytest.raises(swarmsim.errors.ScenarioError, match="`flap-2` is also what a repetition is called"):
+    with pytest.raises(swarmsim.errors.ScenarioError, match="`flap-2` is also the name of a repetition"):
         scenario(flap, {"at": "1m", "drain": "w2", "name": "flap-2"})
 
 

@@ -36,9 +36,9 @@ def test_what_a_verbose_run_noted_is_left_out() -> None:
     ("lines", "said"),
     [
         ([], "saved.jsonl: no events; write a trace with swarmsim run --trace"),
-        (["cluster: {}"], "saved.jsonl:1: no event of a trace; write one with swarmsim run --trace"),
-        (["[1, 2]"], "saved.jsonl:1: no event of a trace; write one with swarmsim run --trace"),
-        (['{"ev": "Unheard", "seq": 1, "at": 0, "cause": 0}'], "saved.jsonl:1: no event of a trace"),
+        (["cluster: {}"], "saved.jsonl:1: not a trace event; write one with swarmsim run --trace"),
+        (["[1, 2]"], "saved.jsonl:1: not a trace event; write one with swarmsim run --trace"),
+        (['{"ev": "Unheard", "seq": 1, "at": 0, "cause": 0}'], "saved.jsonl:1: not a trace event"),
         (
             ['{"ev": "HostStarted", "node": "m1", "seq": 7, "at": 0, "cause": 0}'],
             "saved.jsonl:1: event 7 is out of order",

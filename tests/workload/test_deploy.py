@@ -522,7 +522,7 @@ def test_what_a_deploy_brings_is_not_created_by_hand(tmp_path: Path) -> None:
         tmp_path, {"st.yml": FIRST, "st2.yml": SECOND}, {"deploy": "st2.yml"}, {"create": "new"}, stack="st.yml"
     )
 
-    assert text == "`create`: st_new comes with a `deploy`; write it under services:, or leave this out"
+    assert text == "`create`: st_new is already created by a `deploy`; define it under services:, or remove this entry"
 
 
 def test_an_update_must_fit_one_of_the_files_that_a_service_is_deployed_from(tmp_path: Path) -> None:
@@ -549,4 +549,4 @@ def test_stacks_are_known_by_name(tmp_path: Path) -> None:
 
     assert text == "`remove_stack`: unknown stack `shop`; the stacks are st"
     (text,) = mistakes(tmp_path, {"st.yml": FIRST}, {"deploy": "st.yml", "stack": "a b"}, stack="st.yml")
-    assert text == "`a b` is no name of a stack; write letters, digits, - and _"
+    assert text == "`a b` is not a valid stack name; use letters, digits, - and _"

@@ -73,7 +73,7 @@ def test_a_host_that_joins_has_the_plugin_of_the_defaults() -> None:
 
 
 @pytest.mark.parametrize(
-    ("plugins", "text"), [("csi:nfs", "no manager has the plugin `ebs`"), (["csi:a", "csi:ebs"], "one csi plugin only")]
+    ("plugins", "text"), [("csi:nfs", "no manager has the plugin `ebs`"), (["csi:a", "csi:ebs"], "one CSI plugin")]
 )
 def test_wrong_plugins_are_told_before_the_run(plugins: Any, text: str) -> None:
     with pytest.raises(ScenarioError, match=text):

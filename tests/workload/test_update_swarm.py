@@ -111,7 +111,7 @@ def test_networks_get_their_subnets_from_the_pools_that_the_swarm_began_with() -
         ({"default_addr_pool_mask_length": 30}, "subnet size is out of range: 30; write 29 or less"),
         ({"default_addr_pool": "10.0.0.0/25"}, 'invalid CIDR: "10.0.0.0/25". Subnet size is too small for pool: 24'),
         ({"default_addr_pool": ["10.0.0.0/8", "10.9.0.0/16"]}, "the pools 10.0.0.0/8 and 10.9.0.0/16 overlap"),
-        ({"default_addr_pool": "ten"}, "`ten` is no pool of addresses"),
+        ({"default_addr_pool": "ten"}, "`ten` is not a valid address pool"),
         ({"cert_expiry": "59m"}, "minimum certificate expiry time is: 1h0m0s"),
     ],
 )
@@ -141,5 +141,5 @@ def test_a_negative_history_limit_keeps_all_old_tasks(limit: int) -> None:
 def test_each_count_is_a_number(setting: str) -> None:
     assert UpdateSwarm.model_validate({"update_swarm": "default", setting: 7}).changes() == {setting: 7}
     for wrong in (-1, "5s", True, 1.5):
-        with pytest.raises(ValidationError, match="no whole number"):
+        with pytest.raises(ValidationError, match="not an integer"):
             UpdateSwarm.model_validate({"update_swarm": "default", setting: wrong})

@@ -154,7 +154,7 @@ def template(name: str) -> Scenario:
     """A file of `scenarios/experiments`."""
     path = FOLDER / f"{name}.yaml"
     if not path.exists():
-        raise SwarmsimError(f"{path}: no such file; a clone of the project has it")
+        raise SwarmsimError(f"{path}: no such file; it is available only in a clone of the project")
     return load(path)
 
 

@@ -83,7 +83,7 @@ class Failover(Experiment):
                     abs(quantile(ours, 0.5) - wanted) <= MEDIAN_TOLERANCE,
                 ),
                 Demand(
-                    f"the recorded times are not rejected: distance {distance:.2f}, chance {chance:.2f}",
+                    f"the recorded times are not rejected: distance {distance:.2f}, p-value {chance:.2f}",
                     chance > MIN_CHANCE,
                 ),
             ),

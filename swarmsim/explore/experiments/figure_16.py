@@ -91,8 +91,10 @@ class Figure16(Experiment):
 
 
 NOTES = (
-    f"{TIED} is given up after {TIED_LIMIT // 1000} s: ideal clocks never break such a tie, real ones jitter; that"
-    " jitter is missing in 150-151, too.",
+    (
+        f"{TIED} is stopped after {TIED_LIMIT // 1000} s: ideal clocks never break such a tie, whereas real "
+        "clocks jitter. The 150-151 case lacks that jitter too."
+    ),
     "latency (0.5 to 4 ms) and fsync (0 to 2.5 ms) are fitted to these curves: two ranges for ten curves. So this says"
     " that the shapes are right, not the absolute latency; a vote and the two writes in it take 7 ms on average, where"
     " the paper speaks of 15. That the last heartbeat reaches all at the same moment is the paper's set-up.",
@@ -110,5 +112,8 @@ def _demands(ours: Mapping[str, Sequence[float]]) -> tuple[Demand, ...]:
         ),
         Demand(f"{NARROW}: median from {low} to {high} ms", low <= quantile(ours[NARROW], 0.5) <= high),
         Demand(f"{TIED}: median above {TIED_MEDIAN / 1000:g} s", quantile(ours[TIED], 0.5) > TIED_MEDIAN),
-        Demand("the text: 12-24 ms, 35 ms on average, within 10%", abs(mean(ours["12-24"]) / 35 - 1) <= 0.1),
+        Demand(
+            "as stated in the paper: with 12-24 ms, the mean is 35 ms, within 10%",
+            abs(mean(ours["12-24"]) / 35 - 1) <= 0.1,
+        ),
     )

@@ -90,7 +90,8 @@ class GossipAccuracy(Experiment):
             ),
             (
                 Demand(
-                    f"Lifeguard has at most {AT_MOST:.0%} of plain SWIM's", ours[SWIM] > 0 and share[ALL] <= AT_MOST
+                    f"Lifeguard has at most {AT_MOST:.0%} of plain SWIM's false positives",
+                    ours[SWIM] > 0 and share[ALL] <= AT_MOST,
                 ),
                 Demand("confirmed suspicions help most", ours[CONFIRMED] < min(ours[HEALTH], ours[TOLD]) < ours[SWIM]),
             ),

@@ -67,7 +67,7 @@ def spread_news(nodes: int, seed: int) -> float | None:
 
 class GossipCompleteness(Experiment):
     id = "gossip-completeness"
-    title = "How often news of a member misses somebody, and seconds until the last node has it"
+    title = "How often a membership update misses a node, and seconds until the last node has it"
     source = "an independent model of memberlist's rules, 2,000 runs of most sizes"
     runs = 500
 
@@ -89,7 +89,7 @@ class GossipCompleteness(Experiment):
             ("cluster (ours/theirs)", "runs", "missed", "sigmas", "median"),
             tuple(rows),
             (
-                Demand(f"shares within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
+                Demand(f"rates within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
                 Demand(f"medians within {TOLERANCE:.0%}: {max(off):.1%}", max(off) <= TOLERANCE),
             ),
         )

@@ -78,7 +78,7 @@ def detect(nodes: int, config: GossipConfig, seed: int) -> Detected:
         return [at - began for _, at, _, event in cluster.trace.of(PeerDeclaredDead) if event.peer == victim]
 
     took = cluster.run_until(lambda: len(dead()) == nodes - 1, LIMIT, 250 * MILLISECOND)
-    assert took is not None, f"some still take {victim} for alive"
+    assert took is not None, f"some nodes still consider {victim} alive"
     suspected = next(at for _, at, _, _ in cluster.trace.of(PeerSuspected)) - began
     return Detected(suspected / SECOND, min(dead()) / SECOND, max(dead()) / SECOND)
 
@@ -103,7 +103,7 @@ class GossipDetection(Experiment):
             tuple(_row(e, found[e], samples[e.name]) for e in EXPECTED),
             (
                 Demand(
-                    f"suspected within {MEAN_TOLERANCE} s of theirs, on average: {late:.2f}", late <= MEAN_TOLERANCE
+                    f"mean time to suspicion within {MEAN_TOLERANCE} s of theirs: {late:.2f}", late <= MEAN_TOLERANCE
                 ),
                 Demand(f"medians within {TOLERANCE:.0%}: {off:.1%}", off <= TOLERANCE),
                 Demand(
@@ -112,8 +112,8 @@ class GossipDetection(Experiment):
                 ),
             ),
             (
-                "alpha, beta: a suspicion lasts alpha * log10(nodes) s at least, beta times that at most.",
-                "first dead, dead to all: medians; p99: of the last. Docker has (4, 6).",
+                "alpha, beta: a suspicion lasts at least alpha * log10(nodes) s, and at most beta times that.",
+                "first dead, dead to all: medians; p99: of the time until dead to all. Docker uses (4, 6).",
             ),
         )
 

@@ -79,7 +79,7 @@ class GossipFormation(Experiment):
             (
                 Demand(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not far),
                 Demand("ten nodes are missed less often than nine", ten < nine),
-                Demand("who joins all is known to all at once", not any(among_all)),
+                Demand("a node that joins through all others is known to all at once", not any(among_all)),
             ),
-            ("sigmas: of both samples together; 300 formations alone leave 3.4 points open at 10.3%.",),
+            ("sigmas: for both samples combined; 300 formations alone give an uncertainty of 3.4 points at 10.3%.",),
         )

@@ -91,7 +91,7 @@ def _network(cluster: GossipCluster, node: str, joining: bool) -> int:
 
 class GossipLatency(Experiment):
     id = "gossip-latency"
-    title = "Seconds until the last node has heard of a change"
+    title = "Seconds until a change has reached the last node"
     source = "Docker's NetworkDB, 1,280 samples (moby, commit 2eb08ddf13), and an independent model of its rules"
     runs = 100
 
@@ -109,12 +109,12 @@ class GossipLatency(Experiment):
             ),
             (
                 Demand(
-                    f"within {TOLERANCE:.0%} of what was measured",
+                    f"within {TOLERANCE:.0%} of the measurement",
                     all(_near(ours[e], float(e.measured)) for e in measured),
                 ),
                 Demand(f"within {TOLERANCE:.0%} of the model", all(_near(ours[e], e.model) for e in EXPECTED)),
             ),
-            ("in step: all nodes gossip at the same moments, as in the measurement.",),
+            ("in step: all nodes gossip at the same times, as in the measurement.",),
         )
 
 

@@ -122,7 +122,7 @@ class Liveness:
 
 class PartialConnectivity(Experiment):
     id = "V5"
-    title = "Partial connectivity: what becomes of a group in a minute (leaders elected in it)"
+    title = "Partial connectivity: the state of a group after a minute (number of leaders elected)"
     source = "Howard and Abraham (2020); Cloudflare (2020); Omni-Paxos (EuroSys 2023)"
     runs = 20
 
@@ -153,13 +153,16 @@ class PartialConnectivity(Experiment):
             ("topology", *VARIANTS),
             tuple(rows),
             (
-                Demand(f"all {len(rows) * len(VARIANTS)} verdicts as published, under every seed", not wrong),
+                Demand(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not wrong),
                 Demand(f"livelocks elect as often as published, within {ELECTIONS_TOLERANCE:.0%}", all(counts)),
             ),
             (
                 "published: analyses and a simulation of the same set-up; verdicts that differ are marked with !",
                 f"vanilla, but terms begin with an empty entry: {_with_entry(samples)}",
-                "CheckQuorum is without the lease that etcd has with it; all but SwarmKit are Figure 2 and the thesis",
+                (
+                    "CheckQuorum omits the lease that etcd adds to it; all variants except SwarmKit follow "
+                    "Figure 2 and the thesis"
+                ),
             ),
         )
 

@@ -11,7 +11,7 @@ from .base import off_by
 #: The quantiles that the published data is summed up in, in the order of the tables.
 QUANTILES = (0.0, 0.01, 0.05, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1.0)
 
-DISTANCE = "distance: what the published quantiles prove of the Kolmogorov-Smirnov statistic, a lower bound of it."
+DISTANCE = "distance: a lower bound of the Kolmogorov-Smirnov statistic, computed from the published quantiles."
 
 
 class Published(NamedTuple):

@@ -121,20 +121,23 @@ class Refloated(Experiment):
             head("variant, timeouts", SHOWN),
             tuple(rows),
             (
-                Demand(f"all {len(near)} curves nearer than {FARTHEST}", all(near)),
+                Demand(f"all {len(near)} curves within a distance of {FARTHEST}", all(near)),
                 Demand(
                     f"p10, p50 and p90 within {MIDDLE_TOLERANCE:.0%}: {len(middles) - len(far)} of {len(middles)}",
                     not far,
                 ),
                 Demand(
-                    f"the others where a thousand trials drawn from ours could put them ({SIGMAS} sigmas)",
+                    f"the others are within the sampling error of a thousand trials ({SIGMAS} sigmas)",
                     all(possible for _, _, possible in far),
                 ),
             ),
             (
                 DISTANCE,
-                f"of a thousand trials drawn from ours {likely:.1f} of the {len(middles)} quantiles would be farther"
-                f" than {MIDDLE_TOLERANCE:.0%} from ours, on average; of theirs these are:",
+                (
+                    f"in a sample of a thousand of our trials, on average {likely:.1f} of the {len(middles)} "
+                    f"quantiles would differ from ours by more than {MIDDLE_TOLERANCE:.0%}; in their data, "
+                    "these do:"
+                ),
                 *(f"  {text}" for text, _, _ in far),
             ),
         )

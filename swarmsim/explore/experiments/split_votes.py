@@ -90,7 +90,9 @@ class SplitVotes(Experiment):
             tuple(row for row, _ in (*exact, *varied)),
             (
                 Demand(f"all {len(exact)} cells within {SIGMAS} sigmas of the formula", all(ok for _, ok in exact)),
-                Demand("with varied latency within 2 points of what the text says", all(ok for _, ok in varied)),
+                Demand(
+                    "with variable latency, within 2 points of the value in the thesis", all(ok for _, ok in varied)
+                ),
             ),
         )
 

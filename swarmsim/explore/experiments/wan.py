@@ -81,8 +81,10 @@ class Wan(Experiment):
                 Demand(f"all {len(near)} tails (p99.9) within {TAIL_TOLERANCE:.0%}", all(near)),
             ),
             (
-                f"a tail of {TRIALS:,} trials, theirs, is off by chance: of such trials drawn from ours the farthest"
-                f" of these is {max(sigmas):.1f} sigmas away.",
+                (
+                    f"their tails come from {TRIALS:,} trials and have sampling error: the largest difference "
+                    f"is {max(sigmas):.1f} sigmas for a sample of that size."
+                ),
                 "their means are read off the thesis's figures; their tails are those of a model with these means. Of"
                 " the tails the text says " + " and ".join(f"{n} failed: {said / 1000:g} s" for n, said in SAID) + ".",
             ),
