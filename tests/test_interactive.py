@@ -170,7 +170,7 @@ def test_a_cluster_takes_the_settings_of_a_scenario() -> None:
 @pytest.mark.parametrize(
     ("settings", "said"),
     [
-        ({"managers": 0}, "0 managers are not possible"),
+        ({"managers": 0}, "cannot have 0 managers"),
         ({"raft": {"electoin": "1s"}}, "did you mean `election`"),
         ({"network": {"latency": 5}}, "has no unit"),
         ({"netwrok": "wan"}, "did you mean `network`"),

@@ -40,7 +40,7 @@ def examples(
 
     say(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
     say(f"  python {path('examples/autoscaler.py')}")
-    say(f"  jupyter lab {path('notebooks')}    # needs pip install 'swarmsim-docker[notebooks]'")
+    say(f"  jupyter lab {path('notebooks')}    # needs pip install '/path/to/swarmsim[notebooks]'")
     return 0
 
 

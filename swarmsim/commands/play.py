@@ -29,7 +29,7 @@ def play(
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"`swarmsim play` needs {error.name}; run pip install 'swarmsim-docker[play]'") from None
+        raise SwarmsimError(f"`swarmsim play` needs {error.name}; run pip install '/path/to/swarmsim[play]'") from None
     from ..play.session import EXAMPLE, RAFT, SAVED_AS, Session, with_heartbeats
     from ..scenario.loader import Scenario
 

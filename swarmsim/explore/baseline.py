@@ -91,7 +91,7 @@ def read_baseline(path: str) -> Baseline:
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
     except json.JSONDecodeError as error:
-        raise SwarmsimError(f"{path}:{error.lineno}: no JSON: {error.msg}; {_ANEW}") from None
+        raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {_ANEW}") from None
     except UnicodeDecodeError:
         raise SwarmsimError(f"{path}: is not a text file; {_ANEW}") from None
     short = words.get("seconds short") if isinstance(words, dict) else None

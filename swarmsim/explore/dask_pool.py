@@ -39,7 +39,7 @@ def connected(address: str) -> Iterator[Any]:
     try:
         from distributed import Client
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"--dask needs {error.name}; run pip install 'swarmsim-docker[dask]'") from None
+        raise SwarmsimError(f"--dask needs {error.name}; run pip install '/path/to/swarmsim[dask]'") from None
     try:
         client = Client(address, timeout=PATIENCE, set_as_default=False)
     except (OSError, ValueError) as error:

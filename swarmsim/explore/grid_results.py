@@ -137,7 +137,7 @@ class Grid:
                 yield settings | dict(zip((*self.COLUMNS, *self.measures), (*about, *values), strict=True))
 
     def to_dataframe(self) -> Any:
-        """`runs` as a pandas DataFrame (needs `pip install 'swarmsim-docker[pandas]'`)."""
+        """`runs` as a pandas DataFrame (needs the `pandas` extra)."""
         import pandas
 
         return pandas.DataFrame(self.runs())

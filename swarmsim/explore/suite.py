@@ -98,7 +98,7 @@ class FileReport:
         if not shorts:
             return ""
         low, high = f"{min(shorts):.1f} s", f"{max(shorts):.1f} s"
-        return f", short for {low}" + ("" if low == high else f" to {high}")
+        return f", under-replicated for {low}" + ("" if low == high else f" to {high}")
 
     def details(self) -> list[str]:
         """The lines below: what was seen under the first bad seed, and how to see it again."""

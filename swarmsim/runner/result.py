@@ -168,7 +168,7 @@ class Result:
         return f"swarmsim run {shlex.quote(self.scenario.called or self.scenario.file)}{options} --seed {self.seed}"
 
     def to_dataframe(self) -> Any:
-        """The trace as a pandas DataFrame, a row for each event (needs `pip install swarmsim-docker[pandas]`)."""
+        """The trace as a pandas DataFrame, a row for each event (needs the `pandas` extra)."""
         import pandas
 
         from ..trace.recorder import plain

@@ -58,7 +58,7 @@ StaticNodes = Annotated[Any, WithJsonSchema(_NODES)]
 
 
 class LinkWords(Physics):
-    """What differs on the links between some nodes and their peers (all others)."""
+    """Overrides for the links between some nodes and their peers (by default, all other nodes)."""
 
     nodes: StaticNodes
     peers: StaticNodes = None
@@ -150,7 +150,7 @@ _DURATION = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90
 
 
 class RaftWords(Physics):
-    """How the Raft group goes; the defaults are SwarmKit's."""
+    """Raft settings; the defaults are SwarmKit's."""
 
     rules: Literal["swarmkit", "paper", "refloated"] = "swarmkit"
     tick: Annotated[Micros, BeforeValidator(parse_tick), WithJsonSchema(_TICK)] = 1_000_000

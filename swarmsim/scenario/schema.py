@@ -233,7 +233,7 @@ class Words(BaseModel):
 
 
 class NodeWords(Words):
-    """What a node is: `defaults`, or what differs. None: not said."""
+    """The properties of a node, under `defaults` or as overrides for some nodes. All are optional."""
 
     cpus: CpusWord | None = None
     memory: SizeWord | None = None
@@ -596,7 +596,7 @@ CHECK_SETS = ("standard", "invariants", "compare")
 
 
 class BudgetWords(Words):
-    """`budget:` within which `explore` draws faults (docs/fuzzing.md#explore). None: all there is."""
+    """Limits on the faults that `explore` generates (docs/fuzzing.md#explore). An unset key is no limit."""
 
     managers: MostWord | None = None
     workers: MostWord | None = None

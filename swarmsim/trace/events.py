@@ -24,7 +24,7 @@ from ..api.values import Micros
 
 # ---- the run ---------------------------------------------------------------------------------------------
 class SwarmReady(NamedTuple):
-    """The cluster was handed over, formed: 0 s (docs/scenarios.md#time). Emitted by cluster.py.
+    """The run starts at 0 s with a formed cluster (docs/scenarios.md#time). Emitted by cluster.py.
 
     `heartbeat_period` is the dispatcher's, `election_tick` Raft's: the check *convergence* needs them for its bound.
     """
@@ -37,7 +37,7 @@ class SwarmReady(NamedTuple):
 
 
 class HostsReady(NamedTuple):
-    """The hosts are on, and none is in a swarm yet: 0 s of such a cluster. The rest is as in `SwarmReady`."""
+    """The run starts at 0 s with hosts that are not in a swarm yet. The fields are as in `SwarmReady`."""
 
     hosts: tuple[str, ...]
     heartbeat_period: Micros
@@ -45,11 +45,11 @@ class HostsReady(NamedTuple):
 
 
 class SteadyReached(NamedTuple):
-    """All nodes are READY and all that was created has converged, for the first time. Emitted by scenario/watch."""
+    """For the first time, all nodes are READY and all services have converged. Emitted by scenario/watch."""
 
 
 class EndlessLoopFound(NamedTuple):
-    """A task and all its successors were replaced before any could run; the run ends there. Emitted by runner/loops."""
+    """A task and all its replacements were replaced before any could run; the run ends. Emitted by runner/loops."""
 
     name: str
     times: int
@@ -57,13 +57,13 @@ class EndlessLoopFound(NamedTuple):
 
 
 class RunEnded(NamedTuple):
-    """The run is over; `why` it ended there. Emitted by scenario/runner."""
+    """The run ended; `why` gives the reason. Emitted by scenario/runner."""
 
     why: str
 
 
 class DrawMade(NamedTuple):
-    """An entry of the timeline drew a value (its `at`, its targets, its `for`). Emitted by scenario/timeline."""
+    """A timeline entry chose a random value for its `at`, its targets or its `for`. Emitted by scenario/timeline."""
 
     entry: str
     what: str
@@ -71,14 +71,14 @@ class DrawMade(NamedTuple):
 
 
 class EntryNotFired(NamedTuple):
-    """An entry of the timeline could not begin: nothing to hit, or its anchor never came."""
+    """A timeline entry could not start: it had no target, or its anchor never occurred."""
 
     entry: str
     reason: str
 
 
 class StepSent(NamedTuple):
-    """An operator's command left the client for manager `via`. Emitted by workload.
+    """The client sent an operator's command to the manager `via`. Emitted by workload.
 
     `nodes`: its targets, if they are nodes. What it may lead to: `stops` containers; `updates` services task by task.
     """
@@ -94,7 +94,7 @@ class StepSent(NamedTuple):
 
 
 class StepAnswered(NamedTuple):
-    """The client has its answer; `error` is empty, or the text that docker prints."""
+    """The client received a response; `error` is empty, or the message that docker prints."""
 
     entry: str
     verb: str
@@ -103,7 +103,7 @@ class StepAnswered(NamedTuple):
 
 
 class ClientSaid(NamedTuple):
-    """The client printed a line while it carries out a command. Emitted by workload.
+    """The client printed a line while running a command. Emitted by workload.
 
     `kind` and `name`: the service, network, secret or config that it is about to make, change or remove, if any.
     """
@@ -115,7 +115,7 @@ class ClientSaid(NamedTuple):
 
 
 class ClientStarted(NamedTuple):
-    """A client sends `count` requests every `per` to a service, until a moment or the end. Emitted by workload/request.
+    """A client starts sending `count` requests every `per` to a service. Emitted by workload/request.
 
     `source`: the service whose containers send them; "" for clients outside of the swarm, who ask these `nodes` by
     turns for the published `port`. `takes`: how long an answer takes. `encrypted`: so is the network.
@@ -157,13 +157,13 @@ class ConnectionsIdle(NamedTuple):
 
 
 class NodeLeft(NamedTuple):
-    """A node's engine left the swarm: its software ends, and no manager is told. Emitted by cluster."""
+    """A node left the swarm without notifying the managers. Emitted by cluster."""
 
     node: str
 
 
 class NodeStopped(NamedTuple):
-    """The software of a node that is on ended with an error, as `docker info` shows: it takes no part in the swarm.
+    """A running node's swarm component stopped with an error, as `docker info` shows.
 
     If a manager that cannot start is the reason, `ManagerStopped` tells it instead.
     """
@@ -173,7 +173,7 @@ class NodeStopped(NamedTuple):
 
 
 class RoleTaken(NamedTuple):
-    """A node has a certificate of another role than before, or its first: it runs a manager now, or none any more."""
+    """A node received its first certificate, or one for another role, and started or stopped its manager."""
 
     node: str
     id: str
@@ -185,7 +185,7 @@ HARMLESS = frozenset({"eavesdrop"})
 
 
 class FaultStarted(NamedTuple):
-    """A fault began. `duration` None: to the end of the run, unless it is over `at_once`. Emitted by faults.
+    """A fault started. Without a `duration` it lasts until the run ends, unless it is `at_once`. Emitted by faults.
 
     `peers`: those on the other side, if it is a fault of links. `tasks`: those whose containers it hits, if it hits
     containers and not their nodes. `stops`: orderly stops of containers may follow from it. `off`: how it ends the
@@ -209,7 +209,7 @@ class FaultStarted(NamedTuple):
 
 
 class PortBlocked(NamedTuple):
-    """The fault that has just begun swallows only packets to this port, or ESP's. Emitted by faults/partition.
+    """The fault that has just started drops only packets to this port, or ESP packets. Emitted by faults/partition.
 
     `port`: `4789`, `7946/udp`, `esp`.
     """
@@ -219,7 +219,8 @@ class PortBlocked(NamedTuple):
 
 
 class FaultEnded(NamedTuple):
-    """A fault was undone. Emitted by faults. `off` as in `FaultStarted`: now these engines start."""
+    """A fault ended. The engines in `off` (see `FaultStarted`) start again. Emitted by faults. `off` as in
+    `FaultStarted`: now these engines start."""
 
     entry: str
     kind: str
@@ -230,34 +231,34 @@ class FaultEnded(NamedTuple):
 # ---- hosts, network, disk --------------------------------------------------------------------------------
 class HostCrashed(NamedTuple):
     """A host went off. `how`: `power` (silent, unsynced writes lost, containers dead), `process` or `engine` (the
-    engine died, its containers run on), or `stopped` (it ended in good order, its containers are stopped)."""
+    engine died, its containers run on), or `stopped` (it stopped gracefully, its containers are stopped)."""
 
     node: str
     how: str
 
 
 class HostStarted(NamedTuple):
-    """A host's engine began again after a crash."""
+    """A host's engine restarted after a crash."""
 
     node: str
 
 
 class WriteTorn(NamedTuple):
-    """The power went while a write was on its way: of these machines' last write the disk has only a part."""
+    """The power failed during a write, so only part of the last write reached the disk."""
 
     node: str
     machines: tuple[str, ...]
 
 
 class DiskWiped(NamedTuple):
-    """What these machines of a host had on its disk is gone. Emitted by faults/wipe."""
+    """The data that these components of a host had on its disk was erased. Emitted by faults/wipe."""
 
     node: str
     machines: tuple[str, ...]
 
 
 class ProcessPanicked(NamedTuple):
-    """Software met a state of its own that cannot be, and its process died. `again`: systemd will start it again.
+    """A process reached an impossible state and panicked. With `again`, systemd restarts it.
 
     Emitted by sim/host, for the Raft core's panics (etcd log.go `commitTo`, `maybeAppend`; raft.go `loadState`).
     """
@@ -268,7 +269,7 @@ class ProcessPanicked(NamedTuple):
 
 
 class MessageDropped(NamedTuple):
-    """The first packet from `src` to `dst` that a rule swallowed since that way was last open. `why` names the rule."""
+    """The first packet from `src` to `dst` was dropped since the link was last open. `why` names the rule."""
 
     src: str
     dst: str
@@ -276,7 +277,7 @@ class MessageDropped(NamedTuple):
 
 
 class NewClusterForced(NamedTuple):
-    """A manager goes on alone, with all that it knew of the swarm; `former` managers are no members any more.
+    """A manager formed a new cluster from its own state; the `former` managers are no longer members.
 
     What these do until they join anew is the old swarm's, and not followed. Emitted by cluster (SwarmKit storage.go).
     """
@@ -286,7 +287,7 @@ class NewClusterForced(NamedTuple):
 
 
 class ConnectionRefused(NamedTuple):
-    """A certificate does not pass: `node` cannot connect to `peer`, or is refused a call there. `why` as it reads.
+    """A certificate was rejected: `node` cannot connect to `peer`, or its call is refused. `why` is the error.
 
     Told once for each reason. Emitted by node/guard (SwarmKit ca/auth.go, and crypto/tls).
     """
@@ -299,14 +300,14 @@ class ConnectionRefused(NamedTuple):
 
 # ---- Raft ------------------------------------------------------------------------------------------------
 class BecameCandidate(NamedTuple):
-    """An election timeout ran out and the node asks for votes (Raft section 5.2). Emitted by manager/raft_node."""
+    """An election timeout expired and the node requests votes (Raft section 5.2). Emitted by manager/raft_node."""
 
     node: str
     term: int
 
 
 class BecamePreCandidate(NamedTuple):
-    """An election timeout ran out and the node asks whether it could win, in its present term (Raft thesis 9.6)."""
+    """An election timeout expired and the node starts a pre-vote in its current term (Raft thesis 9.6)."""
 
     node: str
     term: int
@@ -320,7 +321,7 @@ class BecameLeader(NamedTuple):
 
 
 class BecameFollower(NamedTuple):
-    """The node follows `leader` ("" while it knows none) in `term`."""
+    """The node follows `leader` (empty if it knows no leader) in `term`."""
 
     node: str
     term: int
@@ -328,7 +329,7 @@ class BecameFollower(NamedTuple):
 
 
 class SteppedDown(NamedTuple):
-    """A leader stopped leading: a higher term, or no quorum heard in an election timeout (etcd CheckQuorum)."""
+    """A leader stepped down: it saw a higher term, or reached no quorum for an election timeout (etcd CheckQuorum)."""
 
     node: str
     term: int
@@ -344,7 +345,7 @@ class VoteGranted(NamedTuple):
 
 
 class VoteRefused(NamedTuple):
-    """A request for a vote was answered with no (Raft Figure 2, RequestVote). Emitted by manager/raft_node.
+    """A vote request was rejected (Raft Figure 2, RequestVote). Emitted by manager/raft_node.
 
     `why`: whom the node voted for in that term, or where its own log ends, which is further than the candidate's. A
     server that hears its leader does not answer at all (CheckQuorum's lease).
@@ -357,7 +358,7 @@ class VoteRefused(NamedTuple):
 
 
 class EntriesAppended(NamedTuple):
-    """Log entries became durable on a node: `terms[i]` is that of index `first + i`; whatever stood there is gone."""
+    """Log entries became durable on a node, overwriting any at the same indexes; `terms[i]` is for `first + i`."""
 
     node: str
     term: int
@@ -366,7 +367,7 @@ class EntriesAppended(NamedTuple):
 
 
 class EntriesApplied(NamedTuple):
-    """Committed entries were applied to the node's store: `terms[i]` is that of index `first + i`."""
+    """Committed entries were applied to the node's store; `terms[i]` is the term of index `first + i`."""
 
     node: str
     term: int
@@ -383,7 +384,7 @@ class SnapshotInstalled(NamedTuple):
 
 
 class RaftRestarted(NamedTuple):
-    """A Raft member came back from its disk: what it remembers."""
+    """A Raft member restarted with the state that it had on disk."""
 
     node: str
     term: int
@@ -394,14 +395,14 @@ class RaftRestarted(NamedTuple):
 
 
 class LogRepaired(NamedTuple):
-    """A start found the write-ahead log torn at its end, and cut it off there (SwarmKit storage `ReadRepairWAL`)."""
+    """At startup, a torn record was truncated from the write-ahead log (SwarmKit storage `ReadRepairWAL`)."""
 
     node: str
     lost: str  # the record that was half there: `entry 57`, `state`
 
 
 class SnapshotBroken(NamedTuple):
-    """A start found a snapshot unreadable, put it aside, and looks for an older one (etcd snap `loadSnap`)."""
+    """At startup, an unreadable snapshot was set aside in favor of an older one (etcd snap `loadSnap`)."""
 
     node: str
     index: int  # type: ignore[assignment]
@@ -446,7 +447,7 @@ class ManagerStopped(NamedTuple):
 
 
 class StoreWedged(NamedTuple):
-    """A leader's store was locked by one transaction for more than 30 s: it hands over to `to` ("": nobody is active).
+    """One transaction locked a leader's store for over 30 s; leadership moves to `to` (empty if no peer is active).
 
     SwarmKit manager/state/store/memory.go `Wedged`, raft.go `Run`. Emitted by manager/raft_node.
     """
@@ -457,7 +458,7 @@ class StoreWedged(NamedTuple):
 
 
 class LeaderUnknown(NamedTuple):
-    """A manager can't answer who leads in `term`, for its log ends before that one joined, and has nobody to ask.
+    """A manager cannot contact the leader of `term`: its log ends before that leader joined, and it has no peer to ask.
 
     SwarmKit manager/state/raft/transport (`sendUnknownMessage`). Emitted by manager/raft_node.
     """
@@ -467,7 +468,8 @@ class LeaderUnknown(NamedTuple):
 
 
 class TicksDiffer(NamedTuple):
-    """A manager began whose ticks are not the stored cluster object's: its own count (manager.go `Run`, a warning)."""
+    """A manager started with ticks that differ from the stored cluster object's, and uses its own (manager.go
+    `Run`)."""
 
     node: str
     heartbeat_tick: int
@@ -579,7 +581,7 @@ class ClusterChanged(NamedTuple):
 
 
 class SecretsUsed(NamedTuple):
-    """A task was created that mounts secrets: their names. What is in a secret, no event says."""
+    """A task that mounts secrets was created. Events contain the names of secrets, never their contents."""
 
     task: str
     secrets: tuple[str, ...]
@@ -596,7 +598,7 @@ class ObjectChanged(NamedTuple):
 
 
 class StoreTurnedBack(NamedTuple):
-    """A cluster that was forced has an older state of the store: what is told next, at `index`, is what differs."""
+    """A forced new cluster has an older state of the store; the following events, at `index`, are the differences."""
 
     node: str
     index: int  # type: ignore[assignment]
@@ -604,7 +606,7 @@ class StoreTurnedBack(NamedTuple):
 
 # ---- the pipeline ----------------------------------------------------------------------------------------
 class RequestRefused(NamedTuple):
-    """The control API refused a request, with the real text (SwarmKit manager/controlapi)."""
+    """The control API refused a request, with SwarmKit's error message (manager/controlapi)."""
 
     node: str
     request: str
@@ -612,7 +614,7 @@ class RequestRefused(NamedTuple):
 
 
 class TaskPlaced(NamedTuple):
-    """The scheduler chose a node: how many nodes tied for best, and which filters refused how many others.
+    """The scheduler chose a node; records how many nodes tied for best and how many each filter rejected.
 
     `ranks`: how the nodes stood just before, best first: (failures that count, tasks of the service, all tasks, nodes).
     `refusals`: by filter, how many nodes it refused, and the names of the first.
@@ -630,7 +632,7 @@ class TaskPlaced(NamedTuple):
 
 
 class TaskNotPlaced(NamedTuple):
-    """No node suits: the explanation that `docker service ps` shows (SwarmKit scheduler/pipeline.go).
+    """No node is suitable; includes the explanation that `docker service ps` shows (SwarmKit scheduler/pipeline.go).
 
     `refusals` as in `TaskPlaced`; they cover all nodes, where the explanation leaves out those asked before one passed.
     `holder`: the node that would do if the old task of the slot were gone, which a start-first update keeps.
@@ -653,7 +655,7 @@ class TaskNotPlaced(NamedTuple):
 
 
 class TaskNotAllocated(NamedTuple):
-    """The allocator leaves a task NEW, for it lacks an address, say (SwarmKit only logs it)."""
+    """The allocator leaves a task NEW, for example because no address is free (SwarmKit only logs this)."""
 
     task: str
     name: str
@@ -720,7 +722,7 @@ class AssignmentsSent(NamedTuple):
 
 
 class SecretsHeld(NamedTuple):
-    """An agent has other secrets in its memory than before: the names of all (agent/secrets)."""
+    """The set of secrets in an agent's memory changed; lists all their names (agent/secrets)."""
 
     node: str
     secrets: tuple[str, ...]
@@ -728,7 +730,7 @@ class SecretsHeld(NamedTuple):
 
 # ---- agents, containers, gossip --------------------------------------------------------------------------
 class TaskAccepted(NamedTuple):
-    """An agent took on a task (agent/exec `Do`, ASSIGNED to ACCEPTED)."""
+    """An agent accepted a task (agent/exec `Do`, ASSIGNED to ACCEPTED)."""
 
     node: str
     task: str
@@ -736,14 +738,15 @@ class TaskAccepted(NamedTuple):
 
 
 class ImagePulled(NamedTuple):
-    """A node has an image that it had not before. Emitted by sim/engine."""
+    """A node pulled an image that it did not have. Emitted by sim/engine."""
 
     node: str
     image: str
 
 
 class TagFollowed(NamedTuple):
-    """A container's image is named by a tag alone: `image` is what that means on the node. Emitted by sim/engine."""
+    """A container's image is given only by tag; `image` is what the tag resolves to on the node.
+    Emitted by sim/engine."""
 
     node: str
     task: str
@@ -752,7 +755,7 @@ class TagFollowed(NamedTuple):
 
 
 class ContainerStarted(NamedTuple):
-    """A container really runs. Emitted by sim/engine."""
+    """A container started running. Emitted by sim/engine."""
 
     node: str
     task: str
@@ -761,7 +764,7 @@ class ContainerStarted(NamedTuple):
 
 
 class ContainerHealthChanged(NamedTuple):
-    """What the health check says of a container (moby daemon/health.go). Emitted by sim/engine.
+    """A container's health status changed (moby daemon/health.go). Emitted by sim/engine.
 
     `health`: starting, just before a container starts that has a health check; then healthy or unhealthy.
     """
@@ -774,7 +777,7 @@ class ContainerHealthChanged(NamedTuple):
 
 
 class ContainerBoots(NamedTuple):
-    """A container is about to start whose program accepts no connections for `takes`. Emitted by sim/engine."""
+    """A container is about to start and will accept no connections for `takes`. Emitted by sim/engine."""
 
     node: str
     task: str
@@ -783,7 +786,7 @@ class ContainerBoots(NamedTuple):
 
 
 class DataMounted(NamedTuple):
-    """A container is about to start that may write to what only its node has. Emitted by sim/engine.
+    """A container is about to start with writable storage that is local to its node. Emitted by sim/engine.
 
     `sources`: `volume data` for a local volume, `/srv/db` for a path of the host.
     """
@@ -795,7 +798,7 @@ class DataMounted(NamedTuple):
 
 
 class ContainerExited(NamedTuple):
-    """A container that ran does so no more. `why`: exited, killed, stopped, crash."""
+    """A running container stopped. `why`: exited, killed, stopped, crash."""
 
     node: str
     task: str
@@ -875,7 +878,7 @@ class PeerRecovered(NamedTuple):
 
 
 class GossipKeysOutdated(NamedTuple):
-    """A node has got no keys for so long that it and the others cannot read each other's gossip any more.
+    """A node's gossip keys are so old that it and the other nodes can no longer decrypt each other's gossip.
 
     Emitted by node/keyrings. The leader replaces one of three keys every 12 hours; who misses that twice is cut off.
     """
@@ -885,7 +888,7 @@ class GossipKeysOutdated(NamedTuple):
 
 
 class GossipKeysRenewed(NamedTuple):
-    """A node that was cut off for its old keys has got those that the others have. Emitted by node/keyrings."""
+    """A node with outdated gossip keys received the current ones. Emitted by node/keyrings."""
 
     node: str
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from enum import IntEnum
@@ -239,5 +240,6 @@ def first_difference(a: Trace, b: Trace) -> tuple[Recorded | None, Recorded | No
 
 
 def describe_events() -> list[tuple[str, str]]:
-    """(name, first line of the docstring) of every event in the catalogue."""
-    return [(cls.__name__, (cls.__doc__ or "").strip().split("\n")[0]) for cls in catalogue.EVENTS]
+    """The name of every event and the first paragraph of its docstring, without the note on who emits it."""
+    summaries = ((cls.__name__, " ".join((cls.__doc__ or "").split("\n\n")[0].split())) for cls in catalogue.EVENTS)
+    return [(name, re.sub(r" Emitted by .*?\.(?= |$)", "", text)) for name, text in summaries]

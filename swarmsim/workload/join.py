@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 class Join(Step):
     """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
 
-    So does one of the cluster's that is in no swarm; it keeps its own settings. Several are told at the same time.
-    `token`: another than the one in force, as a `join_token` entry has shown it, or as it stands there.
+    A host of the cluster that is not in a swarm can join too, and keeps its settings. Several hosts join at once.
+    `token` overrides the current join token: use one that a `join_token` entry has shown, or a literal token.
     """
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)

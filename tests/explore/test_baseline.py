@@ -94,7 +94,7 @@ def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.Cap
     [
         ('{"seconds short": {}, "seeds": "1..9"}', "was recorded with different seeds; write --seeds 1..9, or"),
         ('{"seconds short": {}, "seeds": null}', "was recorded with different seeds; omit --seeds, or"),
-        ('{\n"seconds short": {,', "times.json:2: no JSON"),
+        ('{\n"seconds short": {,', "times.json:2: invalid JSON"),
         ("[]", "is not a baseline file: `seconds short` is missing"),
         ('{"seconds short": {"a.yaml": 3}}', "`a.yaml`: `3` is not a mapping of services to seconds"),
         ('{"seconds short": {"a.yaml": {"web": "3s"}}}', "`a.yaml`: `web`: `3s` is not a valid number of seconds"),

@@ -200,7 +200,10 @@ def test_forms_take_lists_and_create_and_update_services(swarm: Tab, tmp_path: P
     ("request_", "said"),
     [
         ({"op": "act", "verb": "scale", "texts": {"scale": "web"}}, "`replicas` is missing"),
-        ({"op": "act", "verb": "scale", "texts": {"scale": "web", "replicas": "2024-01-01"}}, "no number of replicas"),
+        (
+            {"op": "act", "verb": "scale", "texts": {"scale": "web", "replicas": "2024-01-01"}},
+            "not a valid number of replicas",
+        ),
         ({"op": "act", "verb": "crash", "texts": {"crash": "[w1"}}, "is no YAML"),
         ({"op": "act", "verb": "crash", "texts": {"crash": 1}}, "`crash` must be of type str"),
         ({"op": "act", "action": {"crash": "w9"}}, "unknown node `w9`"),
