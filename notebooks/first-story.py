@@ -11,20 +11,20 @@
 # ---
 
 # %% [markdown]
-# # The first story: a worker is lost
+# # A first simulation: losing a worker
 #
-# A Docker swarm promises that a service keeps the number of replicas you asked for. This notebook makes a swarm,
-# gives it a service, pulls the plug of one of its computers, and watches the promise being kept: who notices, when,
-# and what it costs.
+# A Docker swarm keeps each service at the number of replicas that you asked for. In this notebook you create a swarm,
+# run a service on it and cut the power to one node. Then you watch how the swarm detects the failure and how long it
+# takes to recover.
 #
-# Afterwards you will be able to
+# You will learn to:
 #
-# * create a service and look at it with the columns that `docker node ls` and `docker service ps` print,
-# * say why nothing at all happens in the first seconds after a crash, and what happens then,
-# * ask the trace *why did this happen?*, and run a scenario under many seeds.
+# * create a service and inspect it with the tables of `docker node ls` and `docker service ps`,
+# * explain why nothing happens in the first seconds after a crash, and what happens next,
+# * find the cause of an event in the trace, and run a scenario with many seeds.
 #
-# Everything is simulated in this one Python process. Time passes only when you say so, and the same seed gives the
-# same run.
+# Everything is simulated in this Python process. Simulated time passes only when you advance it, and the same seed
+# always gives the same run.
 
 # %%
 import swarmsim
@@ -33,13 +33,13 @@ swarm = swarmsim.Cluster(managers=3, workers=3, seed=1)
 print(swarm.node_ls())
 
 # %% [markdown]
-# Six computers. `m1`, `m2` and `m3` are **managers**: they keep the state of the swarm in a replicated log (Raft),
-# and one of them, the **leader**, decides. `w1`, `w2` and `w3` are **workers**: they run what they are told to.
-# Managers run tasks as well, unless they are drained.
+# The swarm has six nodes. `m1`, `m2` and `m3` are **managers**: they store the swarm's state in a replicated log
+# (Raft), and one of them, the **leader**, makes the decisions. `w1`, `w2` and `w3` are **workers**, which run the
+# tasks that they are assigned. Managers run tasks too, unless they are drained.
 #
-# ## A service is created
+# ## Create a service
 #
-# You ask for twelve replicas of nginx. Then time passes until twelve containers really run.
+# Ask for twelve replicas of nginx, then advance time until twelve containers are running.
 
 # %%
 swarm.create("web", image="nginx:1.27", replicas=12)
@@ -51,9 +51,9 @@ swarm.run_for("1s")
 print(swarm.service_ps("web"))
 
 # %% [markdown]
-# Each replica is a **task** in a *slot* (`web.1` to `web.12`), and the scheduler has spread the tasks evenly. How did
-# one of them get there? The **trace** holds every fact of the run in order. Here is the life of `web.1`, one line for
-# each time that somebody wrote it into the replicated store:
+# Each replica is a **task** in a *slot* (`web.1` to `web.12`), and the scheduler has spread the tasks evenly. To see
+# how a task reached its node, look at the **trace**, which lists every event of the run in order. This is the history
+# of `web.1`, with one line for each write to the replicated store:
 
 # %%
 from swarmsim.trace.events import TaskChanged
@@ -65,16 +65,18 @@ for recorded in swarm.trace.of(TaskChanged):
         print(f"{recorded.at / 1e6:7.3f} s  {who:<12}  {state:<9}  {task.node:<2}  {task.message}")
 
 # %% [markdown]
-# That is the pipeline through which every task goes: the *orchestrator* creates it, the *allocator* gives it
-# addresses, the *scheduler* picks a node, the *dispatcher* carries it to the node's agent and brings back what the
-# agent reports. Most of the time goes into pulling the image, which takes 2 s here.
+# Every task goes through the same five stages. The *API* stores the service, the *orchestrator* creates the task, the
+# *allocator* gives it addresses, and the *scheduler* picks a node. The *dispatcher* then sends the task to that
+# node's agent and stores the states that the agent reports. Most of the time is spent pulling the image, which takes
+# 2 s here.
 #
-# ## The plug is pulled
+# ## Cut the power
 #
-# `w1` runs two of the twelve containers. In a moment it loses its power.
+# `w1` runs two of the twelve containers, and is about to lose power.
 #
-# **Predict before you go on.** One second after that, how many containers run? What does `docker node ls` say of
-# `w1`? What does `docker service ps` say of its two tasks? How long will it take until twelve run again?
+# **Predict before you continue.** One second after the crash, how many containers are running? What does `docker node
+# ls` show for `w1`, and what does `docker service ps` show for its two tasks? How long will it take until twelve
+# containers are running again?
 
 # %%
 swarm.run_for("4s")
@@ -82,31 +84,31 @@ swarm.crash("w1")
 crashed_at = swarm.now
 
 swarm.run_for("1s")
-print(f"containers that really run: {swarm.running('web')}\n")
+print(f"containers actually running: {swarm.running('web')}\n")
 print(swarm.node_ls())
 
 # %%
 print(swarm.service_ps("web"))
 
 # %% [markdown]
-# Two containers are gone, and the swarm does not know. Nobody told it: a computer without power says nothing. `w1` is
-# still `Ready`, and its tasks are still `Running`, because that is the last thing that was heard of them.
+# Two containers are gone, but the managers do not know yet, because a node without power cannot report anything. `w1`
+# is still `Ready` and its tasks are still `Running`, since those were the last states that it reported.
 #
-# The managers find out by *silence*. Each node's agent sends the leader a heartbeat every five seconds, and a node
-# that has not been heard for three times that long (a little less or more: the period is drawn anew each time, so
-# that the nodes do not all call at once) is marked `Down`.
+# The managers detect the failure through *missing heartbeats*. Each node's agent sends the leader a heartbeat about
+# every five seconds. The period varies a little at random, so that the nodes do not all send at once. A node that is
+# silent for three periods is marked `Down`.
 
 # %%
 swarm.run_until(lambda: " Down " in swarm.node_ls())
-print(f"w1 is marked Down {swarm.now - crashed_at:.1f} s after it lost its power\n")
+print(f"w1 is marked Down {swarm.now - crashed_at:.1f} s after it lost power\n")
 print(swarm.node_ls())
 
 # %% [markdown]
 # ## Reconciliation
 #
-# Now *desired* and *actual* differ in the managers' eyes, too, and the orchestrator does what it always does: it
-# makes new tasks for the slots that are not served. They wait for the **restart delay** (5 s unless the service says
-# otherwise) and start.
+# Now the managers can see that the *actual* state differs from the *desired* state. The orchestrator creates a
+# replacement task for each affected slot. The replacements wait for the **restart delay** (5 s by default) and then
+# start.
 
 # %%
 swarm.run_until(lambda: swarm.running("web") == 12)
@@ -117,9 +119,9 @@ swarm.run_for("1s")
 print(swarm.service_ps("web"))
 
 # %% [markdown]
-# Look at the two slots that have a history (`\_`). The old tasks shall be `Shutdown`, and are still `Running`: only
-# their node could report otherwise, and it is off. `docker service ls` counts them, which is why it now shows more
-# replicas than you asked for:
+# Two slots now have a history (`\_`). Their old tasks have the desired state `Shutdown`, but their current state is
+# still `Running`: only their node could report a change, and it is off. `docker service ls` still counts them, so it
+# shows more replicas than you asked for:
 
 # %%
 print(swarm.service_ls())
@@ -127,8 +129,8 @@ print(swarm.service_ls())
 # %% [markdown]
 # ## Why did it take so long?
 #
-# Every event in the trace names its **cause**. Follow the causes from the last container that started back to the
-# beginning, and you have the explanation.
+# Every event in the trace records its **cause**. To explain the recovery time, start at the last container that
+# started and follow the causes back to the crash.
 
 # %%
 from swarmsim.trace.events import ContainerStarted
@@ -143,25 +145,25 @@ for recorded in reversed(swarm.trace.chain(last.seq)):
     before = at
 
 # %% [markdown]
-# Read from the top: the crash; then a long silence, until the leader gives up on `w1`; `w1` is marked `Down`; five
-# seconds of restart delay; the container starts. **Nearly all of the time is waiting on purpose.** A shorter
-# heartbeat finds dead nodes sooner, and takes more live ones for dead when the network has a bad moment.
+# From the top: `w1` crashes, the leader waits for its heartbeat until the timeout, `w1` is marked `Down`, the restart
+# delay passes, and the container starts. **Nearly all of the time is deliberate waiting.** A shorter heartbeat period
+# would detect dead nodes sooner, but it would also mark more healthy nodes as down during brief network problems.
 #
-# ## The same in one picture
+# ## The run as a figure
 #
-# Nothing here looks into the cluster: figures are drawn from the trace alone.
+# Figures are drawn from the trace alone.
 
 # %%
 from swarmsim import plots
 
-plots.run_figure(swarm.trace, plots.Heading("What happens when a worker loses its power?"), end=swarm.now)
+plots.run_figure(swarm.trace, plots.Heading("What happens when a worker loses power?"), end=swarm.now)
 
 # %% [markdown]
-# * **Managers**: nothing. The leader has lost a worker, not a manager, so nobody is elected.
-# * **Services**: the hatched area is what was missing, from the crash to the replacement. The dotted line is what the
-#   store says: twelve, while ten run; then fourteen, while twelve run.
-# * **Nodes**: the two tasks of `w1` become ghosts, `RUNNING` in the store and nowhere else. Their replacements wait
-#   on other nodes for the restart delay, then run.
+# * **Managers**: nothing changes. Only a worker was lost, so there is no election.
+# * **Services**: the hatched area shows the missing replicas, from the crash until the replacements start. The dotted
+#   line is the count in the store: twelve while only ten are running, and then fourteen while twelve are running.
+# * **Nodes**: the two tasks on `w1` are still `RUNNING` in the store, although their containers are gone. Their
+#   replacements wait on other nodes for the restart delay, and then run.
 #
 # ## The worker comes back
 #
@@ -174,13 +176,13 @@ print(swarm.node_ls())
 print("\ncontainers on w1:", sum(container.node == "w1" for container in swarm.containers()))
 
 # %% [markdown]
-# No. `w1` is `Ready` and idle. Swarm replaces what is missing; it never stops a healthy task to balance the load.
-# Only a rolling update places all tasks anew (`docker service update --force web`).
+# No. `w1` is `Ready` but idle. Swarm replaces missing tasks, and never stops a healthy task to balance the load. To
+# place all tasks again, force a rolling update with `docker service update --force web`.
 #
-# ## The story as a file
+# ## The same run as a scenario file
 #
-# What you did by hand can be written down, together with what must hold, and be run by anybody, on the command line
-# or in CI. This is `scenarios/worker-crash.yaml`:
+# A scenario file describes what you just did by hand, together with the expected result. Anyone can run it, on the
+# command line or in CI. This is `scenarios/worker-crash.yaml`:
 
 # %%
 from pathlib import Path
@@ -199,8 +201,8 @@ result.plot()
 # %% [markdown]
 # ## Was that luck?
 #
-# One run is one story. When the last heartbeat was sent before the crash, how long the next one was to be waited for,
-# how long each image took to be pulled: all that is drawn from the seed. So run it under a few.
+# A single run shows only one possibility. The seed determines when the last heartbeat before the crash was sent, how
+# long the leader waits for the next one, and how long each image pull takes. Try several seeds.
 
 # %%
 from swarmsim.api.states import NodeState
@@ -215,9 +217,9 @@ for seed in range(1, 9):
     print(f"{seed:4}  {result.state:<7}  {(down - crash) / 1e6:15.1f} s  {(restored - crash) / 1e6:12.1f} s")
 
 # %% [markdown]
-# The detection time varies by several seconds, the rest hardly. And a seed is a promise: the same seed gives the same
-# run, to the last byte of its trace. That is what the **digest** says, and how a bug is reported here: file, seed,
-# digest.
+# The detection time varies by several seconds, and the rest hardly varies at all. The same seed always gives the same
+# run, down to the last byte of its trace. The **digest** is a hash of the trace, so you can use it to confirm that
+# two runs are identical. To report a bug, give the file, the seed and the digest.
 
 # %%
 again = swarmsim.run(scenario, seed=7)
@@ -225,13 +227,13 @@ print(again.digest[:12], again.digest == swarmsim.run(scenario, seed=7).digest)
 print(again.again)
 
 # %% [markdown]
-# ## Now you
+# ## Exercises
 #
-# 1. Crash *two* workers at once. Is the time until all is well again longer?
-# 2. Create the service with `deploy={"restart_policy": {"delay": "1s"}}`. Which line of the chain of causes changes?
-# 3. Crash the leader, `swarm.crash("m1")`, and keep an eye on `swarm.leader()`. Do the containers on the other nodes
-#    mind?
-# 4. Crash two managers. What does `swarm.node_ls()` say now, and what still runs?
+# 1. Crash *two* workers at once. Does recovery take longer?
+# 2. Create the service with `deploy={"restart_policy": {"delay": "1s"}}`. Which line in the chain of causes changes?
+# 3. Crash the leader with `swarm.crash("m1")`, and watch `swarm.leader()`. Are the containers on the other nodes
+#    affected?
+# 4. Crash two managers. What does `swarm.node_ls()` show now, and which containers are still running?
 #
-# Read next: `docs/running.md` for the command line, `docs/scenarios.md` for the scenario language, `swarmsim list
-# faults` for what else can go wrong.
+# Next, read `docs/running.md` for the command line and `docs/scenarios.md` for the scenario language. `swarmsim list
+# faults` lists the other failures that you can inject.

@@ -11,16 +11,16 @@
 # ---
 
 # %% [markdown]
-# # Who is who: a node from its token to its removal
+# # Node identity: from join token to removal
 #
-# No node of a swarm trusts another for its name or its address. It trusts a **certificate**, and the managers are the
-# authority that signs them. This notebook follows one computer, `w1`, from outside the swarm to outside the swarm.
+# Nodes in a swarm do not trust each other's names or addresses. They trust **certificates**, which the managers sign.
+# This notebook follows one host, `w1`, as it joins a swarm, changes its role and is removed.
 #
-# Afterwards you will be able to
+# You will learn to explain:
 #
-# * say what a join token proves, and to whom,
-# * say why a promoted node is not a manager at once, and in which order it becomes one,
-# * say when a certificate is renewed, and what becomes of a node that was removed.
+# * what a join token proves, and to whom,
+# * why a promoted node does not become a manager immediately, and in which order its role changes,
+# * when a certificate is renewed, and what happens to a node that was removed.
 
 # %%
 import swarmsim
@@ -30,19 +30,20 @@ swarm.init_swarm("m1")
 print(swarm.node_ls())
 
 # %% [markdown]
-# ## The token
+# ## The join token
 #
-# `m1` has begun a swarm: it made a root certificate, and signed its own with it. Four other computers know nothing of
-# that. This is what their operators are given:
+# `m1` has created a swarm: it generated a root certificate and used it to sign its own node certificate. The four
+# other hosts are not in the swarm yet. To join, they need this token:
 
 # %%
 token = swarm.token_for("worker")
 print(token)
 
 # %% [markdown]
-# It has two halves, for there are two strangers who must trust each other. The first is a fingerprint of the root
-# certificate: by it `w1` knows that it talks to the right swarm. The second is a secret: by it the swarm knows that
-# somebody let `w1` in. A token of either kind proves nothing else, and `w1` needs it only once.
+# The token has two parts, because both sides must authenticate each other. The first part is a fingerprint of the
+# root certificate, which lets `w1` verify that it is talking to the right swarm. The second is a secret, which shows
+# the swarm that `w1` is allowed to join. That is all that a worker or manager token proves, and `w1` needs it only
+# once.
 
 # %%
 swarm.do("join", "w1")
@@ -57,12 +58,12 @@ def show(name):
 show("w1")
 
 # %% [markdown]
-# The certificate begins an hour before it was signed, for clocks differ. With a clock that is further behind than
-# that, a computer cannot join.
+# The certificate is valid from an hour before it was signed, to allow for clock differences. A host whose clock is
+# more than an hour behind cannot join.
 #
 # ## Promotion
 #
-# **Predict before you go on.** `docker node promote w1` answers at once. Is `w1` a manager then?
+# **Predict before you continue.** `docker node promote w1` returns immediately. Is `w1` a manager at that point?
 
 # %%
 began = swarm.now
@@ -78,23 +79,23 @@ swarm.run_for("20s")
 show("w1")
 
 # %% [markdown]
-# The command only writes down what is *wanted*. Four places know a node's role, and they change one after the other:
+# The command only records the *desired* role. A node's role is kept in four places, which change one after the other:
 
 # %%
 from swarmsim.api.states import NodeRole
 from swarmsim.plots.style import BLUE, INK, PALE, Picture, styled
 from swarmsim.trace.events import MembershipChanged, NodeChanged, RoleTaken
 
-PLACES = ("wanted", "stored", "certificate", "Raft group")
+PLACES = ("desired", "stored", "certificate", "Raft group")
 
 
 def changes(node, since, until):
-    """For each place when it changed, in seconds after `since`, and whether to a manager."""
+    """For each place, when the role changed (in seconds after `since`) and whether it became manager."""
     found = {place: [] for place in PLACES}
     for recorded in swarm.trace.of(NodeChanged, RoleTaken, MembershipChanged):
         event, at = recorded.event, recorded.at / 1e6 - since
         if type(event) is NodeChanged and event.id == node:
-            says = {"wanted": event.desired_role is NodeRole.MANAGER, "stored": event.role is NodeRole.MANAGER}
+            says = {"desired": event.desired_role is NodeRole.MANAGER, "stored": event.role is NodeRole.MANAGER}
         elif type(event) is RoleTaken and event.node == node:
             says = {"certificate": event.role is NodeRole.MANAGER}
         elif type(event) is MembershipChanged:
@@ -111,7 +112,7 @@ def changes(node, since, until):
 @styled
 def draw_roles(node):
     figure = Picture(figsize=(9.6, 3.0), dpi=100)
-    figure.said = "When each of four places takes a node for a manager, after a promotion and after a demotion"
+    figure.said = "When the role of a node changes in each of four places, after a promotion and after a demotion"
     for axes, since, title in zip(figure.subplots(1, 2), (began, ended), ("promotion", "demotion"), strict=True):
         for row, found in enumerate(changes(node, since, 1.0).values()):
             is_manager = ([False] + [manager for at, manager in found if at < 0])[-1]
@@ -131,13 +132,14 @@ def draw_roles(node):
 draw_roles("w1")
 
 # %% [markdown]
-# Blue is *manager*, grey is *worker*. A node comes into the Raft group **last**, when it has a manager's certificate,
-# and leaves it **first**, while it still has one. So nobody without a manager's certificate ever has a vote.
+# Blue means *manager* and grey means *worker*. Joining the Raft group is the **last** step of a promotion, after the
+# node has its manager certificate. In a demotion, the node leaves the Raft group **before** it loses that
+# certificate. A node without a manager certificate therefore never has a vote.
 #
-# ## A year
+# ## A year of renewals
 #
-# Certificates are valid for 90 days. The others join, too, and then nobody touches the swarm for a year.
-# **Predict:** who renews the certificates, and on which day?
+# Certificates are valid for 90 days. Now the other hosts join, and the swarm runs untouched for a year. **Predict:**
+# who starts the renewal of a certificate, and on which day?
 
 # %%
 swarm.do("join", ["w2", "w3", "w4"])
@@ -172,13 +174,13 @@ def draw_year():
 draw_year()
 
 # %% [markdown]
-# Each node asks by itself, on a day that it draws between half and four fifths of the certificate's life: day 45 to
-# 72. So they do not all ask at once, and each has at least 18 days to find a manager. A node that is off for longer
-# than that can come back too late: `scenarios/identity/worker-off-100-days.yaml`.
+# Each node requests its own renewal, at a random time between 50% and 80% of its certificate's lifetime (day 45 to
+# 72). This spreads out the requests, and leaves each node at least 18 days to reach a manager. A node that is off for
+# longer than that may come back with an expired certificate: see `scenarios/identity/worker-off-100-days.yaml`.
 #
 # ## Removal
 #
-# `w1` shall go, and nobody can reach its console. So it is struck off the list by force, while it runs.
+# Suppose that `w1` must be removed, but you cannot log in to it. You remove it by force while it is still running.
 
 # %%
 swarm.remove_node("w1", force=True)
@@ -192,9 +194,9 @@ for recorded in swarm.trace.of(ConnectionRefused):
     print(f"{recorded.event.node} at {recorded.event.peer}: {recorded.event.why}")
 
 # %% [markdown]
-# Its certificate would be good for weeks: nobody can take it away. So the managers keep a list of the nodes that were
-# removed, and refuse them whatever they ask. The only way back is the one by which it came, with a token. And as
-# somebody else:
+# The certificate of `w1` is still valid for weeks, and the managers cannot take it back. Instead they keep a list of
+# removed nodes and reject all requests from them. The host can return only by joining again with a token, and it then
+# gets a new node ID:
 
 # %%
 swarm.do("leave", "w1")
@@ -202,12 +204,13 @@ swarm.do("join", "w1")
 show("w1")
 
 # %% [markdown]
-# ## Now you
+# ## Exercises
 #
-# 1. Rotate the token with `swarm.join_token("worker", rotate=True)` and join a new computer with the old one:
-#    `swarm.do("join", "w9", token=token)`. What does it say, and after how long? Does `w2`, which joined with it, mind?
-# 2. Promote `w2`, and cut it off at the same moment: `swarm.partition("w2", for_="30s")`. Which of the four places
-#    say *manager* meanwhile?
-# 3. Put the clock of `m1` two hours ahead with `swarm.clock("m1", ahead="2h")`. Who notices, and when?
+# 1. Rotate the token with `swarm.join_token("worker", rotate=True)`, then try to join a new host with the old one:
+#    `swarm.do("join", "w9", token=token)`. What is the error, and how long does it take? Is `w2`, which joined with
+#    the old token, affected?
+# 2. Promote `w2` and partition it at the same time with `swarm.partition("w2", for_="30s")`. Which of the four places
+#    show it as a *manager* during the partition?
+# 3. Set the clock of `m1` two hours ahead with `swarm.clock("m1", ahead="2h")`. Which nodes notice, and when?
 #
-# `scenarios/identity` has more such stories, each with what to expect.
+# `scenarios/identity` has more scenarios like these, each with a description of what to expect.

@@ -11,22 +11,22 @@
 # ---
 
 # %% [markdown]
-# # Raft elections: the published experiments, done again
+# # Raft elections: reproducing the published experiments
 #
-# A swarm's managers agree by Raft, and while they have no leader, nothing is decided. How long that lasts has been
-# measured and simulated by others, and their numbers are public. This notebook does their experiments again, with the
-# very Raft member, network and disk that a simulated swarm runs on, and lays our curves over their numbers.
+# A swarm's managers use Raft, and can make no decisions while they have no leader. Several papers have measured or
+# simulated how long an election takes. This notebook repeats their experiments with the same Raft code, network and
+# disk that a simulated swarm uses, and plots the results over the published ones.
 #
-# Afterwards you will be able to
+# You will learn to:
 #
-# * say what randomised election timeouts are for, and how wide their range should be,
-# * say how often votes are split, and what that costs,
-# * tell which variants of Raft stay live when servers are only partly connected, and what SwarmKit's choice means,
-# * run a scenario under a thousand seeds and measure what you like.
+# * explain why election timeouts are random, and how wide their range should be,
+# * estimate how often votes are split, and how much time that costs,
+# * tell which Raft variants keep working when servers are only partly connected, and how SwarmKit's variant behaves,
+# * run a scenario with many seeds and take your own measurements.
 #
-# Each experiment is also one command: `swarmsim experiment V4` prints its table, ours beside theirs, with all the runs
-# that it takes, in some minutes. Here we make do with few runs for each curve, so our curves have steps, and what is
-# rare is rough.
+# Each experiment is also available as a command. For example, `swarmsim experiment V4` makes the full number of runs,
+# which takes a few minutes, and prints the results next to the published ones. This notebook uses fewer runs, so its
+# curves have visible steps and their tails are imprecise.
 
 # %%
 from pathlib import Path
@@ -34,7 +34,7 @@ from pathlib import Path
 import swarmsim
 from swarmsim.explore.experiments import EXPERIMENTS
 
-RUNS = 150  # of each curve, where nothing else is said
+RUNS = 150  # runs per curve, unless a cell sets its own number
 
 for name, experiment in EXPERIMENTS.items():
     if name.startswith("V"):  # the others are about gossip
@@ -43,8 +43,8 @@ for name, experiment in EXPERIMENTS.items():
 # %% [markdown]
 # ## One election
 #
-# A scenario sets everything up: five servers that run Raft and nothing else (`only: raft`), timeouts of 150 to 300 ms,
-# a network, disks, and a leader that crashes.
+# The scenario has five servers that run only Raft (`only: raft`), with election timeouts of 150 to 300 ms. It sets
+# the network and disk delays, and crashes the leader.
 
 # %%
 scenario = swarmsim.load("raft-figure-16")
@@ -63,15 +63,16 @@ for recorded in result.trace.of(HostCrashed, BecameCandidate, VoteGranted, Becam
         print(f"{after / 1000:7.2f} ms  {event.node}  {type(event).__name__:<15}  {', '.join(facts)}")
 
 # %% [markdown]
-# `m1` crashes, and its followers cannot know. The first whose timeout runs out becomes a **candidate** of the next term
-# and asks for votes. `m4` and `m5` have shorter logs, so they cannot win: whoever has the longer log refuses. The
-# winner is a **leader** as soon as a majority of all five, the dead one counted, has given it its vote, *durably*: each
-# vote is written to a disk before it is told.
+# `m1` crashes, but its followers cannot know that. The first follower whose timeout expires becomes a **candidate**
+# for the next term and asks for votes. `m4` and `m5` cannot win, because their logs are shorter and servers with a
+# longer log refuse to vote for them. A candidate becomes the **leader** once it has votes from a majority of all five
+# servers, counting the crashed one. Each server writes its vote to disk before it replies.
 #
 # ## Many elections
 #
-# One election is a story; what we want is a distribution. `sweep` runs a scenario under many seeds on all processors
-# and measures each run. The measure here: from the crash to the moment at which a follower hears the new leader.
+# One election says little about typical behaviour, so we need a distribution. `sweep` runs a scenario with many seeds
+# on all CPU cores and measures each run. Here it measures the time from the crash until a follower hears from the new
+# leader.
 
 # %%
 from functools import partial
@@ -87,14 +88,14 @@ for p in (0.1, 0.5, 0.9, 0.99):
     print(f"{100 * p:3.0f} % of the crashes: a new leader within {quantile(times, p) / 1000:.0f} ms")
 
 # %% [markdown]
-# **Predict before you go on.** All servers draw their timeouts from 150 to 300 ms. What happens to the time without a
-# leader if they draw from 150 to 155 ms? It cannot take longer than 155 ms until the first one times out, so is it
+# **Predict before you continue.** The servers pick their timeouts between 150 and 300 ms. Suppose that they pick them
+# between 150 and 155 ms instead, so that the first timeout expires after at most 155 ms. Is the time without a leader
 # shorter?
 #
 # ## Figure 16 of the Raft paper
 #
-# The authors asked the same, on five real servers, a thousand crashes for each range. Lines are ours, points are the
-# quantiles of their measurements, on the axes of their figure.
+# The authors of Raft tested this on five real servers, with a thousand crashes for each range. In the plot, lines are
+# the simulation and points are quantiles of their measurements. The axes are the same as in their figure.
 
 # %%
 from swarmsim.explore.experiments import figure_16
@@ -103,11 +104,11 @@ from swarmsim.plots.style import BLACK, BLUE, GREEN, INK, ORANGE, PALE, PURPLE, 
 
 COLOURS = (BLACK, VERMILLION, BLUE, GREEN, ORANGE, PURPLE, SKY)
 SIGNS = ("o", "s", "^", "D", "v", "P", "X")
-LEGEND = "lines: ours, points: theirs"
+LEGEND = "lines: simulated, points: published"
 
 
 def distribution(axes, values, colour, **look):
-    """What share of the runs took at most so long, in percent."""
+    """Plot the cumulative distribution of the values, in percent."""
     values = sorted(values)
     shares = [100 * (i + 1) / len(values) for i in range(len(values))]
     axes.plot(values, shares, drawstyle="steps-post", color=colour, linewidth=1.4, **look)
@@ -167,22 +168,23 @@ draw_figure_16()
 print(experiment.table(samples))
 
 # %% [markdown]
-# **A narrow range is slower, by far.** With 150 to 155 ms the servers time out almost together, each votes for itself,
-# and nobody wins: the vote is *split*, and all must wait for another timeout. A little randomness goes a long way:
-# with 50 ms of it the worst of a thousand crashes took half a second. With none at all (150-150) a group can be
-# without a leader for a minute.
+# **A narrow range is much slower.** With 150 to 155 ms, the servers time out almost together and each votes for
+# itself, so nobody wins. The vote is *split*, and everyone has to wait for another timeout. A little randomness helps
+# a lot: with a range of 50 ms, the worst of a thousand crashes took half a second. With no randomness (150-150), a
+# cluster can be without a leader for a minute.
 #
-# What to make of the agreement? The paper says what the network and the disks take only together, so two ranges here
-# (latency, fsync) were **fitted** to these curves. Eight medians that agree to a few percent then say that the
-# *mechanism* is right. Where they do not agree is instructive, too: in 150-150 and 150-151 servers differ by less than
-# a millisecond. Real clocks jitter, and that breaks ties. Ours do not: 150-151 takes twice as long, and 150-150 has no
-# curve, for no leader was elected within a minute in any run.
+# How meaningful is the agreement? The paper gives only the combined delay of network and disk, so the simulation's
+# latency and fsync ranges were **fitted** to these curves. With just those two ranges, eight medians agree to within
+# a few percent, which suggests that the *mechanism* is right. The two curves that do not agree are 150-150 and
+# 150-151, where the timeouts differ by less than a millisecond. Real clocks jitter, which breaks such ties, but
+# simulated clocks do not. In the simulation, 150-151 takes twice as long, and 150-150 has no curve because no run
+# elected a leader within a minute.
 #
 # ## How often is a vote split?
 #
-# Ongaro's thesis has a formula. Servers whose timeouts are spread over a range, a fixed latency that is the share $l$
-# of that range: the vote is split if the first $c$ servers time out within $l$ of each other, for each of them has
-# voted for itself before it hears of another.
+# Ongaro's thesis gives a formula. It assumes a fixed latency $l$, expressed as a fraction of the timeout range. The
+# vote is split if enough servers time out within $l$ of each other, because each of them votes for itself before it
+# receives a request from the others.
 
 # %%
 from swarmsim.explore.distributions import deviation_of_share
@@ -215,22 +217,22 @@ def draw_split_votes():
         axes.plot([], [], color=colour, marker=sign, markeredgecolor=INK, label=label)
     percent(axes, "elections with a split vote")
     axes.set_xlim(0, 0.3)
-    axes.set_xlabel("latency, as a share of the range of timeouts")
-    axes.legend(frameon=False, loc="upper left", title="lines: the formula, points: ours")
+    axes.set_xlabel("latency, as a fraction of the timeout range")
+    axes.legend(frameon=False, loc="upper left", title="lines: the formula, points: simulated")
     return figure
 
 
 draw_split_votes()
 
 # %% [markdown]
-# Lines are the formula, points are what our servers did, and a bar is what chance may do to so few runs (two standard
-# deviations). Read it as advice: **make the range at least ten times the
-# latency**, and an election seldom needs a second term, unless you have just enough servers left for a majority.
+# Lines are the formula and points are the simulation. The error bars show two standard deviations for this small
+# number of runs. The practical advice is to **make the timeout range at least ten times the latency**. An election
+# then rarely needs a second term, unless the remaining servers are only just a majority.
 #
-# ## Across continents
+# ## Elections over a WAN
 #
-# The thesis goes on to a wide-area network: 30 to 40 ms one way, timeouts from 300 to 600 ms. Vertical lines are the
-# published means.
+# The thesis also studies a wide-area network, with a one-way latency of 30 to 40 ms and timeouts of 300 to 600 ms.
+# The vertical lines are the published means.
 
 # %%
 from swarmsim.explore.distributions import mean
@@ -264,13 +266,14 @@ def draw_wan():
 draw_wan()
 
 # %% [markdown]
-# ## Raft Refloated: what should a candidate do that did not win?
+# ## Raft Refloated: how soon should a candidate retry?
 #
-# Howard and others repeated Figure 16 in a simulator of their own, and asked whether a *candidate* should not wait for
-# a shorter time than a follower: it knows already that there is no leader. Their variants: `fixed` (a candidate draws
-# from 23 to 46 ms), `expo` (its timeout doubles each time that a majority refuses), `combo` (both).
+# Howard and others reproduced Figure 16 in their own simulator. They asked whether a *candidate* should use a shorter
+# timeout than a follower, since it already knows that there is no leader. They tested three variants: `fixed` (a
+# candidate's timeout is 23 to 46 ms), `expo` (its timeout doubles each time a majority rejects it) and `combo`
+# (both).
 #
-# **Predict:** for which of these ranges does it matter?
+# **Predict:** does this matter more for timeouts of 150 to 155 ms, or of 150 to 200 ms?
 
 # %%
 from swarmsim.explore.experiments import refloated
@@ -302,20 +305,20 @@ def draw_refloated():
 draw_refloated()
 
 # %% [markdown]
-# Where votes are often split, a candidate that tries again soon is a great help; where they are not, it changes
-# nothing. The same experiment also shows how much hangs on details: the *same* algorithm takes 290 ms in the median of
-# the Raft paper (150-155) and 460 ms here, because latency is distributed in another way and four servers can win
-# instead of two.
+# Retrying sooner helps a lot when votes are often split, and makes no difference otherwise. The experiment also shows
+# how much the set-up matters. With timeouts of 150 to 155 ms, the *same* algorithm has a median of 290 ms in the Raft
+# paper and 460 ms here, because the latency distribution differs and four servers can win instead of two.
 #
-# ## Partly connected
+# ## Partial connectivity
 #
-# So far everybody could talk to everybody, or was dead. In November 2020 a switch at Cloudflare failed in another way:
-# one server of three could not reach the leader, and the third could reach both. etcd, which is Raft, hardly worked for
-# six hours. Which variants of Raft stay live in such a state?
+# So far, every server was either fully connected or dead. In November 2020, a switch at Cloudflare failed in a
+# different way: one of three etcd servers could not reach the leader, while the third could reach both. etcd uses
+# Raft, and the incident lasted six hours. Which variants of Raft keep working in such a state? There are two relevant
+# extensions:
 #
-# * **PreVote**: ask whether you could win before you raise the term.
-# * **CheckQuorum**: a leader that does not hear a majority steps down. etcd's comes with a *lease*: who hears a leader
-#   does not help to depose it.
+# * **PreVote**: a server checks whether it could win an election before it increases its term.
+# * **CheckQuorum**: a leader steps down if it does not hear from a majority. etcd combines this with a *lease*: a
+#   server that is in contact with a leader ignores vote requests.
 
 # %%
 from math import cos, pi, sin
@@ -338,7 +341,7 @@ HEADS = {"with lease": "CheckQuorum\nwith lease", "both": "PreVote and\nCheckQuo
 
 
 def draw_topology(axes, x, y, topology):
-    """The links that are left. Square: it led; pale: its log is shorter; empty: it is off."""
+    """Draw the remaining links. A square is the old leader, a pale server is behind, and an empty one is off."""
     scenario = partial.template(partial.TOPOLOGIES[topology])
     names, links = sorted(scenario.managers), partial.links_left(scenario)
     leader, turn = scenario.managers[0], 2 * pi / len(names)
@@ -384,15 +387,17 @@ for demand in experiment.table(samples).demands:
     print("PASS" if demand.held else "FAIL", demand.text)
 
 # %% [markdown]
-# Squares led before the links were cut; 5 in HA-2 is off; the pale servers of the last row lack an entry that the
-# others have. Told is how each group ended after a minute, and how many leaders it had elected in it.
+# In the diagrams, a square is the server that was the leader before the links failed. Server 5 in HA-2 is off, and
+# the pale servers in the last row lack a log entry that the others have. Each cell shows the state of the cluster
+# after one minute, and how many leaders it elected in that time.
 #
-# *Livelock*: leader after leader is elected and deposed again. *Deadlock*: a leader that has lost its quorum goes on
-# calling, and whoever hears it does not stand for election. Neither PreVote nor CheckQuorum alone helps everywhere; the
-# two together do, and so does what SwarmKit has, CheckQuorum with the lease. In the last row nothing helps: the only
-# server that reaches a majority lacks an entry that others have, so nobody votes for it.
+# In a *livelock*, one leader after another is elected and then deposed. In a *deadlock*, a leader that has lost its
+# quorum keeps sending heartbeats, and the servers that receive them never start an election. Neither PreVote nor
+# CheckQuorum is enough on its own. The two together work, and so does SwarmKit's choice, CheckQuorum with the lease.
+# The exception is the last row, where nothing helps: the only server that can reach a majority lacks an entry that
+# the others have, so they do not vote for it.
 #
-# This is how a livelock looks, a second of it:
+# This is what the start of a livelock looks like:
 
 # %%
 from swarmsim import plots
@@ -402,10 +407,11 @@ result = swarmsim.run(scenario, seed=1)
 plots.lanes(result.trace, end=3).figure
 
 # %% [markdown]
-# ## And a swarm?
+# ## Failover in a swarm
 #
-# SwarmKit's clock ticks once a second, and followers wait for 10 to 19 ticks. Nothing is fitted here: it is the default
-# swarm of this project, and the recorded times are twenty failovers of a real cluster.
+# SwarmKit's Raft clock ticks once per second, and followers wait for 10 to 19 ticks. No parameter was fitted for this
+# experiment. It uses swarmsim's default swarm, and compares it with twenty failovers that were recorded on a real
+# cluster.
 
 # %%
 from swarmsim.explore.experiments import failover
@@ -436,19 +442,19 @@ draw_failover()
 print(experiment.table(samples))
 
 # %% [markdown]
-# Eight seconds at least, twelve in half of the crashes, sometimes thirty: with two managers left both must vote, and
-# the lease makes a follower that has heard the dead leader a moment later ignore the first candidate altogether. With
-# five or seven managers one of the others is ready to vote sooner.
+# A failover takes at least eight seconds. The median is about twelve, and some take thirty. With only two managers
+# left, a candidate needs the other one's vote, but that manager ignores the request until its own lease on the dead
+# leader has expired. With five or seven managers, enough of the others are ready to vote sooner.
 #
-# ## Now you
+# ## Exercises
 #
-# 1. What if the disks are slow, `fsync: 20ms..200ms`? Which of the timeouts of Figure 16 still work?
-# 2. Give the leader a link of 100 ms to everybody (`network: links`) and timeouts of 150 to 300 ms. How often does it
-#    lose its office in a minute, with and without PreVote?
-# 3. How wide must the range be for a group over a WAN (30 to 40 ms) to elect a leader within a second in 99 % of the
-#    crashes?
-# 4. In a swarm, `swarm: {election_tick: 3}` was the default until 2018. How long were failovers then? What speaks
-#    against it?
+# 1. Make the disks slow with `fsync: 20ms..200ms`. Which of the timeout ranges in Figure 16 still work?
+# 2. Give the leader's links a latency of 100 ms (`network: links`), with timeouts of 150 to 300 ms. How often does
+#    the leader change in a minute, with and without PreVote?
+# 3. On a WAN with a latency of 30 to 40 ms, how wide must the timeout range be to elect a leader within one second in
+#    99% of crashes?
+# 4. Until 2018, a swarm's default was `swarm: {election_tick: 3}`. How long did failovers take then? What is the
+#    drawback of that setting?
 #
-# Read next: `swarmsim/explore/experiments` for the published numbers, `swarmsim/raft/dialects.py` for where
-# implementations of Raft differ, `docs/scenarios.md#raft` for `raft:`.
+# Next, see `swarmsim/explore/experiments` for the published numbers, `swarmsim/raft/dialects.py` for the differences
+# between Raft implementations, and `docs/scenarios.md#raft` for the `raft:` settings.

@@ -13,17 +13,17 @@
 # %% [markdown]
 # # What is each rule of Raft for?
 #
-# Raft's Figure 2 is one page of rules. Each looks harmless to leave out, and each was put there because somebody found
-# out otherwise. Here every rule can be switched off by itself, and you see what goes wrong: who, when, in which term.
+# Figure 2 of the Raft paper is one page of rules. Many of them look safe to leave out, but each one prevents a
+# specific failure. In this notebook you disable one rule at a time and see exactly what goes wrong.
 #
-# Afterwards you will be able to
+# You will learn to:
 #
-# * say what a vote that is forgotten costs, and replay the paper's Figure 8 from memory,
-# * explain why members of a group change one at a time, and what was wrong with that until 2015,
-# * take a rule away yourself, and write the schedule that makes the loss visible.
+# * explain what happens when a server forgets its vote, and walk through Figure 8 of the paper,
+# * explain why members are added one at a time, and which bug was found in that algorithm in 2015,
+# * disable a rule yourself, and write a timeline that exposes the resulting failure.
 #
-# The servers run the core that SwarmKit uses, etcd's Raft, with its own messages. A scenario with `only: raft` is a
-# Raft group and nothing else; what it is asked to do, and what goes wrong, is a list of moments.
+# The servers run a model of etcd's Raft, which SwarmKit uses, with the same messages. A scenario with `only: raft`
+# simulates Raft without the rest of the swarm. Its timeline lists the commands and faults, each with its time.
 
 # %%
 from pathlib import Path
@@ -32,52 +32,53 @@ import swarmsim
 
 
 def show(rule: str) -> swarmsim.Result:
-    """Run the scenario that leaves this rule off, print what happened, and what of it must never happen."""
+    """Run the scenario that disables this rule, and print its timeline."""
     result = swarmsim.run(rule, seed=1)
     print(swarmsim.story(result))
     return result
 
 
 def in_force(rule: str) -> swarmsim.Result:
-    """The same moments, with the rule in force."""
+    """Run the same timeline with the rule enabled."""
     scenario = swarmsim.load(rule)
     scenario.switch(off=[], on=[rule])
     return swarmsim.run(scenario, seed=1)
 
 
 def broken(result: swarmsim.Result) -> str:
-    """What was violated first; nothing if nothing was."""
+    """The first safety violation, or an empty string."""
     safety = next(verdict for verdict in result.verdicts if verdict.name == "raft safety")
     return str(safety.broken[0]) if safety.broken else ""
 
 
 # %% [markdown]
-# ## One vote a term
+# ## One vote per term
 #
 # *"If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log, grant vote"*
-# (RequestVote, rule 2). The first half first. `s1`, who led, is off for a second; meanwhile `s3` votes for `s2`.
+# (RequestVote, rule 2). Start with the first half of this rule. The leader `s1` is off for a second, and during that
+# time `s3` votes for `s2`.
 #
-# **Predict:** what does `s3` answer when `s1` asks it in the same term, and what follows?
+# **Predict:** without the rule, how does `s3` answer when `s1` asks for its vote in the same term? What happens next?
 
 # %%
 result = show("one-vote")
 
 # %% [markdown]
-# Two leaders in one term. Each has a majority of three, for two majorities always have a server in common, and that
-# server has answered twice. The picture says the same; a full bar is a leader:
+# There are two leaders in one term, each with two of the three votes. Any two majorities have a server in common, so
+# this can happen only if that server votes twice. The figure shows the same run, with a solid bar for a leader:
 
 # %%
 result.plot()
 
 # %% [markdown]
-# With the rule in force the same moments are harmless:
+# With the rule enabled, the same timeline is harmless:
 
 # %%
 print("violated:", broken(in_force("one-vote")) or "nothing")
 
 # %% [markdown]
-# A rule that is kept in memory only is no rule. Here `s3` keeps it, but *restarts* between the two questions and has
-# not written its vote to the disk:
+# Keeping the vote in memory is not enough. In the next scenario `s3` follows the rule, but does not write its vote to
+# disk and *restarts* between the two requests:
 
 # %%
 print(broken(swarmsim.run("persist-vote", seed=1)))
@@ -85,14 +86,16 @@ print(broken(swarmsim.run("persist-vote", seed=1)))
 # %% [markdown]
 # ## Figure 8
 #
-# The hardest rule of the paper: a leader commits by counting replicas **only entries of its own term**. Figure 8 says
-# why, in five steps. This is the same schedule, down to the letters:
+# The subtlest rule in the paper is that a leader may commit an entry by counting replicas **only if the entry is from
+# its own term**. Figure 8 shows why in five steps. This scenario follows the same steps and labels them with the same
+# letters:
 
 # %%
 print(Path(swarmsim.load("commit-own-term").file).read_text())
 
 # %% [markdown]
-# **Predict:** at which moment is s1's first entry on a majority? Who may be elected after that, and by whom?
+# **Predict:** when does the first entry of `s1` reach a majority? Which servers can still be elected after that, and
+# with whose votes?
 
 # %%
 result = show("commit-own-term")
@@ -101,48 +104,53 @@ result = show("commit-own-term")
 result.plot()
 
 # %% [markdown]
-# `s1` committed the entry at index 2: its clients were told. `s5` had another entry there, of a later term, so `s3` and
-# `s4` voted for it (the second half of RequestVote rule 2 compares *terms* first), and it overwrote what was committed.
+# `s1` committed the entry at index 2 and confirmed it to its clients. But `s5` had a different entry at that index,
+# from a later term. The second half of RequestVote rule 2 compares *terms* first, so `s3` and `s4` voted for `s5`,
+# which then overwrote the committed entry.
 #
-# With the rule, `s1` may not call the entry committed by counting. It would be committed together with an entry of
-# term 4, and with that on a majority `s5` could not have won. That is why a new leader begins its term with an empty
-# entry (and why the scenario takes that rule away, too: it would have hidden the mistake).
+# With the rule enabled, `s1` may not commit the old entry by counting replicas. The entry is committed only together
+# with an entry from term 4, and once that entry is on a majority, `s5` can no longer win. This is why a new leader
+# starts its term with an empty entry. The scenario disables that rule too, because the empty entry would hide the
+# bug.
 #
-# ## Who belongs to the group
+# ## Membership changes
 #
-# Members are changed by entries of the log. Every server goes by the newest configuration that it knows to be
-# committed, so for a moment some go by the old one. **Predict:** three servers become five, both newcomers at once.
-# How many are a majority of three, how many of five, and must the two majorities meet?
+# Membership changes are log entries. Each server uses the newest configuration that it knows to be committed, so for
+# a short time some servers still use the old one. **Predict:** a cluster grows from three servers to five in one
+# step. How large is a majority of three, and a majority of five? Must the two majorities overlap?
 
 # %%
 result = show("one-change")
 
 # %% [markdown]
-# They need not: `s2` and `s3` are two of three, `s1`, `s4` and `s5` are three of five. If one server comes at a time,
-# three become four: two of three and three of four always have one in common.
+# They need not overlap: `s2` and `s3` are two of three, while `s1`, `s4` and `s5` are three of five. If only one
+# server is added at a time, the majorities always overlap, because two of three and three of four must have a server
+# in common.
 #
-# So a leader lets the next change in when the one before is applied. That was thought to be enough, and the
-# dissertation said so, until Ongaro found in 2015 that it is not: a *new* leader does not know whether a change that
-# it inherited will be committed.
+# A leader therefore accepts a membership change only after the previous one has been applied. Ongaro's dissertation
+# considered this sufficient, but in 2015 he found a bug: a *new* leader does not know whether a change from an
+# earlier term will still be committed.
 
 # %%
 result = show("own-commit-before-change")
 
 # %% [markdown]
-# The mended rule: no change before an entry of the leader's own term is committed. Then all that it inherited is, too.
+# The fix is that a leader accepts no membership change until it has committed an entry from its own term. At that
+# point, all entries that it inherited are committed too.
 #
-# ## Reading is not free
+# ## Reads need a quorum too
 #
-# A leader that answers a read from what it has may have been deposed without knowing:
+# A leader that answers a read from its local state may return stale data, because it may have been replaced without
+# knowing it:
 
 # %%
 result = show("read-quorum")
 
 # %% [markdown]
-# ## All of them
+# ## All the rules
 #
-# Some rules keep the group *correct*; without them a property of Figure 3 (or its kin) is violated. Others keep it
-# *alive*: nothing false happens, and nothing else does either.
+# Some rules ensure *safety*: without them, a property from Figure 3 of the paper, or a related one, is violated.
+# Other rules ensure *liveness*: without them nothing incorrect happens, but the cluster stops making progress.
 
 # %%
 from swarmsim.ablation import RULES
@@ -156,13 +164,13 @@ for rule in RULES_OF_RAFT:
     print(f"{rule}: {RULES[rule].protects}\n    {lost}")
 
 # %% [markdown]
-# ## Your turn
+# ## Exercises
 #
-# `commit-new-only` (AppendEntries, rule 5: *commitIndex = min(leaderCommit, index of last new entry)*) needs
-# `empty_probes: true` in its scenario. Why does nothing go wrong without that setting? `swarmsim.ablation.NOT_SHOWN`
-# has our answer.
+# The scenario for `commit-new-only` (AppendEntries, rule 5: *commitIndex = min(leaderCommit, index of last new
+# entry)*) needs `empty_probes: true`. Why does nothing go wrong without that setting? The answer is in
+# `swarmsim.ablation.NOT_SHOWN`.
 #
-# And a smaller one. Change a number in this schedule so that nothing is violated, and say why:
+# An easier exercise: change one number in this timeline so that nothing is violated, and explain why it works.
 
 # %%
 scenario = swarmsim.Scenario(
