@@ -26,6 +26,7 @@ from .commands.experiment import experiment
 from .commands.explore import explore
 from .commands.import_ import import_
 from .commands.inject import ANY_OPTIONS, env, inject
+from .commands.learn import learn
 from .commands.list import list_
 from .commands.output import say, write_new
 from .commands.play import play
@@ -33,6 +34,7 @@ from .commands.replay import replay
 from .commands.run import run
 from .commands.serve import WithCommand, serve
 from .commands.shrink import shrink
+from .commands.site import site
 from .commands.survive import survive
 from .commands.sweep import sweep
 from .commands.test import test
@@ -80,6 +82,8 @@ app.command(short_help="Show where two runs differ.")(diff)
 app.command(short_help="Write the page of a saved trace.")(replay)
 app.command(short_help="Say why something is as it is.")(why)
 app.command(short_help="Break a swarm by hand, in a browser.")(play)
+app.command(short_help="Learn Raft and Docker Swarm in a browser.")(learn)
+app.command(short_help="Build the lessons and the playground as a static website.")(site)
 app.command(cls=WithCommand, short_help="Run a swarm that the docker CLI can talk to.")(serve)
 app.command(short_help="Point Docker's clients at a served swarm.")(env)
 app.command(context_settings=ANY_OPTIONS, short_help="Break a served swarm, or control its clock.")(inject)

@@ -16,7 +16,7 @@ import signal
 import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Executor, ProcessPoolExecutor
+from concurrent.futures import Executor, Future, ProcessPoolExecutor
 from contextlib import contextmanager
 from multiprocessing.connection import wait
 from typing import Any
@@ -69,6 +69,8 @@ def pool_of(
         from .dask_pool import DaskPool
 
         pool = DaskPool(_clusters[-1], prepare, loads, code, piped_input())
+    elif sys.platform == "emscripten":
+        pool = _InThisProcess(prepare)
     else:
         processes = min(processes, MAX_ON_WINDOWS) if sys.platform == "win32" else processes
         pool = ProcessPoolExecutor(processes, initializer=_begin, initargs=(prepare, piped_input()))
@@ -78,6 +80,19 @@ def pool_of(
         _end(pool)
         raise
     pool.shutdown()
+
+
+class _InThisProcess(Executor):
+    """For a browser, where Python can start neither processes nor threads."""
+
+    def __init__(self, prepare: Callable[[], object] | None) -> None:
+        if prepare is not None:
+            prepare()
+
+    def submit(self, work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
+        future: Future[Any] = Future()
+        future.set_result(work(*args, **kwargs))
+        return future
 
 
 def piped_input() -> bytes | None:

@@ -1,0 +1,138 @@
+# Question: how does a cluster choose a leader?
+cluster:
+  managers: 5
+  only: raft
+  probes: exact
+  network: {latency: 10ms..15ms}
+  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+duration: 1s
+timeline:
+  - {at: 200ms, crash: m1, for: 500ms}
+expect:
+  - {leader: any}
+  - {convergence: waived}
+
+x-lesson:
+  title: Elections
+  summary: How five servers agree on one leader, and what they do when it fails.
+  view: raft
+  terms:
+    server: One of the computers that run Raft. In a Docker swarm, these are the managers.
+    leader: The one server that accepts changes and passes them to the others.
+    follower: A server that listens to a leader.
+    candidate: A server that is asking for votes.
+    heartbeat: A message with which the leader shows that it is alive.
+    election timer: A countdown on each follower. Every heartbeat restarts it.
+    term: A numbered period that begins with an election and has at most one leader.
+    majority: More than half of all servers, including those that are down.
+  steps:
+    - title: One leader, four followers
+      text: |
+        These five **servers** must keep identical copies of some data, even if a few of them fail. **Raft** is the
+        algorithm that makes this work.
+
+        One server, m1, is the **leader**: it decides the order of all changes. The others are **followers**.
+
+        The ring around each follower is its **election timer**. Watch the rings as messages arrive. The table beside them is for the next lesson.
+      until: 190ms
+      result: |
+        Every 50 ms the leader sends each follower a **heartbeat**, a message that means "I am still here".
+
+        Each heartbeat restarts the follower's timer. As long as heartbeats arrive, no timer runs out.
+      facts: [{leader: m1}, {event: BecameCandidate, count: 0}]
+    - title: The leader crashes
+      text: The leader is about to lose power. It has no time to send a last message.
+      ask: How do the followers find out?
+      choices: [The network tells them at once, They only notice that the heartbeats have stopped, An operator must tell them]
+      answer: 2
+      until: 300ms
+      seconds: 5
+      result: |
+        Nothing tells them. So far they still think that m1 leads, but no heartbeat restarts their timers any more.
+
+        A follower cannot tell a crashed leader from a slow one or from a broken cable. Silence is all it has to go on.
+      facts: [{leader: none}, {event: BecameCandidate, count: 0}]
+    - title: An election
+      text: |
+        When its timer runs out, a follower becomes a **candidate**. It starts a new **term**, a numbered period with at
+        most one leader. It votes for itself and asks the others for their votes.
+
+        Each timer has a random length between 150 and 300 ms, so one server is usually well ahead.
+      ask: Four servers are running. How many votes does a candidate need, counting its own?
+      choices: [2, 3, 4, 5]
+      answer: 2
+      until: 450ms
+      seconds: 10
+      result: |
+        m4 timed out first and became the leader of term 3 as soon as it had three votes.
+
+        Three is a **majority**: more than half of all five servers, whether they are running or not. Each server has one
+        vote in each term, so two candidates can never both get a majority.
+      facts: [{event: BecameCandidate, count: 1}, {event: BecameLeader, node: m4, term: 3}]
+    - title: The old leader returns
+      text: m1 is about to restart. Its disk says that the current term is 2, the term in which it was the leader.
+      ask: What does m1 do?
+      choices: [It takes the leadership back, It forces a new election, It follows m4]
+      answer: 3
+      start: 650ms
+      until: 850ms
+      result: |
+        A server always restarts as a follower. Every message carries the sender's term, and m4's next message says 3.
+
+        A server that sees a higher term adopts it. This is how Raft tells current information from outdated information.
+      facts: [{event: BecameFollower, node: m1, term: 3, leader: m4}, {event: BecameCandidate, count: 0}]
+    - title: A split vote
+      scenario:
+        timeline:
+          - {at: 20ms, crash: [m1, m5]}
+          - {at: 100ms, campaign: [m2, m3]}
+      start: 80ms
+      text: Here is a fresh cluster in which m1 and m5 are down. This time we make m2 and m3 time out at the same instant.
+      ask: Who wins this election?
+      choices: [The candidate that gets the vote of m4, Both candidates, Nobody]
+      answer: 3
+      until: 160ms
+      result: |
+        Both candidates voted for themselves, and m4 voted for the one whose request arrived first. Two votes against one
+        is not enough: the majority of five is still three.
+
+        This is a **split vote**. Term 3 will never have a leader.
+      facts: [{event: BecameCandidate, term: 3, count: 2}, {event: VoteGranted, node: m4, count: 1}, {leader: none}]
+    - title: Trying again
+      text: Candidates have election timers too. When one runs out, the server starts another election in the next term.
+      ask: What keeps the vote from being split again and again?
+      choices: [The timers have random lengths, The server with the lowest name wins a tie, The majority gets smaller]
+      answer: 1
+      until: 400ms
+      seconds: 12
+      result: |
+        Each server picks a new random timeout, so sooner or later one of them asks before the others do, and wins.
+
+        Docker's managers hold the same elections with much longer timeouts, of 10 to 20 seconds.
+      facts: [{leader: any}, {event: BecameLeader, term: 3, count: 0}]
+  challenge:
+    title: Elect m3
+    text: |
+      Make m3 the leader without crashing a server, and without the help of m1 and m2.
+
+      Click a server to time it out. Click the line between two servers to cut that link. Press Play to let time pass.
+    start: 100ms
+    allow: [campaign, partition, drop_message, end]
+    wait: 300ms
+    goals:
+      - text: m3 wins an election.
+        check: [{event: BecameLeader, node: m3}]
+      - text: Neither m1 nor m2 ever votes for m3.
+        check:
+          - {event: VoteGranted, node: m1, candidate: m3, count: 0}
+          - {event: VoteGranted, node: m2, candidate: m3, count: 0}
+    hint: A server cannot vote for a candidate whose request never arrives. Which three votes are left?
+    explanation: |
+      Cut the links from m3 to m1 and to m2, then time m3 out. The votes of m3, m4 and m5 are a majority, so a candidate
+      needs neither all servers nor the old leader's consent.
+    solution:
+      - {at: 100ms, partition: m3, peers: [m1, m2]}
+      - {at: 110ms, campaign: m3}
+    mistakes:
+      - [{at: 100ms, campaign: m3}]
+      - [{at: 100ms, partition: m3}, {at: 110ms, campaign: m3}]

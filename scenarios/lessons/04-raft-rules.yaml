@@ -1,0 +1,144 @@
+# Question: why does Raft need its rules about votes and commits?
+# Source:   Raft paper, section 5.4 and Figure 8.
+cluster:
+  managers: [s1, s2, s3]
+  only: raft
+  probes: exact
+  network: {latency: 50ms}
+  raft: {check_quorum: false, fsync: 0s}
+duration: 3s
+timeline:
+  - {at: 100ms, partition: s3, for: 700ms}
+  - {at: 200ms, propose: s1, value: x=1}
+  - {at: 600ms, crash: s1}
+  - {at: 1100ms, campaign: s3, name: behind}
+  - {at: 1600ms, campaign: s2, name: complete}
+expect:
+  - {leader: s2}
+  - {convergence: waived}
+
+x-lesson:
+  title: Why Raft's rules exist
+  summary: Disable a rule and watch a committed entry get lost, as in Figure 8 of the Raft paper.
+  view: raft
+  terms:
+    committed: Permanent. Every future leader must have the entry.
+    safety: The promise that nothing wrong ever happens, such as losing a committed entry.
+    up to date: Of two logs, the one whose last entry has the higher term. If the terms are equal, the longer one.
+    voting rule: A server votes only for a candidate whose log is at least as up to date as its own.
+    commit rule: A leader counts copies only for entries of its own term. Earlier entries are committed along with those.
+  steps:
+    - title: A candidate that is behind
+      text: |
+        Raft's main promise, its **safety**, is that a committed entry is never lost. Two rules protect it.
+
+        s1 and s2 committed `x=1` while s3 was cut off. Then s1 crashed. Now we make s3 time out. It has never seen `x=1`.
+      ask: Does s2 vote for s3?
+      choices: ["Yes, because s3 asks first", "No, because the log of s3 is behind"]
+      answer: 2
+      start: 1s
+      until: 1400ms
+      seconds: 6
+      result: |
+        This is the **voting rule**: a server votes only for a candidate whose log is at least as **up to date** as its own.
+        The log whose last entry has the higher term is more up to date. If the terms are equal, the longer log is.
+
+        A committed entry is on a majority, and any two majorities share a server. That server refuses.
+      facts: [{entry: x=1, stored: 2, committed: 1..}, {event: VoteRefused, node: s2, candidate: s3}, {leader: none}]
+    - title: "Figure 8: two unfinished entries"
+      scenario:
+        without: [commit-own-term, empty-entry]
+        cluster: &five {managers: [s1, s2, s3, s4, s5]}
+        timeline: &figure-8
+          - {at: 900ms, partition: s1, peers: [s3, s4, s5], for: 1s}
+          - {at: 1s, propose: s1, value: x=1}
+          - {at: 1200ms, crash: s1, how: process, for: 800ms}
+          - {at: 1300ms, campaign: s5}
+          - {at: 1450ms, partition: s5, direction: out, for: 400ms}
+          - {at: 1600ms, propose: s5, value: x=2}
+          - {at: 1800ms, crash: s5, how: process, for: 2s}
+          - {at: 2100ms, campaign: s1}
+          - {at: 2400ms, campaign: s1}
+          - {at: 2770ms, partition: s1, direction: out}
+          - {at: 3500ms, crash: s1}
+          - {at: 4s, campaign: s5}
+          - {at: 4300ms, campaign: s5}
+      text: |
+        The second rule is less obvious, so we have disabled it. We have also disabled the empty entry that a new leader
+        normally adds. This story is Figure 8 of the Raft paper.
+
+        s1 gets `x=1` to s2 only, and crashes. s5 is elected by s3 and s4, accepts `x=2`, and crashes before anyone hears of it.
+      start: 850ms
+      until: 1950ms
+      seconds: 14
+      result: |
+        Index 2 now holds `x=1` from term 2 on s1 and s2, and `x=2` from term 3 on s5. Neither entry is committed, so
+        nothing is wrong yet.
+      facts: [{entry: x=1, stored: 2, committed: 0}, {entry: x=2, stored: 1}, {event: BecameLeader, node: s5, term: 3}]
+    - title: "Figure 8: committing by counting"
+      text: |
+        s1 restarts and wins the election of term 4. It continues to copy its old entry `x=1`.
+
+        Without the second rule, a leader commits any entry as soon as a majority has it.
+      until: 3s
+      seconds: 12
+      result: Four of the five servers have `x=1`, and s1 has marked it as committed. A client would now be told that the change is permanent.
+      facts: [{event: BecameLeader, node: s1, term: 4}, {entry: x=1, stored: 4, committed: 1}]
+    - title: "Figure 8: s5 returns"
+      text: |
+        s1 is about to crash for good. s5 restarts and asks for votes. Its log ends with `x=2` from term 3, and the other
+        logs end with `x=1` from term 2. The voting rule is still in force.
+      ask: Can s5 win an election?
+      choices: ["No, because it lacks a committed entry", "Yes, because its last entry has a higher term"]
+      answer: 2
+      start: 3400ms
+      until: 5s
+      seconds: 14
+      result: |
+        s5 lost term 4, in which the others had already voted, but it won term 5. By the voting rule, its log is the most up to date.
+
+        It then overwrote `x=1` on s2, s3 and s4. **A committed entry is lost.** Being on a majority was not enough.
+      facts: [{event: BecameLeader, node: s5, term: 5}, {entry: x=1, stored: 1}, {entry: x=2, stored: 4}, {violates: raft safety}]
+    - title: The commit rule
+      scenario: {without: [empty-entry], cluster: *five, timeline: *figure-8}
+      text: |
+        Now we enable the **commit rule**: a leader counts copies only for entries of its own term. Earlier entries are
+        committed along with those.
+
+        The same failures happen again. We join the story as s1 is about to win term 4.
+      ask: What is different this time?
+      choices: [s5 cannot win, "`x=1` is overwritten, but it was never committed", "`x=1` survives"]
+      answer: 2
+      start: 2350ms
+      until: 5s
+      seconds: 16
+      result: |
+        `x=1` is overwritten again, but no server ever called it committed, so no promise is broken.
+
+        Had s1 copied an entry of term 4 to a majority, s5 could not have won. That is why a new leader normally adds an
+        empty entry at once: committing it also commits everything before it.
+      facts: [{event: BecameLeader, node: s5, term: 5}, {entry: x=1, stored: 1, committed: 0}]
+  challenge:
+    title: Break Raft
+    text: |
+      In this cluster the voting rule is disabled: servers vote without comparing logs. Show why the rule is needed.
+
+      Click a server to cut it off, reconnect it, time it out or propose a value. Press Play to let time pass.
+    scenario: {without: [up-to-date]}
+    start: 100ms
+    allow: [propose, partition, crash, campaign, drop_message, end]
+    wait: 1s
+    goals:
+      - text: Raft's safety is violated, because a leader lacks a committed entry.
+        check: [{violates: raft safety}]
+    hint: First commit a value that one server does not get. Then make that server the leader before it can catch up.
+    explanation: |
+      Isolate s3 and propose a value to s1, which commits it with s2. Reconnect s3 and time it out at once. Without the
+      voting rule it is elected, although it lacks the committed entry.
+    solution:
+      - {at: 100ms, partition: s3, for: 500ms}
+      - {at: 200ms, propose: s1, value: x=1}
+      - {at: 600ms, campaign: s3}
+    mistakes:
+      - [{at: 100ms, propose: s1, value: x=1}, {at: 500ms, campaign: s3}]
+      - [{at: 100ms, partition: s1}, {at: 200ms, propose: s1, value: x=1}, {at: 500ms, campaign: s3}]

@@ -1,0 +1,125 @@
+# Question: how do separate hosts become a swarm?
+cluster: {managers: [m1], workers: [w1, w2, w3], swarm: none, probes: exact}
+duration: 70s
+timeline:
+  - {at: 1s, init_swarm: m1}
+  - {at: 5s, join_token: worker, name: old-token}
+  - {at: 6s, join: w1, token: old-token, name: first-join}
+  - {at: 10s, join_token: worker, rotate: true, name: new-token}
+  - {at: 11s, join: w2, token: old-token, refused: A valid join token is necessary, name: refused-join}
+  - {at: 25s, join: [w2, w3], token: new-token, name: second-join}
+  - {at: 30s, promote: w1}
+  - {at: 40s, crash: w1}
+expect:
+  - {leader: none}
+  - {convergence: waived}
+
+x-lesson:
+  title: Forming a swarm
+  summary: Join tokens, certificates, and how a worker becomes a manager.
+  view: cluster
+  terms:
+    swarm: A group of Docker hosts that act as one cluster.
+    node: A host that belongs to a swarm.
+    manager: A node that stores the swarm's state with Raft. One manager is the leader.
+    worker: A node that runs containers but has no vote in Raft.
+    certificate: A signed document that states a node's identity and role.
+    certificate authority: The signer of all certificates of a swarm. The leader does this job.
+    join token: A password with which a host gets its first certificate.
+    quorum: More than half of the managers.
+  steps:
+    - title: The first node
+      text: |
+        These four hosts run Docker but know nothing of each other. A **swarm** joins hosts into one cluster, in which each
+        is a **node**. **Managers** store the swarm's state with Raft. **Workers** only run containers.
+
+        We run `docker swarm init` on m1.
+      ask: m1 is the only manager. Can it become the Raft leader?
+      choices: ["Yes", "No, Raft needs at least three servers"]
+      answer: 1
+      until: 4s
+      seconds: 4
+      result: |
+        One vote is a majority of one, so m1 elected itself.
+
+        It also created a **certificate authority**, which signs a **certificate** for every node. A certificate states
+        the node's identity and role, and nodes show it whenever they connect to a manager.
+      facts: [{event: BecameLeader, node: m1}, {members: 1}]
+    - title: Joining with a token
+      text: |
+        A new host has no certificate yet. To get one it needs a **join token**, which an operator copies from a manager.
+        There is one token for workers and one for managers.
+
+        We run `docker swarm join` on w1 with the worker token.
+      until: 9s
+      seconds: 4
+      result: |
+        The token has two parts. A fingerprint of the certificate authority proves to w1 that this is the right swarm.
+        A secret proves to m1 that w1 was invited.
+
+        m1 signed a worker certificate, and w1 is now `Ready`.
+      facts: [{node: w1, state: ready}, {members: 1}]
+    - title: A leaked token
+      text: |
+        Someone has posted the worker token in public, so we **rotate** it: the swarm replaces it with a new one.
+
+        w1 has joined with the old token, and w2 is about to try the same.
+      ask: What is the effect of the rotation?
+      choices: [w1 is thrown out and w2 is refused, w1 stays and w2 is refused, w1 stays and w2 joins]
+      answer: 2
+      until: 24s
+      seconds: 6
+      result: |
+        w2 was refused: `A valid join token is necessary to join this cluster`.
+
+        w1 is not affected. A node needs the token only once, and uses its certificate from then on. To get rid of a node,
+        you have to remove it.
+      facts: [{node: w1, state: ready, from: 9s}, {event: NodeChanged, node: w2, count: 0}, {event: StepAnswered, entry: refused-join}]
+    - title: Promotion
+      text: w2 and w3 join with the new token. Then we **promote** w1 from worker to manager with `docker node promote w1`.
+      ask: What does w1 need in order to act as a manager?
+      choices: [The manager token, A new certificate, A restart]
+      answer: 2
+      until: 36s
+      seconds: 7
+      result: |
+        The role is part of the certificate, so w1 asked for a new one. With that it joined the Raft group and received
+        a copy of the swarm's state. The swarm now has two managers.
+      facts: [{event: RoleTaken, node: w1, role: MANAGER}, {members: 2}, {event: HostStarted, count: 0}]
+    - title: Are two managers safer than one?
+      text: w1, the new manager, is about to lose power. The leader, m1, stays healthy.
+      ask: Does the swarm still have a leader afterwards?
+      choices: ["Yes, m1 stays the leader", "No"]
+      answer: 2
+      view: raft
+      until: 65s
+      result: |
+        A leader needs a **quorum**: more than half of the managers. With two managers, that is both. When m1 stopped hearing
+        from w1, it stepped down.
+
+        Two managers are less reliable than one, because the failure of either stops the swarm from accepting changes.
+      facts: [{event: SteppedDown, node: m1}, {leader: none}]
+  challenge:
+    title: Survive the loss of m1
+    text: |
+      This swarm has one manager and three workers. Prepare it so that it survives the loss of m1. Then crash m1 to prove it.
+
+      Click a node to promote or crash it. Press Play to let time pass.
+    scenario: {cluster: {swarm: null}}
+    start: 1s
+    allow: [promote, demote, crash]
+    wait: 60s
+    goals:
+      - text: m1 has crashed.
+        check: [{event: HostCrashed, node: m1}]
+      - text: Another node is the leader.
+        check: [{leader: [w1, w2, w3]}]
+    hint: The managers that are left must be more than half of all managers. Let a few seconds pass after a promotion.
+    explanation: Promote two workers, wait until they are managers, and crash m1. Two of three managers are a quorum and elect a new leader.
+    solution:
+      - {at: 1s, promote: w1}
+      - {at: 3s, promote: w2}
+      - {at: 8s, crash: m1}
+    mistakes:
+      - [{at: 1s, promote: w1}, {at: 8s, crash: m1}]
+      - [{at: 1s, promote: w1}, {at: 3s, promote: w2}]

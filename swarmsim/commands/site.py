@@ -1,0 +1,31 @@
+"""`swarmsim site`: build the lessons and the playground as static files (docs/site.md)."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ..errors import SwarmsimError
+from .output import say
+
+
+def site(
+    folder: Annotated[str, typer.Argument(metavar="DIR", help="A new or empty folder, or that of an earlier site.")],
+    lessons: Annotated[
+        list[str] | None,
+        typer.Option(metavar="PATH", help="Use this lesson file or folder instead of the ten lessons; repeatable."),
+    ] = None,
+) -> int:
+    """Build a static website with the lessons, the playground and `survive`. Needs npm and pip."""
+    from ..play.lessons import lesson_files
+    from ..play.site import build
+
+    if not folder:
+        raise SwarmsimError("the name of the folder is empty; write for instance `swarmsim site public`")
+    size = build(Path(folder), lesson_files(lessons or []), say)
+    say(f"wrote the site to {folder} ({size / 1e6:.0f} MB); copy it to any static host, or try it here:")
+    say(f"  python -m http.server --bind 127.0.0.1 --directory {shlex.quote(folder)}")
+    return 0

@@ -1,0 +1,250 @@
+"""Reads lessons. A lesson is a scenario file with the key `x-lesson` (docs/lessons.md).
+
+The scenario's timeline is the story. Each step plays it up to a time, and the challenge hands a cluster to the student.
+`classroom` runs lessons, and `conditions` decides their facts and goals.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Any, Literal
+
+from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictInt, StringConstraints
+
+from ..api.values import Micros, format_duration, parse_duration
+from ..compose.reader import line_in, parse_yaml, read_text
+from ..errors import ScenarioError, SwarmsimError, said
+from ..scenario import loader, problems
+from ..scenario.loader import Scenario
+from ..scenario.shipped import FOLDER
+from ..scenario.words import VERBS, did_you_mean, listed
+from .conditions import Condition, read_condition
+
+KEY = "x-lesson"
+SHIPPED = FOLDER / "scenarios" / "lessons"
+#: No time in a lesson may be later, because every heartbeat up to it is recorded.
+LATEST: Micros = 3_600_000_000
+
+
+def _time(value: Any) -> Micros:
+    if not isinstance(value, str):
+        raise ValueError(f"{said(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
+    time = parse_duration(value)
+    if time > LATEST:
+        raise ValueError(f"{said(value)} is too late; the limit in a lesson is {format_duration(LATEST)}")
+    return time
+
+
+Time = Annotated[int, BeforeValidator(_time)]
+Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
+Choice = Annotated[Text, BeforeValidator(lambda value: str(value) if type(value) in (int, float) else value)]
+View = Literal["raft", "cluster", "pipeline", "gossip"]
+Words = dict[str, Any]
+
+
+class _Keys(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class StepKeys(_Keys):
+    title: Text
+    text: Text
+    until: Time
+    result: Text
+    ask: Text | None = None
+    choices: list[Choice] = []
+    answer: StrictInt | None = None
+    view: View | None = None
+    select: Text | None = None
+    seconds: Annotated[float, Field(ge=1, le=120)] = 8
+    scenario: Words | None = None
+    start: Time | None = None
+    facts: list[Words] = []
+
+
+class GoalKeys(_Keys):
+    text: Text
+    check: Annotated[list[Words], Field(min_length=1)]
+
+
+class ChallengeKeys(_Keys):
+    title: Text
+    text: Text
+    allow: Annotated[list[Text], Field(min_length=1)]
+    goals: Annotated[list[GoalKeys], Field(min_length=1)]
+    wait: Time
+    hint: Text
+    explanation: Text
+    solution: Annotated[list[Words], Field(min_length=1)]
+    mistakes: list[list[Words]] = []
+    view: View | None = None
+    scenario: Words | None = None
+    start: Time = 0
+
+
+class LessonKeys(_Keys):
+    title: Text
+    summary: Text
+    view: View
+    terms: dict[Text, Text] = {}
+    steps: Annotated[list[StepKeys], Field(min_length=1)]
+    challenge: ChallengeKeys
+
+
+#: A time, and an action or `{"end": NAME}`.
+Attempt = list[tuple[Micros, Words]]
+
+
+@dataclass(frozen=True)
+class Step:
+    """`scene` counts the scenarios of the lesson: steps with the same one continue each other."""
+
+    keys: StepKeys
+    scenario: Scenario
+    scene: int
+    start: Micros
+    facts: list[Condition]
+    line: int
+
+
+@dataclass(frozen=True)
+class Challenge:
+    keys: ChallengeKeys
+    scenario: Scenario
+    goals: list[list[Condition]]
+    solution: Attempt
+    mistakes: list[Attempt]
+    line: int
+
+
+@dataclass(frozen=True)
+class Lesson:
+    name: str
+    file: str
+    keys: LessonKeys
+    steps: list[Step]
+    challenge: Challenge
+
+    def for_page(self) -> Words:
+        """The texts and times that the browser needs."""
+        lesson, challenge = self.keys, self.challenge.keys
+        steps = [
+            step.keys.model_dump(exclude={"scenario", "facts"})
+            | {"start": step.start, "scene": step.scene, "view": step.keys.view or lesson.view}
+            for step in self.steps
+        ]
+        shown = challenge.model_dump(include={"title", "text", "allow", "hint", "explanation", "start"})
+        shown |= {"view": challenge.view or lesson.view, "goals": [goal.text for goal in challenge.goals]}
+        head = {"name": self.name, "title": lesson.title, "summary": lesson.summary}
+        return head | {"terms": list(lesson.terms.items()), "steps": steps, "challenge": shown}
+
+
+def lesson_files(paths: Sequence[str] = ()) -> dict[str, str]:
+    """The lessons in these files and folders, by name. The default is those that come with swarmsim."""
+    found: dict[str, str] = {}
+    for path in paths or [str(SHIPPED)]:
+        files = [Path(path)]
+        if os.path.isdir(path):
+            files = [file for file in sorted(Path(path).glob("*.y*ml")) if KEY in read_text(str(file))]
+            if not files:
+                raise SwarmsimError(f"{path}: this folder has no YAML file with the key `{KEY}`")
+        for file in files:
+            if found.setdefault(file.stem, str(file)) != str(file):
+                raise SwarmsimError(f"{file} and {found[file.stem]} have the same name; rename one of them")
+    return found
+
+
+def load_lesson(file: str) -> Lesson:
+    """Raises `ScenarioError` with the file and line of each problem."""
+    scenario = loader.load(file)
+    found = problems.Problems(file, line_in(parse_yaml(read_text(file), file=file, version="1.2")[1]))
+    if KEY not in scenario.words:
+        found.add((), f"this scenario has no `{KEY}`; `swarmsim docs lessons` explains how to write one")
+        found.stop()
+    keys = found.model(LessonKeys, scenario.words[KEY], (KEY,), f"`{KEY}`")
+    found.stop()
+    reader = _Reader(scenario, found)
+    lesson = Lesson(Path(file).stem, file, keys, reader.steps(keys.steps), reader.challenge(keys.challenge))
+    found.stop()
+    return lesson
+
+
+class _Reader:
+    def __init__(self, scenario: Scenario, found: problems.Problems) -> None:
+        self.story, self.problems = scenario, found
+
+    def _scenario(self, words: Words | None, path: problems.Path) -> Scenario:
+        """The lesson's cluster and services without its story, and with these keys merged in."""
+        try:
+            return self.story.but(timeline=None, expect=None, duration=None, stop_at=None).but(**words or {})
+        except ScenarioError as error:
+            for problem in error.problems:
+                self.problems.add((*path, "scenario"), f"in `scenario`: {problem.text}")
+            self.problems.stop()
+            raise
+
+    def _conditions(self, items: list[Words], scenario: Scenario, path: problems.Path) -> list[Condition]:
+        found = [read_condition(words, scenario, (*path, i), self.problems) for i, words in enumerate(items)]
+        return [one for one in found if one is not None]
+
+    def steps(self, items: list[StepKeys]) -> list[Step]:
+        steps, scenario, scene, now = [], self.story, 0, 0
+        for index, keys in enumerate(items):
+            path = (KEY, "steps", index)
+            if keys.scenario is not None:
+                scenario, scene, now = self._scenario(keys.scenario, path), scene + 1, 0
+            start = now if keys.start is None else keys.start
+            if start < now:
+                self.problems.add((*path, "start"), f"`start` must not be before {format_duration(now)}")
+            if keys.until <= start:
+                text = f"`until` must be after {format_duration(start)}, where this step begins"
+                self.problems.add((*path, "until"), text)
+            if keys.select is not None and keys.select not in scenario.nodes:
+                text = f"unknown node {said(keys.select)}; the cluster has {listed(scenario.nodes)}"
+                self.problems.add((*path, "select"), text)
+            self._check_question(keys, path)
+            facts = self._conditions(keys.facts, scenario, (*path, "facts"))
+            steps.append(Step(keys, scenario, scene, start, facts, self.problems.line(path)))
+            now = keys.until
+        return steps
+
+    def _check_question(self, keys: StepKeys, path: problems.Path) -> None:
+        if keys.ask is None and not keys.choices and keys.answer is None:
+            return
+        if keys.ask is None or len(keys.choices) < 2 or keys.answer is None:
+            self.problems.add(path, "a prediction needs `ask`, at least two `choices`, and `answer`")
+        elif not 1 <= keys.answer <= len(keys.choices):
+            text = f"`answer` must be the number of the right choice, from 1 to {len(keys.choices)}"
+            self.problems.add((*path, "answer"), text)
+
+    def challenge(self, keys: ChallengeKeys) -> Challenge:
+        path = (KEY, "challenge")
+        scenario, verbs = self._scenario(keys.scenario, path), [*VERBS, "end"]
+        for verb in keys.allow:
+            if verb not in verbs:
+                close = did_you_mean(verb, verbs)
+                advice = f"did you mean `{close}`?" if close else "see `swarmsim list faults` and `swarmsim list steps`"
+                self.problems.add((*path, "allow"), f"unknown action {said(verb)}; {advice}")
+        goals = [
+            self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)
+        ]
+        solution = self._attempt(keys.solution, keys.start, (*path, "solution"))
+        mistakes = [self._attempt(one, keys.start, (*path, "mistakes", i)) for i, one in enumerate(keys.mistakes)]
+        return Challenge(keys, scenario, goals, solution, mistakes, self.problems.line(path))
+
+    def _attempt(self, entries: Sequence[Mapping[str, Any]], now: Micros, path: problems.Path) -> Attempt:
+        attempt = []
+        for index, entry in enumerate(entries):
+            try:
+                at = _time(entry.get("at"))
+                if at < now:
+                    raise ValueError(f"must not be before {format_duration(now)}; list the actions in order of time")
+            except ValueError as error:
+                self.problems.add((*path, index), f"`at`: {error}")
+                continue
+            attempt.append((at, {key: value for key, value in entry.items() if key != "at"}))
+            now = at
+        return attempt

@@ -1,0 +1,60 @@
+"""Reads a scenario that came from a link or a text field. It may contain data only: no code, and no other files."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ..compose.reader import line_in, parse_yaml
+from ..errors import ScenarioError, SwarmsimError
+from ..scenario.loader import Scenario
+from ..scenario.problems import Path, Problems
+
+#: The name of the text in error messages.
+NAME = "scenario.yaml"
+MAX_CHARACTERS, MAX_NODES = 100_000, 200
+
+
+def scenario_of_text(text: str) -> Scenario:
+    """Raises `SwarmsimError`; its message has the line of each problem."""
+    if len(text) > MAX_CHARACTERS:
+        raise SwarmsimError(f"the scenario is longer than {MAX_CHARACTERS:,} characters")
+    try:
+        data, lines = parse_yaml(text, file=NAME, version="1.2")
+        problems = Problems(NAME, line_in(lines))
+        for path in outside(data):
+            reason = "loads Python code" if path == ("components",) else "reads another file"
+            problems.add(path, f"`{path[-1]}` {reason}, which is not possible here; use `swarmsim play FILE` for that")
+        if problems.found:
+            raise ScenarioError(problems.found)
+        scenario = Scenario._of(data, NAME, problems.line, text)
+    except ScenarioError as error:
+        found = (f"line {one.line}: {one.text}" if one.line else one.text for one in error.problems)
+        raise SwarmsimError("\n".join(found)) from None
+    if len(scenario.hosts) > MAX_NODES:
+        raise SwarmsimError(f"the playground shows at most {MAX_NODES} nodes; use `swarmsim run` for larger clusters")
+    return scenario
+
+
+def _items(value: Any) -> list[tuple[Any, Any]]:
+    if isinstance(value, Mapping):
+        return list(value.items())
+    return list(enumerate(value)) if isinstance(value, list | tuple) else []
+
+
+def outside(data: Any) -> Iterator[Path]:
+    """The paths of all keys that refer to something outside the text."""
+    for section, content in _items(data):
+        if section in ("components", "stack", "stacks"):
+            yield (section,)
+        for name, item in _items(content):
+            keys, path = dict(_items(item)), (section, name)
+            if section in ("secrets", "configs") and "file" in keys:
+                yield (*path, "file")
+            if section == "timeline" and "deploy" in keys and "update" not in keys:
+                yield (*path, "deploy")
+            if section in ("services", "timeline"):
+                if "env_file" in keys:
+                    yield (*path, "env_file")
+                if "env_file" in dict(_items(keys.get("service"))):
+                    yield (*path, "service", "env_file")
