@@ -20,6 +20,8 @@ SLICE = 20_000_000
 MAX_LAG = 250_000_000
 #: It warns once it has given up this much time, and then keeps quiet for a while.
 LOST_BEFORE_WARNING, QUIET = 1_000_000_000, 30_000_000_000
+#: How long `hold` stops the clock, in nanoseconds.
+HOLD = 100_000_000
 #: The longest sleep, in seconds.
 IDLE = 1.0
 
@@ -69,9 +71,9 @@ class Pacer:
         wall, rate = self._lines[index]
         return wall + round((at - self._starts[index]) * rate)
 
-    def _anchor(self, jumps: bool = False) -> None:
+    def _anchor(self, jumps: bool = False, delay: int = 0) -> None:
         """Let the present of the simulation be the present of the wall clock. In a jump, no wall time passes."""
-        now, self._anchored = self.simulation.now, self.wall()
+        now, self._anchored = self.simulation.now, self.wall() + delay
         wall = max(self._anchored, self.timestamp(now)) if self._starts else self._anchored
         if len(self._starts) > 1 and self._starts[-1] == now:
             del self._starts[-1], self._lines[-1]
@@ -90,6 +92,10 @@ class Pacer:
         self.paused = paused
         self._anchor()
         self.wake()
+
+    def hold(self) -> None:
+        """Stop the clock for a moment, so that a client which polls without a pause sees the same state again."""
+        self._anchor(delay=HOLD)
 
     async def step(self, duration: Micros, holds: Callable[[], bool] = bool) -> None:
         """Simulate that much time as fast as possible, or until `holds`."""
@@ -138,8 +144,15 @@ class Pacer:
     def _sleep(self) -> float:
         if self.paused or self.simulation.stopped:
             return IDLE
-        due = min([self.simulation.env.peek() + 1, *(waiter.until for waiter in self._waiters)])
+        due = min([self._next_event() + 1, *(waiter.until for waiter in self._waiters)])
         return float(min(max((due - self._due()) / self.speed / 1e6, 0.001), IDLE))
+
+    def _next_event(self) -> float:
+        """`advance_to` stops within a microsecond, so finish that one first. Otherwise the next event is always now."""
+        env = self.simulation.env
+        if env.peek() == env.now and not self.simulation.stopped:
+            self.simulation.wait(env.timeout(0))
+        return env.peek()
 
     def _due(self) -> Micros:
         """The simulated time that corresponds to the present."""
@@ -153,6 +166,7 @@ class Pacer:
             return
         try:
             self._simulate()
+            self._next_event()
             for hook in self.after_advance:
                 hook()
             self._release()
@@ -171,7 +185,7 @@ class Pacer:
             self._busy = self._jumps()
             self._anchor()
         elif not self.paused:
-            if self.wall() < self._anchored:  # the wall clock was set back
+            if self.wall() < self._anchored - HOLD:  # the wall clock was set back
                 self._anchor()
             due = self._due()
             while simulation.now < due and not simulation.stopped and not self._busy:
@@ -186,7 +200,7 @@ class Pacer:
         """To just after the next event, so that waiting requests end when their condition holds."""
         simulation = self.simulation
         waiting = [waiter.until for waiter in self._waiters if not waiter.done.done()]
-        target = min([due, simulation.env.peek() + (1_000 if waiting else 20_000), simulation.now + 10**12, *waiting])
+        target = min([due, self._next_event() + (1_000 if waiting else 20_000), simulation.now + 10**12, *waiting])
         simulation.advance_to(max(int(target), simulation.now + 1))
         self._release()
 

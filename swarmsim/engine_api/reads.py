@@ -110,11 +110,24 @@ async def tasks(call: Call) -> Any:
     )
     if filters["_up-to-date"]:
         found = _up_to_date(view, found)
+    _hold_for_stack_rm(call, found)
     return [
         dj.task_to_json(one, call.clock, view.directory)
         for one in found
         if _has_runtime(filters, one.spec) and (not filters["name"] or filters.prefix("name", task_name(one)))
     ]
+
+
+def _hold_for_stack_rm(call: Call, found: tuple[Task, ...]) -> None:
+    """`docker stack rm --detach=false` counts the polls that show a finished task, up to the number of tasks.
+
+    If the tasks are deleted before then, as they would be at a high speed, the command never ends.
+    """
+    connection = call.request.state.connection
+    if connection.removed_a_service and connection.holds < len(found):
+        if any(one.state > TaskState.RUNNING for one in found):
+            connection.holds += 1
+            call.pacer.hold()
 
 
 def _up_to_date(view: View, found: tuple[Task, ...]) -> tuple[Task, ...]:

@@ -31,6 +31,13 @@ SPARE_FILES = 256
 MAX_PATH = 103
 
 
+class Connection:
+    """What the server remembers between the requests of one client."""
+
+    removed_a_service = False
+    holds = 0  # how often the clock was held for it
+
+
 class Http(H11Protocol):
     def send_400_response(self, msg: str) -> None:
         """For a request that is not HTTP. It gets Docker's error form too."""
@@ -125,7 +132,7 @@ class Listener:
                 loop.remove_reader(listening)
                 loop.call_later(0.1, self._watch)
             return
-        make = partial(Http, self.config, self._http, self.state)
+        make = partial(Http, self.config, self._http, {**self.state, "connection": Connection()})
         task = loop.create_task(loop.connect_accepted_socket(make, connection))
         self._starting.add(task)
         task.add_done_callback(self._starting.discard)

@@ -56,10 +56,12 @@ async def write(route: str, call: Call) -> Response:
     line = route.replace("{id}", quote(call.id, safe="")) + (f"?{urlencode(query)}" if query else "")
     fate = server.simulation.act({"api": line, "via": call.daemon.name, **_settings(call, checked)})
     await call.pacer.until(lambda: fate.ended_at is not None)
-    if isinstance(fate.answer, ApiError):
-        raise fate.answer
+    answer, fate.answer = fate.answer, None  # an error's traceback would keep this request's body alive
+    if isinstance(answer, ApiError):
+        raise answer
+    call.request.state.connection.removed_a_service |= kind is writes.RemoveService
     await call.pacer.until(bool, SETTLE)
-    return _response(call, checked, fate.answer)
+    return _response(call, checked, answer)
 
 
 def _settings(call: Call, checked: writes.Write) -> dict[str, Any]:

@@ -28,6 +28,8 @@ from .resolve import keep_credentials, with_credentials
 
 #: One service of more tasks would keep a live simulation busy for minutes.
 MAX_REPLICAS = 100_000
+#: So would a shorter period between heartbeats, in microseconds.
+MIN_HEARTBEAT = 100_000
 
 
 class Request(NamedTuple):
@@ -95,10 +97,17 @@ def _look(daemon: Daemon, request: Any) -> Any:
 # ---- swarm -----------------------------------------------------------------------------------------------
 
 
+def _check_heartbeat(spec: ClusterSpec) -> None:
+    if spec.heartbeat_period < MIN_HEARTBEAT:
+        raise invalid("a dispatcher heartbeat period below 100ms is too short for swarmsim to simulate")
+
+
 class InitSwarm(Write):
     def __init__(self, request: Request) -> None:
         super().__init__(request)
-        self.force = dj.init_request_from_json(request.body).force_new_cluster
+        asked = dj.init_request_from_json(request.body)
+        _check_heartbeat(asked.spec)
+        self.force = asked.force_new_cluster
 
     def summary(self, daemon: Daemon) -> Summary:
         forced = self.force and daemon.node.in_swarm
@@ -157,7 +166,9 @@ class UpdateSwarm(Write):
 
     def __init__(self, request: Request) -> None:
         super().__init__(request)
-        dj.swarm_spec_from_json(request.body, ClusterSpec())
+        spec = dj.swarm_spec_from_json(request.body, ClusterSpec())
+        if spec.heartbeat_period >= 0:  # the manager refuses a negative one
+            _check_heartbeat(spec)
         self.version = version(request.query, "swarm")
         self.rotations = [boolean(request.query, key) for key in self.parameters[1:]]
 

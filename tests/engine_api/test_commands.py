@@ -170,6 +170,19 @@ def test_serve_fails_if_the_command_or_a_check_does(sh: Shell, options: str, scr
     assert (sh.folder / "out" / "served.yaml").exists() == bool(code)
 
 
+@pytest.mark.slow
+@needs_cli
+def test_stack_rm_ends_at_any_speed(sh: Shell) -> None:
+    if "--detach" not in sh("docker stack rm --help")[1]:
+        pytest.skip("this docker CLI cannot wait for a stack's removal")
+    (sh.folder / "shop.yml").write_text("services: {web: {image: nginx, deploy: {replicas: 30}}}")
+    script = "docker stack deploy -c shop.yml shop; swarmsim inject step 1m; timeout 30 docker stack rm -d=false shop"
+
+    code, output = sh(f"swarmsim serve --speed 20 --x-sim 'nginx=stop: 5s' -- sh -c '{script}'")
+
+    assert code == 0, output
+
+
 def pattern(shown: str) -> str:
     """IDs differ from run to run, and `...` stands for any text."""
     words = [r"\w+" if re.fullmatch(r"(?=.*\d)([0-9a-z]{12}|[0-9a-z]{25})", w) else re.escape(w) for w in shown.split()]

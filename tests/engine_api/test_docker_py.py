@@ -98,7 +98,48 @@ def test_a_new_swarm_and_its_objects_can_be_updated_at_once(client: Any) -> None
         )
         web.update(labels={"e": "f"})
         assert client.services.get("web").attrs["Spec"]["TaskTemplate"]["Networks"] == [{"Target": network.id}]
+        web.remove()
+        network.remove()
+        api.remove_network("ingress")
+        assert client.networks.create("edge", driver="overlay", ingress=True).attrs["Ingress"]
         assert client.swarm.leave(force=True)
+
+
+def test_a_service_reads_back_as_it_was_sent(client: Any) -> None:
+    client.swarm.init()
+    container = types.ContainerSpec(
+        "alpine:3.10",
+        ["true"],
+        env={"A": "1"},
+        groups=["staff"],
+        hosts={"db": "10.1.1.1"},
+        init=False,
+        sysctls={"net.core.somaxconn": "1024"},
+        cap_add=["CAP_NET_ADMIN"],
+        dns_config=types.DNSConfig(nameservers=["10.1.1.2"], search=["local"]),
+        privileges=types.Privileges(credentialspec_file="spec.json"),
+        healthcheck=types.Healthcheck(test="true", interval=10**9, retries=1),
+    )
+    template = types.TaskTemplate(
+        container,
+        resources=types.Resources(cpu_limit=4_000_000, generic_resources={"gpu": 1}),
+        restart_policy=types.RestartPolicy("any", delay=5, max_attempts=5),
+        placement=types.Placement(
+            [f"node.id=={client.nodes.list()[0].id}"], platforms=[("x86_64", "linux")], maxreplicas=1
+        ),
+    )
+    update = types.UpdateConfig(parallelism=10, delay=5, monitor=300_000_000, max_failure_ratio=0.4)
+    client.api.create_service(template, name="web", update_config=update)
+
+    def contains(found: Any, sent: Any) -> bool:
+        if isinstance(sent, dict):
+            return all(contains(found.get(key), value) for key, value in sent.items() if value not in (None, []))
+        return bool(found == sent)
+
+    for _ in range(2):
+        web = client.services.get("web")
+        assert contains(web.attrs["Spec"], {"TaskTemplate": template, "UpdateConfig": update}), web.attrs["Spec"]
+        client.api.update_service(web.id, web.version, labels={"a": "b"}, fetch_current_spec=True)
 
 
 def test_local_networks_need_no_swarm(client: Any) -> None:

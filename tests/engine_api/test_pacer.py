@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.engine_api.pacer import Pacer
+from swarmsim.engine_api.pacer import IDLE, Pacer
 from swarmsim.engine_api.start import empty_swarm
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.live import Simulation
@@ -60,3 +60,17 @@ def test_it_warns_once_when_it_cannot_keep_up() -> None:
 def test_an_impossible_speed_is_refused(speed: float) -> None:
     with pytest.raises(SwarmsimError, match="speed must be between"):
         paced(speed, [])
+
+
+def test_an_idle_swarm_needs_almost_no_wake_ups() -> None:
+    wall = Wall()
+    pacer = Pacer(Simulation(empty_swarm(3, 5, None)), 1, print, wall)
+    wall.now += 60 * SECOND
+    pacer.sync()
+    before = pacer.simulation.env.scheduled()
+
+    wall.now += 3600 * SECOND
+    pacer.sync()
+
+    assert pacer._sleep() == IDLE
+    assert pacer.simulation.env.scheduled() - before < 100

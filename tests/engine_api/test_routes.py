@@ -75,6 +75,7 @@ def test_a_bad_request_gets_dockers_error_and_changes_nothing(swarm: ServedSwarm
         (create, service(), {"Origin": "http://example.com"}, 403, "web pages"),
         ("POST /containers/create", {}, {}, 501, "not simulated"),
         ("POST /containers/x/exec", {}, {}, 501, "not simulated"),
+        ("POST /swarm/update?version=1", {"Dispatcher": {"HeartbeatPeriod": 1}}, {}, 400, "too short"),
         ("POST /build", None, {}, 501, "not simulated"),
     ]
     for line, body, headers, status, text in cases:
