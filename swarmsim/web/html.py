@@ -129,11 +129,10 @@ def page_of_trace(trace: Trace, name: str) -> Page:
     said = [saved.state, *worst, *(saved.facts or [simulated(history.end)])]
     said += [f"digest {saved.digest[:12]}"] if saved.digest else []
     said.append(f"replayed from {name}")
-    remarks = [*(f"Warning: {text}." for text in saved.warnings), *saved.remarks]
     question = saved.question[:1].upper() + saved.question[1:]
     again = {"Again": saved.again} if saved.again else {}
     data = run_data(history, saved.verdicts) | {"picture": _picture(history, saved.state, None, None)}
-    return _written(data, history, question or name, said, saved.verdicts, remarks, again, bool(saved.warnings))
+    return _written(data, history, question or name, said, saved.verdicts, saved.remarks, again, saved.warnings)
 
 
 def _written(
@@ -144,11 +143,11 @@ def _written(
     verdicts: Sequence[Verdict],
     remarks: Sequence[str],
     commands: Mapping[str, str],
-    warns: bool = False,
+    warnings: Sequence[str] = (),
 ) -> Page:
     names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
     heads = ["seconds", *short_names(names), "event"]
-    badges = [*_headline(said[0], verdicts), *([("UNKNOWN", "Read the warning")] if warns else [])]
+    badges = _headline(said[0], verdicts)
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(said))}</p>',
         *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
@@ -161,6 +160,7 @@ def _written(
         kind="raft" if data["raft"] else "",
         question=escape(question),
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
+        warnings="".join(f'<p class="bad remark">Warning: {escape(text)}.</p>' for text in warnings),
         result="\n".join(result),
         heads="".join(f"<th>{escape(head)}</th>" for head in heads),
         story="".join(_line(history, names, *line) for line in data["story"]),

@@ -32,7 +32,10 @@ def text(result: swarmsim.Result) -> str:
 
 
 def header(page: str) -> str:
-    return Path(page).read_text(encoding="utf-8").partition("<header")[2].partition("</header>")[0]
+    """The top of the page, and its section with the result."""
+    text = Path(page).read_text(encoding="utf-8")
+    top = text.partition("<header")[2].partition("</header>")[0]
+    return top + text.partition("<h2>Result</h2>")[2].partition("</section>")[0]
 
 
 def verdict_list(page: str) -> list[str]:
