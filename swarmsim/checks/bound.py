@@ -15,6 +15,7 @@ from ..trace.events import (
     ContainerFailing,
     FaultEnded,
     FaultStarted,
+    HeartbeatExpired,
     HostCrashed,
     HostsReady,
     NewClusterForced,
@@ -46,6 +47,7 @@ class Bound:
     def __init__(self, limits: Limits = SWARMKIT) -> None:
         self.limits = limits
         self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
+        self._own_grace: Micros = 0  # and the longest grace
         self.last: Micros = 0
         self.disturbed = False  # by an entry, not only by what is created at 0s
         self.manager = self.node = self.stopping = self.fault = self.roles = False
@@ -76,6 +78,7 @@ class Bound:
             ContainerBoots: self._booting,
             ContainerFailing: self._failing,
             **({RestartScheduled: self._restart} if limits.own_restart_delay else {}),
+            **({HeartbeatExpired: self._expired} if limits.grace is not None else {}),
         }
 
     # -- what happens --
@@ -116,6 +119,10 @@ class Bound:
     def _failing(self, recorded: Recorded) -> None:
         e: ContainerFailing = recorded.event
         self._reactions[e.needs] = max(self._reactions.get(e.needs, 0), e.within)
+
+    def _expired(self, recorded: Recorded) -> None:
+        if recorded.event.grace <= LONGEST_WAIT:
+            self._own_grace = max(self._own_grace, recorded.event.grace)
 
     def _disturbance(self, recorded: Recorded) -> None:
         self.last = recorded.at
@@ -164,7 +171,7 @@ class Bound:
     # -- the parts --
     @property
     def detection(self) -> Micros:
-        return self.limits.detection(self.heartbeat + MARGIN, self.manager)
+        return max(self._own_grace, self.limits.detection(self.heartbeat + MARGIN, self.manager))
 
     @property
     def quiet(self) -> Micros:

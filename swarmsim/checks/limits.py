@@ -8,7 +8,8 @@ from typing import NamedTuple
 from ..api.values import Micros
 
 #: The longest wait of a component that the checks allow for. A longer one is judged by SwarmKit's own limits.
-LONGEST_WAIT: Micros = 300_000_000
+#: It leaves room for a backoff that is capped at five minutes and adds jitter or the service's own delay.
+LONGEST_WAIT: Micros = 360_000_000
 
 
 class Limits(NamedTuple):

@@ -24,6 +24,7 @@ one does that lacks a rule (`swarmsim.ablation`).
 
 from ..api.objects import Node, Service, Task
 from ..api.states import NodeState, TaskState
+from ..errors import ApiError
 from ..machine import Outbox
 from ..manager.dispatcher import Dispatcher
 from ..manager.orchestrator.beside import Orchestrator
@@ -38,6 +39,7 @@ from .invariant import Invariant, Swarm
 from .rebalancer import Rebalancer
 
 __all__ = [
+    "ApiError",
     "BinPack",
     "Change",
     "Dispatcher",

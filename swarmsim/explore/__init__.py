@@ -14,7 +14,7 @@ The modules, by the job that they belong to:
     `swarmsim survive`      survive, failures
     `swarmsim explore`      search, smallest, matrix
     generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:
-                            sequence, after_election, comeback, objects, outage, phases, rollouts, rush
+                            sequence, after_election, churn, comeback, objects, outage, phases, rollouts, rush
     `swarmsim shrink`       shrink
     `swarmsim sweep`        grid, axes, grid_results, intervals
     measuring from Python   sweep (one scenario on many seeds), measure

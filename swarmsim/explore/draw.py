@@ -27,12 +27,14 @@ def draw(
     look: Look | None = None,
     group: bool = False,
     timeline: type[InSequence] = InSequence,
+    phases: type[Phases] = Phases,
 ) -> Words:
     """The scenario of that number: the same on every machine.
 
     `base`: whose cluster, services, cluster volumes and rules are taken instead of drawn ones.
     `look`: runs what is drawn so far of a swarm; then some entries begin right after an event that happened there.
     `group`: of a Raft group by itself, not of a swarm. `timeline`: how that of a swarm is drawn.
+    `phases`: how the timeline of a Raft-only cluster is generated.
     """
     dice = rng.stream(seed, "draw")
     bounds = BudgetWords() if base is None else base.budget
@@ -48,7 +50,7 @@ def draw(
         words["checks"] = "compare"
     drawing = dice, start, allowed, Budget(bounds, start.managers, start.workers), words
     if start.alone:
-        Phases(*drawing).fill()
+        phases(*drawing).fill()
     else:
         timeline(*drawing).fill(look, file_of(base))
     return words

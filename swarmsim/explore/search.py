@@ -18,10 +18,13 @@ from ..bugs import bug_said
 from ..checks.outcome import Finding, Judgement
 from ..checks.violation import violation
 from ..errors import ScenarioError, SwarmsimError
+from ..invariants.scope import changes_of
+from ..raft.raft import RawNode
 from ..report.page import lines
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from .after_election import AfterElection
+from .churn import Churn, StaleLeader
 from .comeback import Comeback
 from .draw import draw, file_of
 from .fingerprint import Load, fingerprint
@@ -29,6 +32,7 @@ from .in_order import DIED, InOrder
 from .log import Log
 from .objects import Objects
 from .outage import Outage
+from .phases import Phases
 from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
@@ -153,13 +157,25 @@ def drawn(seed: int, base: Scenario | None) -> Words:
             raise
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
-    timeline = TIMELINES[seed % len(TIMELINES)]
+    timeline, phases = _timeline_of(seed, base)
     try:
-        return draw(seed, base, look, group=timeline is GROUP, timeline=timeline or InSequence)
+        return draw(seed, base, look, group=timeline is GROUP, timeline=timeline or InSequence, phases=phases)
     except Exception:
         if not crashed:
             raise
         return crashed[0]  # nothing more is needed
+
+
+def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | None, type[Phases]]:
+    """Seeds that would not exercise the user's components get a timeline that does."""
+    timeline = TIMELINES[seed % len(TIMELINES)]
+    own = [] if base is None else changes_of(base)
+    of_raft = [kind for kind in own if issubclass(kind, RawNode)]
+    if own and not of_raft and timeline is GROUP:
+        return Churn, Phases
+    if own and of_raft == own and timeline in (Rollouts, Objects):
+        return GROUP, StaleLeader
+    return timeline, Phases
 
 
 def search(

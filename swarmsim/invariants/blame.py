@@ -11,7 +11,7 @@ from ..checks.outcome import Finding, Outcome
 from ..checks.violation import Violation
 from ..components.named import name_of
 from ..manager.dispatcher import Dispatcher
-from ..manager.orchestrator.beside import Orchestrator
+from ..manager.orchestrator.beside import Orchestrator, moved_by
 from ..manager.orchestrator.restart import RestartSupervisor
 from ..manager.scheduler import Scheduler
 from ..manager.scheduler.node_set import NodeSet
@@ -75,7 +75,8 @@ def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[t
     """At most one: about the same slot if there is one, else about the same service or node."""
     tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
     best: tuple[int, Recorded, str] | None = None
-    for recorded in result.trace.of(*_decisions_of(kind)):
+    moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == moved_by(kind)]
+    for recorded in moves or result.trace.of(*_decisions_of(kind)):
         event = recorded.event
         if problem.at and recorded.at > problem.at + MOMENT:
             break
@@ -113,6 +114,8 @@ def _described(event: object, kind: type) -> str:
             return f"placed {event.name} on {event.node}"
         case events.TaskNotPlaced():
             return f"chose no node for {event.name}"
+        case events.RestartScheduled() if issubclass(kind, Orchestrator):
+            return f"moved {event.name}"
         case events.RestartScheduled():
             return f"delayed the restart of {event.name} by {format_duration(event.delay)}"
         case events.RestartRefused():

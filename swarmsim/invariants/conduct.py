@@ -38,6 +38,8 @@ CALM: Micros = 60_000_000
 HELD_UP: Micros = 100_000_000
 #: What happens in one moment may be decided by what was true just before.
 MOMENT: Micros = 1_000_000
+#: A heartbeat period may differ by this much from the configured one (dispatcher/nodes.go).
+JITTER: Micros = 500_000
 #: After a fault a write may wait so long behind those that have piled up.
 QUEUED: Micros = 5_000_000
 #: So long the successor of a task waits for it to stop at most (orchestrator/restart/restart.go).
@@ -191,8 +193,8 @@ class Conduct(Monitor):
         waits = waits and recorded.at - e.silent >= self._led_since  # else its predecessor counts, who is cut off
         waits = waits and (e.node != self._led_before or e.node in self._troubles.off)  # and may give itself up
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
-        least = owed * self._period if self._limits.grace is None else min(e.grace, owed * self._period)
-        if e.silent < least:
+        least = min(owed * self._period, (owed + 1) * (self._period - JITTER))  # jitter matters for short periods
+        if e.silent < (least if self._limits.grace is None else min(e.grace, least)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
 
@@ -249,7 +251,8 @@ class Conduct(Monitor):
         waited = recorded.at - one.since
         if one.was > TaskState.RUNNING:
             if not one.drained and waited < 0.9 * service.restart_delay:
-                self.report("restart-too-soon", "{name} was restarted before its restart delay was over", e)
+                template = "{name} was restarted after {waited:.1f} s, though its restart delay is {delay:.1f} s"
+                self.report("restart-too-soon", template, e, waited=waited / 1e6, delay=service.restart_delay / 1e6)
         elif one.waits and waited < WAITS:
             old = self._tasks[one.old]
             node = self._nodes.get(old.node)

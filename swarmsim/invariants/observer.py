@@ -8,10 +8,12 @@ from dataclasses import replace
 from ..api.objects import Task
 from ..api.values import Micros
 from ..checks import RaftSafety, TaskTransitions
+from ..checks.limits import LONGEST_WAIT
 from ..checks.verdict import Verdict, listen
 from ..checks.violation import Violation
 from ..cluster import Cluster
 from ..components.invariant import Invariant
+from ..manager.dispatcher import Dispatcher
 from ..manager.orchestrator.beside import Orchestrator
 from ..scenario.loader import Scenario
 from ..store import MemoryStore
@@ -62,7 +64,7 @@ class Observer:
                 Conduct(troubles, stored, scope.moves, scope.ranks, scope.limits),
                 Roles(troubles),
                 Timers(troubles),
-                Recovery(stored, troubles, scope.limits),
+                Recovery(stored, troubles, scope.limits, self._own_grace),
                 Updates(stored, troubles, self._is_moved),
                 Restarts(stored, scope.by_policy, scope.moves),
                 Restless(stored, troubles),
@@ -98,6 +100,13 @@ class Observer:
         hosts = self._cluster.hosts.values() if self._scope.moves else ()
         machines = (driver.machine for host in hosts for driver in host.drivers.values())
         return any(isinstance(machine, Orchestrator) and task.id in machine.restarts.delays for machine in machines)
+
+    def _own_grace(self) -> Micros:
+        leader = self._cluster.leader() if self._scope.limits.grace is not None else None
+        driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
+        if driver is None or not isinstance(driver.machine, Dispatcher):
+            return 0
+        return max((one.grace for one in driver.machine.sessions.values() if one.grace <= LONGEST_WAIT), default=0)
 
     def _step(self, recorded: Recorded) -> None:
         if recorded.at - self._last_step >= REST:

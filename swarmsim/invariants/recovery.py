@@ -5,6 +5,8 @@ At the end of a run the node is back, so a swarm that merely waited for it would
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from ..api.states import NodeState, TaskState
 from ..api.values import Micros
 from ..checks.limits import Limits
@@ -25,20 +27,21 @@ from ..trace.events import (
     SwarmReady,
 )
 from ..trace.recorder import Recorded
-from .conduct import QUEUED
+from .conduct import JITTER, QUEUED
 from .monitor import Monitor
 from .stored import Stored
 from .troubles import Troubles
 
-#: A heartbeat period may be up to half a second longer than configured (dispatcher/nodes.go).
-JITTER: Micros = 500_000
 #: By then a leader without a majority has stepped down.
 STEPS_DOWN: Micros = 25_000_000
 
 
 class Recovery(Monitor):
-    def __init__(self, stored: Stored, troubles: Troubles, limits: Limits) -> None:
+    """`grace` returns the longest grace that the leader is giving a node now, which a component may vary."""
+
+    def __init__(self, stored: Stored, troubles: Troubles, limits: Limits, grace: Callable[[], Micros]) -> None:
         super().__init__()
+        self._grace = grace
         self._stored = stored
         self._troubles = troubles
         self._limits = limits
@@ -79,7 +82,8 @@ class Recovery(Monitor):
         self._in_doubt = True
 
     def _fault(self, recorded: Recorded) -> None:
-        due = self._last + max(self._limits.detection(self._period + JITTER, new_leader=True), STEPS_DOWN) + QUEUED
+        detection = self._limits.detection(self._period + JITTER, new_leader=True)
+        due = self._last + max(detection, self._grace(), STEPS_DOWN) + QUEUED
         if self._leader and recorded.at > due and not (self._troubles.cuts or self._in_doubt):
             self._look(recorded.at)
         fault = BY_VERB[recorded.event.kind]

@@ -70,4 +70,11 @@ def _overriding(own: list[type], base: type, method: str) -> list[type]:
 def _grace_of(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
     """Asks a dispatcher that takes no part in the run, so that the questions cannot change the run."""
     spare: Dispatcher = type("Spare", tuple(dict.fromkeys(dispatchers)), {})("", MemoryStore(), tuple)
-    return lambda period: (spare.grace(period), spare.grace(spare.unknown_period(period)))
+
+    def grace(period: Micros) -> tuple[Micros, Micros]:
+        try:
+            return spare.grace(period), spare.grace(spare.unknown_period(period))
+        except Exception:  # it needs a swarm to answer; the graces that it gives during the run still count
+            return 0, 0
+
+    return grace

@@ -12,6 +12,7 @@ from typing import Any
 from zlib import crc32
 
 from swarmsim.components import (
+    ApiError,
     Change,
     Dispatcher,
     NodeInfo,
@@ -26,7 +27,6 @@ from swarmsim.components import (
     TaskState,
     Updater,
 )
-from swarmsim.errors import ApiError
 
 SECOND = 1_000_000
 

@@ -56,9 +56,14 @@ class Orchestrator(EventLoop):
         if not moved:
             return None
         name = task_name(task, self.store.nodes.get(task.node_id))
-        out.emit(RestartScheduled(task.id, moved[0].id, name, 0, f"moved by {type(self).__name__}"))
+        out.emit(RestartScheduled(task.id, moved[0].id, name, 0, moved_by(type(self))))
         while True:
             now: Task | None = self.store.tasks.get(moved[0].id)
             if now is None or now.status.state >= TaskState.RUNNING or now.desired_state > TaskState.RUNNING:
                 return now
             yield out.sleep(POLL)
+
+
+def moved_by(kind: type) -> str:
+    """The `reason` of the event that records a move."""
+    return f"moved by {kind.__name__}"

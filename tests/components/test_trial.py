@@ -1,0 +1,36 @@
+"""`explore` finds each bug in `trial` within 150 runs, and does not blame its correct components."""
+
+from __future__ import annotations
+
+import pytest
+
+import swarmsim
+from swarmsim.commands.explore import SERVICES
+from swarmsim.explore.search import Find, look
+
+#: Each bug, a seed that shows it, and the kind of violation.
+BUGS = []
+CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFirstSlowStart", "AdaptiveGrace"]
+
+
+def explored(name: str, seed: int) -> Find:
+    words = {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}
+    base = swarmsim.Scenario.of_words(words, "generated").using([f"tests.components.trial:{name}"])
+    return look(base.words, base.file, seed)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "seed", "kind"), BUGS)
+def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: str) -> None:
+    found = explored(name, seed)
+
+    assert seed <= 150
+    assert found.judgement.name == kind
+    assert name in found.wrong[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", CORRECT)
+def test_a_correct_component_is_not_blamed(name: str) -> None:
+    """Seeds 76 and 148 have a heartbeat of one second, and a grace that grows."""
+    assert [explored(name, seed).wrong for seed in (2, 3, 14, 30, 76, 148)] == [()] * 6
