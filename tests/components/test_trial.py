@@ -9,7 +9,23 @@ from swarmsim.commands.explore import SERVICES
 from swarmsim.explore.search import Find, look
 
 #: Each bug, a seed that shows it, and the kind of violation.
-BUGS = []
+BUGS = [
+    ("StickySlots", 3, "task-not-running"),
+    ("LeakyQuota", 42, "task-not-running"),
+    ("StaleCursor", 7, "component-error"),
+    ("SparesManagers", 8, "task-not-running"),
+    ("UncappedBackoff", 30, "task-not-running"),
+    ("SymmetricJitter", 3, "restart-too-soon"),
+    ("SharedAttempts", 11, "slot-left-empty"),
+    ("RejectionIsFinal", 11, "slot-left-empty"),
+    ("RestlessRebalancer", 1, "never-rests"),
+    ("DuplicateRemover", 1, "no-task"),
+    ("PendingCleaner", 8, "wrong-replica-count"),
+    ("DelaySplitAcrossBatch", 2, "update-too-fast"),
+    ("RollbackAtUpdatePace", 10, "update-too-fast"),
+    ("HardCodedGrace", 14, "healthy-node-down"),
+    ("LongestLogWins", 25, "raft-safety"),
+]
 CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFirstSlowStart", "AdaptiveGrace"]
 
 
