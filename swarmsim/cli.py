@@ -75,12 +75,12 @@ def every(
 
 app.command(short_help="Run a scenario or a stack file.")(run)
 app.command(short_help="Try the failures that matter on a stack file.")(survive)
-app.command(short_help="Search for situations that a swarm does not recover from.")(explore)
+app.command(short_help="Search for scenarios that a swarm does not recover from.")(explore)
 app.command()(test)
 app.command(short_help="Compare settings over many seeds.")(sweep)
 app.command(short_help="Show where two runs differ.")(diff)
-app.command(short_help="Write the page of a saved trace.")(replay)
-app.command(short_help="Say why something is as it is.")(why)
+app.command(short_help="Write an HTML report from a saved trace.")(replay)
+app.command(short_help="Explain the state of a task, node, service or check.")(why)
 app.command(short_help="Break a swarm by hand, in a browser.")(play)
 app.command(short_help="Learn Raft and Docker Swarm in a browser.")(learn)
 app.command(short_help="Build the lessons and the playground as a static website.")(site)
@@ -99,7 +99,7 @@ def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to cr
     """Create a commented scenario. Never overwrites a file."""
     path = Path(file)
     if path.suffix not in (".yaml", ".yml"):
-        raise SwarmsimError(f"{file}: a scenario's name ends with .yaml; write {file}.yaml")
+        raise SwarmsimError(f"{file}: a scenario file needs the extension .yaml; write {file}.yaml")
     write_new(file, STARTER)
     print(f"{file} created; run it: swarmsim run {shlex.quote(file)}")
     return 0
@@ -107,12 +107,12 @@ def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to cr
 
 @app.command(short_help="Print a page of the manual.")
 def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or scenarios.")] = "") -> int:
-    """Print a page of the manual, or the names of all."""
+    """Print a page of the manual, or list the pages."""
     from .scenario.shipped import pages
 
     known = pages()
     if page and page not in known:
-        raise SwarmsimError(f"there is no page `{page}`; there are {', '.join(known)}")
+        raise SwarmsimError(f"there is no page `{page}`; choose from {', '.join(known)}")
     if page:
         print(known[page].read_text(encoding="utf-8"), end="")
         return 0
@@ -135,28 +135,19 @@ def schema() -> int:
 app.command("list", short_help="List faults, steps, checks, rules, events and more.")(list_)
 
 
-STARTER = """\
-# Question: what do you want to know?
-# Expect:   what should happen, and when.
-# Source:   why you expect it: a paper, SwarmKit's code, an incident.
-#
-# The language: `swarmsim docs scenarios`. Check this file with `swarmsim validate`, run it with `swarmsim run`.
-duration: 60s
-cluster:
-  managers: 3                   # m1 m2 m3; m1 leads at 0s
-  workers: 3                    # w1 w2 w3
-services:                       # Compose services, created at 0s
-  web:
-    image: nginx:1.27
-    deploy: {replicas: 6}
-    x-sim: {pull: 1s..3s}       # how its containers behave: pull, start, stop, run, exit, stop_exit
-timeline:                       # what operators do and what fails; each entry has one verb
-  - {at: steady + 5s, crash: one of workers, for: 20s}
-  # - {at: crash.end + 2s, scale: web, replicas: 9}
-expect:                         # what must hold, besides the checks that always run
-  - {service: web, running: 6, within: 30s, after: crash}
-  - {leader_changes: 0}
-"""
+STARTER = (
+    "# Question: what do you want to know?\n# Expect:   what should happen, and when.\n# Source:   why you "
+    "expect it: a paper, SwarmKit's code, an incident.\n#\n# Syntax: `swarmsim docs scenarios`. Check this "
+    "file with `swarmsim validate`; run it with `swarmsim run`.\nduration: 60s\ncluster:\n  managers: "
+    "3                   # m1 m2 m3; m1 leads at 0s\n  workers: 3                    # w1 w2 "
+    "w3\nservices:                       # Compose services, created at 0s\n  web:\n    image: "
+    "nginx:1.27\n    deploy: {replicas: 6}\n    x-sim: {pull: 1s..3s}       # how its containers behave: "
+    "pull, start, stop, run, exit, stop_exit\ntimeline:                       # what operators do and what "
+    "fails; each entry has one verb\n  - {at: steady + 5s, crash: one of workers, for: 20s}\n  # - {at: "
+    "crash.end + 2s, scale: web, replicas: 9}\nexpect:                         # what must hold, besides "
+    "the checks that always run\n  - {service: web, running: 6, within: 30s, after: crash}\n  - "
+    "{leader_changes: 0}\n"
+)
 
 
 # ---- entry point -----------------------------------------------------------------------------------------

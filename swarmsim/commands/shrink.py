@@ -58,7 +58,7 @@ def shrink(
     question = [f"Question: {scenario.question}"] if scenario.question else []
     wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")
     source = f"{file} {scenario.options}".strip()
-    comments = [*question, f"Source:   {source} under seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
+    comments = [*question, f"Source:   {source} with seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
     write_new(path, as_file(moved(found.words, scenario.file, path), comments))
     for verdict in found.result.verdicts:
         if not verdict.passed:

@@ -59,7 +59,7 @@ def test(
     ] = False,
     with_component: Component = None,
 ) -> int:
-    """Run scenarios and stack files under many seeds, in parallel."""
+    """Run scenarios and stack files with many seeds, in parallel."""
     from ..explore import suite
     from ..report.outcomes import tally_lines
     from ..scenario.shipped import found

@@ -407,7 +407,7 @@ def test_the_head_says_what_each_rule_that_is_off_is_for_and_what_the_author_exp
         "without persist-vote: a server that restarts must not vote a second time in the same term (Figure 2,",
         "  Persistent state)",
         "without unlevelled-batches: quirk: a batch of tasks moves to the next node only if that node is",
-        "  strictly better, and does not level loads (scheduler/scheduler.go scheduleNTasksOnNodes)",
+        "  strictly better, so load is not evened out (scheduler/scheduler.go scheduleNTasksOnNodes)",
         "expected: m3 votes twice.",
     ]
 

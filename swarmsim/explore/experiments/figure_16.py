@@ -95,9 +95,12 @@ NOTES = (
         f"{TIED} is stopped after {TIED_LIMIT // 1000} s: ideal clocks never break such a tie, whereas real "
         "clocks jitter. The 150-151 case lacks that jitter too."
     ),
-    "latency (0.5 to 4 ms) and fsync (0 to 2.5 ms) are fitted to these curves: two ranges for ten curves. So this says"
-    " that the shapes are right, not the absolute latency; a vote and the two writes in it take 7 ms on average, where"
-    " the paper speaks of 15. That the last heartbeat reaches all at the same moment is the paper's set-up.",
+    (
+        "Latency (0.5 to 4 ms) and fsync time (0 to 2.5 ms) are fitted to these curves: two ranges for ten "
+        "curves. The match therefore confirms the shapes, not the absolute latency: a vote and its two "
+        "writes take 7 ms on average here and 15 ms in the paper. As in the paper's setup, the last "
+        "heartbeat reaches all servers at the same time."
+    ),
     DISTANCE,
 )
 
