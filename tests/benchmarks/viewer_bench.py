@@ -1,10 +1,14 @@
-"""Measures the live page in Chromium, with 5 managers, 10 workers and 60 tasks (docs/performance.md).
+"""Measures the live page in Chromium, with 5 managers, 10 workers and 60 tasks.
+
+Beside times on the wall it prints CPU times, which a busy machine distorts less: those of the page's main thread and of
+this process, which runs the session, together.
 
 python -m tests.benchmarks.viewer_bench
 """
 
 from __future__ import annotations
 
+import time
 from statistics import median
 
 import swarmsim
@@ -33,15 +37,18 @@ FRAMES = """async (view) => {
   return frames / 4;
 }"""
 
-#: Milliseconds from a click on the first item of a node's menu (Crash or Restart) to the frame that shows its effect.
-CLICK = """async (name) => {
-  const card = () => document.querySelector(`[data-pick="node ${name}"]`).closest(".node");
-  const wasOff = card().matches(".off");
-  card().click();
-  await new Promise(requestAnimationFrame);
+OPEN_MENU = """async (name) => {
+  window.card = document.querySelector(`[data-pick="node ${name}"]`).closest(".node");
+  card.click();
+  for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame);
+}"""
+
+#: Milliseconds from a click on the menu's first item (Crash or Restart) to the frame that shows its effect.
+CLICK = """async () => {
+  const wasOff = card.matches(".off");
   const began = performance.now();
   document.querySelector("#menu button").click();
-  while (card().matches(".off") === wasOff) await new Promise(requestAnimationFrame);
+  while (card.matches(".off") === wasOff) await new Promise(requestAnimationFrame);
   return performance.now() - began;
 }"""
 
@@ -52,15 +59,26 @@ def main() -> None:
         page.wait_for_selector("#views button")
         page.evaluate(ADVANCE, 5_000_000)
         page.evaluate("page.act({ update: 'web', image: 'web:2' })")
+        devtools = page.context.new_cdp_session(page)
+        devtools.send("Performance.enable", {"timeDomain": "threadTicks"})
+
+        def cpu() -> float:
+            metrics = {one["name"]: one["value"] for one in devtools.send("Performance.getMetrics")["metrics"]}
+            return 1000 * (metrics["TaskDuration"] + time.process_time())
+
         for view in ("raft", "cluster", "pipeline", "gossip"):
-            print(f"{view}: {page.evaluate(FRAMES, view):.0f} frames per second during a rolling update")
+            before, rate = cpu(), page.evaluate(FRAMES, view)
+            print(f"{view}: {rate:.0f} frames per second, {(cpu() - before) / 4 / rate:.1f} ms of CPU each")
         page.evaluate("page.setView('cluster')")
-        took = []
+        clicks = []
         for i in range(120):
-            took.append(page.evaluate(CLICK, f"w{i // 2 % 10 + 1}"))
+            page.evaluate(OPEN_MENU, f"w{i // 2 % 10 + 1}")
+            before = cpu()
+            clicks.append((page.evaluate(CLICK), cpu() - before))
             page.evaluate(ADVANCE, 2_000_000)
-        for name, part in (("the first 20 actions", took[:20]), ("20 actions after 100", took[100:])):
-            print(f"{name}: median {median(part):.0f} ms, slowest {max(part):.0f} ms")
+        for name, part in (("the first 20 actions", clicks[:20]), ("20 actions after 100", clicks[100:])):
+            wall, used = zip(*part, strict=True)
+            print(f"{name}: median {median(wall):.0f} ms, slowest {max(wall):.0f} ms; {median(used):.0f} ms of CPU")
 
 
 if __name__ == "__main__":
