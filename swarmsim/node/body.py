@@ -325,6 +325,7 @@ class SwarmNode:
         organisation = new_id(self.host.stream("swarm init"))
         first = Identity(self.new_id, NodeRole.MANAGER, managers, raft_id=1, first=True, organisation=organisation)
         self._remember(first._replace(issuer=issuer, root=issuer, valid=valid))
+        self.host.halt("node", cause)  # the engine's, if it has restarted outside any swarm
         self.boot(cause)
 
     def join(self, order: Join, cause: int) -> None:

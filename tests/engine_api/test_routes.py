@@ -320,3 +320,12 @@ def test_the_registry_follows_the_scenario_and_its_faults() -> None:
         assert ask(swarm, "GET /distribution/gone:1/json").status == 403
         swarm.inject("registry", "m1", is_="unreachable")
         assert ask(swarm, "GET /distribution/pi:1/json").status == 500
+
+
+def test_a_host_that_has_restarted_can_start_a_swarm() -> None:
+    with ServedSwarm(hosts=1, paused=True) as swarm:
+        swarm.inject("crash", "node1", for_="1s")
+        swarm.step("5s")
+
+        assert ask(swarm, "POST /swarm/init", {**INIT, "Availability": "drain"}).status == 200
+        assert ask(swarm, "GET /nodes/node1").data["Spec"]["Availability"] == "drain"
