@@ -216,7 +216,7 @@ class _Search:
         direct = [fix for fix in own if fix.cause is cause] or [fix for fix in own if fix.change in proposed]
         introduced = {one for fix in direct for one in fix.introduces if (one, service) not in self.known}
         introduced = {one for one in introduced if one.category is cause.category}
-        if not hit.trial.failure:  # all that it took to start the service
+        if not hit.trial.failure and hit.problem.severe:  # all that it took to start the service
             introduced |= {
                 fix.cause for fix in own if fix.cause in _OF_THE_START and (fix.cause, service) not in self.known
             }
@@ -274,7 +274,7 @@ def _measured(fixes: tuple[Fix, ...], hit: Hit, survey: Survey) -> Remedy:
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not hit.trial.failure:
-        return Remedy(fixes, before, "it starts", True)
+        return Remedy(fixes, before, _GONE.get(cause, "it starts"), True)
     rows = [row for row in survey.rows if kind_of(row.failure.name).word == hit.kind]
     if not rows or not all(trial.is_judged for row in rows for trial in row.trials):
         return Remedy(fixes, before)
