@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import re
+import tempfile
 from functools import cache
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import jupytext
 import nbformat
@@ -14,6 +15,7 @@ from nbformat import NotebookNode
 
 FOLDER = Path(__file__).parent.parent / "notebooks"
 SOURCES = sorted(path for path in FOLDER.glob("*.py") if not path.name.startswith("_"))
+SLOW = ("five-stages", "gossip", "placement-exercise")
 STALE = "is stale; write it again with `make notebooks`"
 
 each_notebook = pytest.mark.parametrize("source", SOURCES, ids=lambda source: source.stem)
@@ -27,7 +29,7 @@ def committed(source: Path) -> NotebookNode:
 def executed(source: Path) -> NotebookNode:
     """The source, run as Jupyter would run a copy that is alone in a folder. Raises if a cell does."""
     notebook = jupytext.read(source)
-    with TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder:
         resources = {"metadata": {"path": folder}}
         return NotebookClient(notebook, timeout=120, coalesce_streams=True, resources=resources).execute()
 
@@ -69,8 +71,27 @@ def test_a_notebook_opens_by_itself_outputs_included(source: Path) -> None:
     assert not [text for kind, text in cells(notebook) if kind == "markdown" and "![" in text]
 
 
-@each_notebook
+@pytest.mark.parametrize(
+    "source",
+    [pytest.param(one, id=one.stem, marks=[pytest.mark.slow] if one.stem in SLOW else []) for one in SOURCES],
+)
 def test_a_source_runs_and_prints_what_is_committed(source: Path) -> None:
     fresh = executed(source)
 
     assert printed(fresh) == printed(committed(source)), f"{source.stem}.ipynb {STALE}"
+
+
+@pytest.mark.slow
+def test_only_the_solution_of_the_placement_exercise_is_useful_and_correct(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    source = (FOLDER / "placement-exercise.py").read_text(encoding="utf-8")
+    solution = re.search(r"`(min\(nodes, .*?\))`", source)
+    assert solution
+    starter = source[source.rindex('check("""') :]
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+
+    exec(source + re.sub(r"max\(nodes, .*\)", solution[1], starter), {})
+
+    answers = re.findall(r"^(?:useful|correct): (\w+)$", capsys.readouterr().out, re.MULTILINE)
+    assert answers == ["yes", "NO", "NO", "yes", "yes", "yes"]
