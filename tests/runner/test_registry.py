@@ -49,7 +49,7 @@ def test_an_update_to_an_image_that_is_missing_is_paused() -> None:
 def test_a_missing_image_must_be_one_that_the_run_uses() -> None:
     scenario = swarmsim.Scenario(cluster={"managers": 1}, services=REDIS)
 
-    with pytest.raises(SwarmsimError, match="no service has the image `redis:8`; there are redis:7"):
+    with pytest.raises(SwarmsimError, match="no service has the image `redis:8`; the images are redis:7"):
         scenario.miss(["redis:8"])
 
 

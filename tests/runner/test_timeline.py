@@ -284,7 +284,7 @@ def test_what_waits_for_an_entry_that_did_not_fire_does_not_either() -> None:
 def test_an_anchor_that_never_came() -> None:
     cluster = play({"at": "steady", "crash": "w1"}, steady=70)
 
-    assert not_fired(cluster) == {"crash": "`steady` was never reached"}
+    assert not_fired(cluster) == {"crash": "`steady` never came"}
 
 
 def test_peers_are_all_others_unless_said() -> None:
