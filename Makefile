@@ -8,13 +8,14 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test test-all frontend lowest bench notebooks docs/page.png clean
+.PHONY: help demo test test-slow test-all frontend lowest bench notebooks docs/page.png clean
 .DELETE_ON_ERROR:
 
 help:
 	@echo 'make demo       run a scenario; its report is in out/'
-	@echo 'make test       lint, types, architecture, tests'
-	@echo 'make test-all   make test and make frontend'
+	@echo 'make test       lint, types, import contracts, and the tests that are not marked slow'
+	@echo 'make test-slow  the tests that are marked slow (some need chromium or the docker CLI)'
+	@echo 'make test-all   everything: make test, make frontend and make test-slow'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
@@ -31,9 +32,12 @@ test: $(VENV)/.installed-test
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 	$(BIN)/lint-imports --no-logo
-	$(BIN)/python -m pytest $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m 'not slow' $(PYTEST_ARGS)
 
-test-all: frontend test
+test-slow: $(VENV)/.installed-test
+	$(BIN)/python -m pytest -m slow $(PYTEST_ARGS)
+
+test-all: test frontend test-slow
 
 frontend: node_modules/.package-lock.json
 	node_modules/.bin/biome ci --error-on-warnings
