@@ -33,7 +33,7 @@ x-lesson:
 
         One server, m1, is the **leader**: it decides the order of all changes. The others are **followers**.
 
-        The ring around each follower is its **election timer**. Watch the rings as messages arrive. The table beside them is for the next lesson.
+        The ring around each follower is its **election timer**. Watch the rings as messages arrive. The table is for the next lesson.
       until: 190ms
       result: |
         Every 50 ms the leader sends each follower a **heartbeat**, a message that means "I am still here".
@@ -113,7 +113,7 @@ x-lesson:
   challenge:
     title: Elect m3
     text: |
-      Make m3 the leader without crashing a server, and without the help of m1 and m2.
+      Make m3 win an election without crashing a server, and without the help of m1 and m2.
 
       Click a server to time it out. Click the line between two servers to cut that link. Press Play to let time pass.
     start: 100ms
@@ -130,6 +130,8 @@ x-lesson:
     explanation: |
       Cut the links from m3 to m1 and to m2, then time m3 out. The votes of m3, m4 and m5 are a majority, so a candidate
       needs neither all servers nor the old leader's consent.
+
+      m3 does not lead for long. While the links are cut, m1 and m2 get no heartbeats from it and start new elections.
     solution:
       - {at: 100ms, partition: m3, peers: [m1, m2]}
       - {at: 110ms, campaign: m3}

@@ -118,7 +118,7 @@ class Classroom {
       `#${new URLSearchParams({ lesson: lesson.name, step: step ? index + 1 : "challenge" })}`,
     );
     this.render();
-    page.panel.scrollTop = 0;
+    if (window.scrollY > 0) page.panel.scrollIntoView({ block: "nearest" });
     if (!(isThere && (step || resumes))) {
       const answer = await page.request({ op: "lesson", name: lesson.name, step: index });
       if (visit !== this.visits) return;

@@ -112,7 +112,7 @@ export class Playground {
     const body = [
       h("div.examples", null, this.examples()),
       h("p.hint", null, "Or edit the scenario. Add a line such as “seed: 7” for other random choices."),
-      h("textarea", { "aria-label": "Scenario", rows: 14, spellcheck: "false", wrap: "off", oninput }, this.draft),
+      h("textarea", { "aria-label": "Scenario", rows: 14, spellcheck: "false", oninput }, this.draft),
     ];
     this.page.actions.openDialog("Scenario", body, "Run", () => this.load({ text: this.draft }));
   }
