@@ -104,7 +104,7 @@ from swarmsim.plots.style import BLACK, BLUE, GREEN, INK, ORANGE, PALE, PURPLE, 
 
 COLOURS = (BLACK, VERMILLION, BLUE, GREEN, ORANGE, PURPLE, SKY)
 SIGNS = ("o", "s", "^", "D", "v", "P", "X")
-LEGEND = "lines: simulated, points: published"
+LEGEND = "lines: simulated\npoints: published"
 
 
 def distribution(axes, values, colour, **look):
@@ -155,7 +155,7 @@ def draw_figure_16():
     above.set_xlim(80, 200_000)
     above.set_xticks([100, 1000, 10_000, 100_000], ["100", "1,000", "10,000", "100,000"])
     above.legend(frameon=False, title=f"election timeouts\n{LEGEND}", loc="lower left", bbox_to_anchor=(0.5, 0))
-    above.text(45_000, 14, "150-150: ours elected\nnobody in a minute", va="center", color=SOFT)
+    above.text(45_000, 14, "150-150: no simulated run\nhad a leader in a minute", va="center", color=SOFT)
     below.set_xlim(0, 450)
     below.legend(frameon=False, title=f"election timeouts\n{LEGEND}", loc="lower right")
     figure.subplots_adjust(left=0.09, right=0.96, top=0.98, bottom=0.08, hspace=0.28)

@@ -51,13 +51,13 @@ def test_the_wheel_has_the_examples(installed: dict[str, str], tmp_path: Path) -
 
 @pytest.mark.slow
 def test_the_commands_of_the_readme_work_one_after_the_other(installed: dict[str, str], tmp_path: Path) -> None:
-    """Except for `play`, which runs until Ctrl-C; and `test` gets one file of its folder, to save time."""
+    """Except for those that run until Ctrl-C; and `test` gets one file of its folder, to save time."""
     found = COMMAND.findall((ROOT / "README.md").read_text(encoding="utf-8"))
     commands = [shlex.split(line or inline, comments=True) for line, inline in found]
     assert {"survive", "run", "test", "explore", "shrink", "examples"} <= {command[1] for command in commands}
 
     for command in commands:
-        if command[1] == "play":
+        if command[1] in ("play", "learn"):
             continue
         if command[1] == "test":
             command[2] += "/worker-crash.yaml"
