@@ -58,7 +58,7 @@ def inject(
 
     \b
       swarmsim inject crash w2 --for 30s
-      swarmsim inject partition m1,m2 --from m3
+      swarmsim inject partition m1,m2 --peers m3
       swarmsim inject kill web.1
 
     The other actions are:

@@ -94,7 +94,11 @@ class Control:
     def _describe(self, fate: Fate) -> str:
         lasts = fate.entry.lasts if fate.entry.is_fault and fate.ended_at is None else None
         length = f" for {'..'.join(dict.fromkeys(map(format_duration, lasts)))}" if lasts else ""
-        return f"{fate.entry.verb} {listed(list(self._targets(fate)))}".strip() + length
+        verb, what = fate.entry.verb, fate.entry.what
+        hosts = listed(list(self._targets(fate)))
+        if what.aims[verb] == "nodes":
+            return f"{verb} {hosts}{length}"
+        return f"{verb} {getattr(what, verb)}{f' on {hosts}' if hosts else ''}{length}"
 
     # -- time --
     def _now(self) -> str:

@@ -6,6 +6,8 @@ from enum import IntEnum
 from functools import partial
 from typing import Any
 
+from starlette.responses import Response
+
 from ..api import docker_json as dj
 from ..api import messages as m
 from ..api.objects import Network, Task
@@ -16,8 +18,9 @@ from ..manager.orchestrator.task import is_task_dirty
 from ..workload import local_networks as local
 from ..workload.api_filters import Filters, boolean, invalid
 from ..workload.daemon import STATS_TIMEOUT, View
-from .protocol import Call, Routes
+from .protocol import Call, Routes, encode
 
+MAX_CACHED = 16
 _MODES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
 
 
@@ -70,6 +73,16 @@ async def services(call: Call) -> Any:
     filters = Filters(call.query, ("id", "name", "label", "mode", "runtime"))
     with_status = call.version >= (1, 41) and boolean(call.query, "status")
     view = await call.view()
+    # Dashboards and controllers poll this route, and nearly always get the same answer.
+    key, recent = (view.version, call.query.get("filters"), with_status), call.server.service_lists
+    if key not in recent:
+        if len(recent) >= MAX_CACHED:
+            del recent[next(iter(recent))]
+        recent[key] = encode(_list_services(call, view, filters, with_status))
+    return Response(recent[key], media_type="application/json")
+
+
+def _list_services(call: Call, view: View, filters: Filters, with_status: bool) -> Any:
     found = view.all("service", name_prefixes=filters["name"], id_prefixes=filters["id"], labels=filters.labels())
     found = tuple(
         one

@@ -73,6 +73,7 @@ class Server:
         self.pacer.paused = paused
         self.control = Control(self)
         self.stand_ins = writes.StandIns()
+        self.service_lists: dict[object, bytes] = {}  # the latest answers to `GET /services`
         self.bugs: list[Exception] = []  # raised by routes
         self.listeners: dict[str, Listener] = {}
         self.events: dict[str, events.EventLog] = {}

@@ -249,6 +249,11 @@ class View:
         self._store = leader.node.store
         self._api: Any = leader.host.drivers["controlapi"].machine
 
+    @property
+    def version(self) -> tuple[object, int]:
+        """Views with equal versions show the same objects."""
+        return self._store, self._store.index
+
     def ask(self, request: Any) -> Any:
         return self._api.read(request)
 

@@ -67,7 +67,7 @@ def test_the_options_of_inject_are_the_settings_of_a_fault() -> None:
         "for": "30s",
         "torn": True,
     }
-    assert _fault("partition", ["m1,m2", "--from", "m3"]) == {"partition": ["m1", "m2"], "from": "m3"}
+    assert _fault("partition", ["m1,m2", "--peers", "m3"]) == {"partition": ["m1", "m2"], "peers": "m3"}
     assert all(_fault(fault.verb, ["w1"]) == {fault.verb: "w1"} for fault in FAULTS)
 
 

@@ -18,6 +18,7 @@ WORKER = (
 SERVICES = {"web": {"image": "nginx"}, "later": {"image": "nginx"}}
 #: What each command needs beside its value.
 WORDS: dict[str, dict[str, Any]] = {
+    "api": {"api": "DELETE /services/web"},
     "create": {"create": "later"},
     "remove": {"remove": "web"},
     "scale": {"scale": "web", "replicas": 2},
