@@ -388,7 +388,7 @@ def test_many_scenarios_are_run_and_summed_up(folder: Path, capsys: pytest.Captu
     out = lines_of(capsys)
     assert code == 2
     assert any(re.match(r"small\.yaml +PASS +2 seeds", line) for line in out)
-    assert any(re.match(r"wrong\.yaml +FAIL +seeds 1 and 2 of 2", line) for line in out)
+    assert any(re.match(r"wrong\.yaml +FAIL +seeds 1 and 2 \(2 of 2 runs\)", line) for line in out)
     assert any("again: swarmsim run wrong.yaml --seed 1" in line for line in out)
     assert any(re.match(r"broken\.yaml +ERROR +line 5: unknown key `expct`", line) for line in out)
     assert any(re.match(r"stack\.yml +PASS +2 seeds", line) for line in out)

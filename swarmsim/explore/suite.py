@@ -91,7 +91,7 @@ class FileReport:
             return f"cannot be deployed by itself: {self.outcomes[0].lines[0]}"
         if not bad:
             return count_of(len(self.outcomes), "seed") + self._back()
-        return f"{seeds_said(bad)} of {len(self.outcomes)}"
+        return f"{seeds_said(bad)} ({len(bad)} of {count_of(len(self.outcomes), 'run')})"
 
     def _back(self) -> str:
         shorts = [o.short for o in self.outcomes if o.short]

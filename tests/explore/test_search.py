@@ -102,7 +102,7 @@ def test_a_find_that_no_standard_check_sees_is_kept_and_fails_until_it_is_mended
 
     capsys.readouterr()
     assert cli.main(["test", "scenarios/regressions"]) == 1
-    assert "before its restart delay was over" in capsys.readouterr().out
+    assert "though its restart delay is" in capsys.readouterr().out
     assert cli.main(["run", f"scenarios/regressions/{path.name}", "--with", "restart-delay", "--quiet"]) == 0
 
 
