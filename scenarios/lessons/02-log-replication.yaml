@@ -87,18 +87,17 @@ x-lesson:
         All three servers are about to restart. m3 has missed one entry, and m4 and m5 have missed two.
 
         For each follower, the leader remembers a **match index**, the last entry that it is known to have, and a
-        **next index**, the next entry to send.
+        **next index**, the next entry to send. The dots and triangles in the table mark them.
       ask: How do the three get the entries that they missed?
       choices: [The client proposes them again, They copy them from each other, The leader sends them]
       answer: 3
-      select: m1
       start: 820ms
       until: 1100ms
       seconds: 10
       result: |
         Entries only flow from the leader to the followers. The leader keeps trying until each follower's log matches its own.
 
-        As soon as a third server had `x=3`, it was committed. Now all five logs are identical.
+        Once a third server had confirmed `x=3`, the leader committed it. Now all five logs are identical.
       facts: [{entry: x=2, committed: 5}, {entry: x=3, committed: 5}, {event: BecameLeader, count: 0}]
   challenge:
     title: Commit with as few servers as possible

@@ -65,7 +65,9 @@ x-lesson:
         Most of the time went into noticing the failure. Then came the restart delay of 5 s, and the start of the containers on w2 and w3.
 
         A shorter timeout would repair faster, but it would also mistake more slow nodes for dead ones.
-      facts: [{node: w1, state: down}, {service: web, running: 6, within: 17s..22s, after: crash}]
+
+        The manager counts eight running tasks for now, because w1's last report said that its two were running.
+      facts: [{node: w1, state: down}, {service: web, running: 6, within: 17s..22s, after: crash}, {service: web, tasks: 8, state: running}]
     - title: The node returns
       text: w1 is about to come back, empty. w2 and w3 run three tasks each.
       ask: Does the swarm move tasks back to w1?
