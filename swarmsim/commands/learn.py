@@ -42,7 +42,7 @@ def learn(
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"`swarmsim learn` needs {error.name}; run pip install 'swarmsim-docker[play]'") from None
+        raise SwarmsimError(f"`swarmsim learn` needs {error.name}; run pip install '/path/to/swarmsim[play]'") from None
 
     def started(address: str) -> None:
         import webbrowser
