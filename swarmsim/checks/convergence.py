@@ -348,7 +348,9 @@ class ConvergenceWatch:
         """The state of the slot, the kind of its problem, and its unwanted containers on READY nodes."""
         service = slot.service.event
         wanted = list(slot.tasks.values())
-        meant = self._container_of(wanted[0]) if len(wanted) == 1 and service is not None else None
+        # A job's slot keeps the completed tasks of its earlier runs.
+        current = [task for task in wanted if service is not None and task.iteration == service.iteration]
+        meant = self._container_of(current[0]) if len(current) == 1 else None
         extra = sum(one != meant and self._ready(self._on_host.get(one[1], one[1])) for one in slot.containers)
         if service is None:
             return NOTHING, "", extra
