@@ -32,9 +32,8 @@ def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
 
     raft_only = {"propose", "change_members", "read", "campaign"}
     harmless = {"eavesdrop", "push", "ca", "drop_message"}
-    assert (
-        left_out == {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory"} | harmless | raft_only
-    )
+    not_generated = {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory", "api"}
+    assert left_out == not_generated | harmless | raft_only
     assert known <= drawn
 
 

@@ -18,6 +18,7 @@ from matplotlib.colors import to_hex
 
 import swarmsim
 from swarmsim.checks.leadership import Leadership
+from swarmsim.history.downtime import Downtime
 from swarmsim.plots import lanes, replicas
 from swarmsim.plots.replicas import chosen
 from swarmsim.plots.steps import DOTS
@@ -102,6 +103,17 @@ def hatched(axes: Axes, rows: int) -> list[float]:
     return found
 
 
+def staggered(downtime: Downtime) -> int:
+    """Microseconds between replicas that stop or start within 50 ms of each other: neither down nor degraded."""
+    gaps = [
+        gap
+        for outage in downtime.outages
+        for period in downtime.down_periods
+        for gap in (period.since - outage.since, outage.until - period.until)
+    ]
+    return sum(gap for gap in gaps if 0 <= gap < 50_000)
+
+
 class Running:
     """The plain twin: containers on each node and of each service, counted from what started and ended."""
 
@@ -154,5 +166,5 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
         assert printed == pytest.approx((downtime.down / 1e6, downtime.degraded / 1e6), abs=0.1), service.name
         if not any(entry.verb == "partition" for entry in result.scenario.timeline) and not service.event.ends_alone:
             # The report merges outages that are less than a second apart.
-            total = (downtime.total_down + downtime.total_degraded) / 1e6
+            total = (downtime.total_down + downtime.total_degraded + staggered(downtime)) / 1e6
             assert total == pytest.approx(below, abs=max(len(outages) - 1, 0.001)), service.name
