@@ -79,8 +79,9 @@ def explore(
     room_in(out)
     if file is not None and base is not None:
         _report_ignored(file, base)
-    if matrix and json_ is not None:
-        raise SwarmsimError("--json cannot be used with --matrix")
+    unused = {"--json": json_, "--log": log, "--strict": strict}
+    if matrix and any(unused.values()):
+        raise SwarmsimError(f"{next(name for name in unused if unused[name])} cannot be used with --matrix")
     if matrix:
         with runs_on(dask, jobs):
             return _matrix(base or _example(), wanted, jobs, out, started)

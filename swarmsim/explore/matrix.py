@@ -11,6 +11,7 @@ from enum import IntEnum
 from functools import partial
 from typing import Any, NamedTuple
 
+from ..checks.slots import LEFT_EMPTY
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.selectors import NODE_OF_EVENT
@@ -60,7 +61,8 @@ def scenario(base: Scenario, step: str, role: str) -> Words:
 def outcome_of(result: Result) -> Outcome | None:
     if not result.history.entries.acts or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
         return None
-    if all(v.state != "FAIL" for v in result.verdicts if v.name != "timeline"):  # a client may be refused
+    passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
+    if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
         return Outcome.RECOVERED
     services = [service for service in result.history.services.by_name.values() if not service.is_job]
     if result.cluster.leader() is None or any(s.serving.now < s.wanted.now for s in services):

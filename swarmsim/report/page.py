@@ -183,6 +183,13 @@ def facts(result: Result) -> list[str]:
     return [*named, *_services_said(result)]
 
 
+def remarks(result: Result) -> list[str]:
+    """What an HTML report must say next to its verdicts: how the swarm was changed, and why it did not recover."""
+    judgement = result.judgement
+    is_plain = not (judgement.findings or judgement.disabled)
+    return [*rules_off(result), *(() if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts)))]
+
+
 def rules_off(result: Result) -> list[str]:
     """In what the swarm differs from SwarmKit: components of the user's; what each rule that is off protects, and
     where to read of it, and what the author of the file says will happen.

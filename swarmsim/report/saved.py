@@ -14,7 +14,7 @@ from ..checks.violation import Violation
 from ..trace.recorder import Trace
 from ..trace.saved import SavedTrace, file_lines
 from ..version import __version__
-from .page import Result, facts, rules_off
+from .page import Result, facts, remarks
 
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
@@ -64,7 +64,8 @@ def trace_lines(result: Result) -> Iterator[str]:
         "stack": scenario.stack.name,
         "question": scenario.question,
         "facts": facts(result),
-        "remarks": rules_off(result),
+        "remarks": remarks(result),
+        **result.judgement.to_json(),
         "again": result.again,
     }
     return (line + "\n" for line in file_lines(result.history.trace, __version__, recorded))

@@ -22,7 +22,7 @@ from ..cluster import ClusterDescription
 from ..history import History
 from ..report.columns import cell as cell_of
 from ..report.columns import short_names
-from ..report.page import Result, facts, rules_off, simulated, worst_said
+from ..report.page import Result, facts, remarks, simulated, worst_said
 from ..report.requests import table
 from ..report.saved import saved_result
 from ..trace.recorder import Trace
@@ -85,7 +85,7 @@ def page(result: Result, cluster: ClusterDescription | None = None, recording: R
         again["With the rule enabled"] = f"{result.again} --with {off[0]}"
     question = scenario.question[:1].upper() + scenario.question[1:]
     said = [result.state, *worst_said(result.history), *facts(result), f"digest {result.digest[:12]}"]
-    return _written(data, result.history, question or scenario.name, said, result.verdicts, rules_off(result), again)
+    return _written(data, result.history, question or scenario.name, said, result.verdicts, remarks(result), again)
 
 
 def _picture(history: History, state: str, cluster: ClusterDescription | None, recording: Recording | None) -> Plain:

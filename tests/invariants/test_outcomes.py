@@ -18,6 +18,7 @@ from swarmsim.api.states import Availability, NodeState
 from swarmsim.checks import problems
 from swarmsim.checks.outcome import Judgement, Outcome
 from swarmsim.cli import main
+from swarmsim.explore import matrix
 from swarmsim.manager.scheduler import node_info
 
 LIMITATIONS = Path(__file__).parents[2] / "scenarios" / "limitations"
@@ -212,6 +213,25 @@ def test_junit_and_json_have_the_outcome_and_the_fields(tmp_path: Path) -> None:
     assert wanted.items() <= properties.items()
     assert wanted.items() <= data["runs"][0]["findings"][0].items()
     assert data["outcomes"] == {"recovered": 0, "unsatisfiable": 0, "limitation": 1, "not-judged": 0, "violation": 0}
+
+
+def test_the_html_report_and_its_replay_name_the_limitation(tmp_path: Path) -> None:
+    page, trace, again = tmp_path / "run.html", tmp_path / "run.jsonl", tmp_path / "again.html"
+
+    main(["run", str(LIMITATIONS / "no-quorum.yaml"), "--quiet", "--html", str(page), "--trace", str(trace)])
+    main(["replay", str(trace), "--html", str(again)])
+
+    assert "outcome: SwarmKit limitation (no-quorum)" in page.read_text(encoding="utf-8")
+    assert "outcome: SwarmKit limitation (no-quorum)" in again.read_text(encoding="utf-8")
+
+
+def test_the_crash_matrix_does_not_call_an_empty_slot_recovered() -> None:
+    web = {"deploy": {"replicas": 2, "restart_policy": NONE}}
+
+    result = run(web, {"at": "10s", "crash": "w1", "for": "30s"}, checks="standard")
+
+    assert result.passed
+    assert matrix.outcome_of(result) is matrix.Outcome.LOST
 
 
 def test_explore_counts_a_limitation_and_writes_its_scenario_with_strict(
