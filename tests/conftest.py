@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
@@ -21,6 +22,18 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files instead of comparing with them")
+
+
+@pytest.hookimpl(tryfirst=True)  # before `-m` selects
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Leave an evenly spaced sample of each `mostly_slow` test in `make test`, starting with its first case."""
+    seen: Counter[str] = Counter()
+    for item in items:
+        if marker := item.get_closest_marker("mostly_slow"):
+            test = item.nodeid.partition("[")[0]
+            if seen[test] % marker.kwargs["keep_every"]:
+                item.add_marker(pytest.mark.slow)
+            seen[test] += 1
 
 
 @pytest.fixture

@@ -15,7 +15,8 @@ from nbformat import NotebookNode
 
 FOLDER = Path(__file__).parent.parent / "notebooks"
 SOURCES = sorted(path for path in FOLDER.glob("*.py") if not path.name.startswith("_"))
-SLOW = ("five-stages", "gossip", "placement-exercise")
+#: `make test` runs this notebook; the others are slow tests.
+SAMPLE = "first-story"
 STALE = "is stale; write it again with `make notebooks`"
 
 each_notebook = pytest.mark.parametrize("source", SOURCES, ids=lambda source: source.stem)
@@ -73,7 +74,7 @@ def test_a_notebook_opens_by_itself_outputs_included(source: Path) -> None:
 
 @pytest.mark.parametrize(
     "source",
-    [pytest.param(one, id=one.stem, marks=[pytest.mark.slow] if one.stem in SLOW else []) for one in SOURCES],
+    [pytest.param(one, id=one.stem, marks=[] if one.stem == SAMPLE else [pytest.mark.slow]) for one in SOURCES],
 )
 def test_a_source_runs_and_prints_what_is_committed(source: Path) -> None:
     fresh = executed(source)
