@@ -7,12 +7,14 @@ import os
 import re
 import subprocess
 import sys
+import threading
 from pathlib import Path
 
 import pytest
 
 import swarmsim
 from swarmsim.errors import relative
+from swarmsim.explore.survive.branch import Deployment
 
 POSIX_ONLY = {
     "signal": "SIGVTALRM SIGALRM SIGPROF SIGKILL SIGPIPE SIGHUP SIGUSR1 ITIMER_VIRTUAL setitimer alarm pthread_kill",
@@ -48,9 +50,18 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
     # `serve` needs Unix sockets, and says so where there are none.
     everything = Path(swarmsim.__file__).parent.rglob("*.py")
     files = [file for file in everything if file.parent.name != "engine_api" and file.name != "serve.py"]
-    found = {match[0] for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
+    found = {(file.name, match[0]) for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
 
-    assert found == {"os.sched_getaffinity"}  # `processors` asks for it first
+    # Each is used only after a check that it exists.
+    assert found == {("processes.py", "os.sched_getaffinity"), ("branch.py", "os.fork")}
+
+
+def test_survive_does_not_branch_without_fork(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr(os, "fork", raising=False)
+    monkeypatch.setattr(threading, "active_count", lambda: 1)
+    stack = swarmsim.Scenario(cluster={"managers": 1, "workers": 1})
+
+    assert Deployment(stack).branch(stack, 1, lambda result: result.seed) is None
 
 
 @pytest.mark.slow

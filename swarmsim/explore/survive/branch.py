@@ -64,7 +64,7 @@ class Deployment:
 
 def _can_fork() -> bool:
     """Only on Linux, and in a worker whose only other thread waits for the end of its parent."""
-    return sys.platform == "linux" and threading.active_count() <= 2
+    return sys.platform == "linux" and hasattr(os, "fork") and threading.active_count() <= 2
 
 
 def _in_a_copy(work: Callable[[], T]) -> T | None:
