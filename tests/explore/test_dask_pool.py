@@ -129,7 +129,8 @@ def test_a_folder_that_a_worker_does_not_have_is_told(folder: Path, address: str
     with on_dask(address), pool_of(1) as pool:
         folder.rename(folder.with_name("moved"))
 
-        with pytest.raises(SwarmsimError, match=f"cannot use the folder {folder}: No such file or directory; share it"):
+        message = f"cannot use the folder {folder}: No such file or directory; make it available to the worker"
+        with pytest.raises(SwarmsimError, match=message):
             pool.submit(abs, -1).result()
 
 
