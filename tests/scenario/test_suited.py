@@ -90,9 +90,9 @@ def test_what_was_assumed_can_be_copied_as_options(asked: str, tmp_path: Path) -
     words = shlex.split(" ".join(assumed.assumed))
     for flag, value in zip(words[::2], words[1::2], strict=True):
         one = flag.removeprefix("--")
-        given[one] = value if one in ("managers", "workers") else [*given.get(one, []), value]
+        given[one] = value if one in ("managers", "workers") else (*given.get(one, ()), value)
 
-    again = StackOptions.of(**given).load(file, [])
+    again = StackOptions(**given).load(file, [])
 
     assert assumed.assumed
     assert again.hosts == assumed.hosts
