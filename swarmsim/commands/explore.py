@@ -100,6 +100,8 @@ def explore(
                 causes.setdefault(find.cause, []).append(find)
                 if first:
                     break
+    if not done:
+        raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for finds in sorted(causes.values(), key=len, reverse=True):
         _tell(finds, base, out)
     for line in tally_lines(tally, _command(file, given, without or [], with_component or [])):

@@ -23,7 +23,8 @@ class Swarm:
     now: Micros
     leader: str | None
     store: MemoryStore  # the leader's; while there is none, that of the manager that is furthest ahead
-    containers: Callable[..., list[Container]]  # those that really run: `containers()` or `containers("web")`
+    _running: Callable[[str | None], list[Container]]
+    _full_name: Callable[[str], str]  # of a service that may be named as in its stack file
 
     @property
     def services(self) -> list[Service]:
@@ -36,7 +37,12 @@ class Swarm:
     def tasks(self, service: str | None = None) -> list[Task]:
         """The tasks that are desired to run, of one service or of all."""
         wanted = (task for task in self.store.tasks.values() if task.desired_state <= TaskState.COMPLETE)
-        return [task for task in wanted if service in (None, task.service_name)]
+        name = service and self._full_name(service)
+        return [task for task in wanted if name in (None, task.service_name)]
+
+    def containers(self, service: str | None = None) -> list[Container]:
+        """The containers that really run, of one service or of all."""
+        return self._running(service and self._full_name(service))
 
 
 class Invariant:

@@ -252,13 +252,13 @@ def blaming(kinds: Sequence[type]) -> Iterator[None]:
         yield
     except SwarmsimError:
         raise
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         if not own:
             raise
         raise _blamed(error, own) from error
 
 
-def _blamed(error: Exception, kinds: Sequence[type]) -> SwarmsimError:
+def _blamed(error: BaseException, kinds: Sequence[type]) -> SwarmsimError:
     files = {_file(base): kind for kind in reversed(kinds) for base in kind.__mro__ if base not in REPLACEABLE}
     one: BaseException | None = error
     while one is not None:

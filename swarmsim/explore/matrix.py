@@ -43,6 +43,7 @@ class Outcome(IntEnum):
     LATE = 1  # all runs in the end, later than the bound of convergence allows
     DUPLICATED = 2  # more runs in the end than is wanted
     LOST = 3  # less runs in the end than is wanted, or nobody leads
+    VIOLATED = 4  # a safety check or an invariant failed
 
 
 class Cell(NamedTuple):
@@ -61,6 +62,8 @@ def scenario(base: Scenario, step: str, role: str) -> Words:
 def outcome_of(result: Result) -> Outcome | None:
     if not result.history.entries.acts or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
         return None
+    if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
+        return Outcome.VIOLATED
     passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
     if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
         return Outcome.RECOVERED

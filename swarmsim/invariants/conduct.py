@@ -13,6 +13,7 @@ from ..api.states import Availability, NodeRole, NodeState, TaskState, UpdateSta
 from ..api.values import Micros
 from ..checks.limits import Limits
 from ..faults import BY_VERB as FAULTS_BY_VERB
+from ..manager.orchestrator.task import restart_delay
 from ..trace.events import (
     ClusterChanged,
     FaultEnded,
@@ -20,6 +21,7 @@ from ..trace.events import (
     HeartbeatExpired,
     LeadershipGained,
     NodeChanged,
+    RestartScheduled,
     ServiceChanged,
     StepSent,
     SwarmReady,
@@ -48,6 +50,8 @@ WAITS: Micros = 60_000_000
 UPDATES = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 #: A node on which so many tasks of a service failed in that time comes last (scheduler/nodeinfo.go).
 FAILURES, MONITORED = 5, 300_000_000
+
+TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay is {delay:.1f} s"
 
 Slot = tuple[str, int | str]  # service, and slot or node
 
@@ -94,6 +98,7 @@ class Conduct(Monitor):
             NodeChanged: self._node,
             TaskChanged: self._task,
             **({TaskPlaced: self._placed} if ranks else {}),
+            **({RestartScheduled: self._scheduled} if limits.own_restart_delay else {}),
             SwarmReady: self._ready,
             ClusterChanged: self._cluster,
             HeartbeatExpired: self._expired,
@@ -251,8 +256,7 @@ class Conduct(Monitor):
         waited = recorded.at - one.since
         if one.was > TaskState.RUNNING:
             if not one.drained and waited < 0.9 * service.restart_delay:
-                template = "{name} was restarted after {waited:.1f} s, though its restart delay is {delay:.1f} s"
-                self.report("restart-too-soon", template, e, waited=waited / 1e6, delay=service.restart_delay / 1e6)
+                self.report("restart-too-soon", TOO_SOON, e, waited=waited / 1e6, delay=service.restart_delay / 1e6)
         elif one.waits and waited < WAITS:
             old = self._tasks[one.old]
             node = self._nodes.get(old.node)
@@ -260,6 +264,17 @@ class Conduct(Monitor):
             runs = TaskState.ASSIGNED < old.now <= TaskState.RUNNING and old.action != "REMOVE"
             if there and runs and not self._is_late(old.node, recorded.at):
                 self.report("restart-overlaps", "{name} was restarted while the previous task was still running", e)
+
+    def _scheduled(self, recorded: Recorded) -> None:
+        """The delay also applies to a task whose node is DOWN. That task has not ended, so `_starts` cannot time it."""
+        e: RestartScheduled = recorded.event
+        task = self._stored.tasks.get(e.task)
+        node = self._nodes.get(task.node_id) if task is not None else None
+        if task is None or node is None or node.state is not NodeState.DOWN or self._moves:
+            return
+        is_active = node.availability is Availability.ACTIVE and self._open[node.id] < self._since[node.id]
+        if is_active and e.delay < 0.9 * restart_delay(task):
+            self.report("restart-too-soon", TOO_SOON, task, waited=e.delay / 1e6, delay=restart_delay(task) / 1e6)
 
     def _placed(self, recorded: Recorded) -> None:
         e: TaskPlaced = recorded.event

@@ -135,6 +135,8 @@ def _explained(problem: Violation, now: Snapshot, doubt: Doubt | None) -> Findin
 
 def _in_progress(problem: Violation, now: Snapshot) -> Doubt | None:
     """Is the slot doing something that takes longer than the run has lasted?"""
+    if not now.had_swarm:
+        return "no-swarm", "no host has run `docker swarm init`"
     task, spec = now.task(problem), now.spec(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or spec is None:
         return None

@@ -47,7 +47,9 @@ class Observer:
         self.last_pause: tuple[Recorded, MemoryStore] | None = None
         self._cluster = cluster
         self._last_step = 0
-        self._own = [OwnInvariant(kind, cluster) for kind in scenario.components if issubclass(kind, Invariant)]
+        self._own = [
+            OwnInvariant(kind, scenario, cluster) for kind in scenario.components if issubclass(kind, Invariant)
+        ]
         self._monitors: list[Monitor] = []
         self._checks: list[RaftSafety | TaskTransitions] = []
         self._hears: Mapping[type, list[Callable[[Recorded], None]]] = {}

@@ -12,6 +12,7 @@ from ..checks.violation import Violation, violation
 from ..cluster import Cluster
 from ..components.invariant import Answer, Invariant, Swarm
 from ..errors import ComponentError
+from ..scenario.loader import Scenario
 from ..trace.events import (
     ClusterChanged,
     ContainerExited,
@@ -27,7 +28,10 @@ _WRITES = (TaskChanged, ServiceChanged, NodeChanged, ObjectChanged, ClusterChang
 
 
 class OwnInvariant:
-    def __init__(self, kind: type[Invariant], cluster: Cluster) -> None:
+    def __init__(self, kind: type[Invariant], scenario: Scenario, cluster: Cluster) -> None:
+        self._scenario = scenario
+        self._services: dict[str, str] = {}  # full names, by full name and by the name in the stack file
+        self._asked: dict[str, None] = {}
         self._name = kind.__name__
         self._invariant = kind()
         self._cluster = cluster
@@ -39,6 +43,9 @@ class OwnInvariant:
 
     def hear(self, recorded: Recorded) -> None:
         event = recorded.event
+        if isinstance(event, ServiceChanged):
+            self._services[event.service] = event.service
+            self._services.setdefault(self._scenario.stack.short(event.service), event.service)
         if self._hears_all:
             self._ask(self._invariant.on_event, recorded.at, recorded.seq, event)
         if isinstance(event, _WRITES):
@@ -59,20 +66,26 @@ class OwnInvariant:
         found = self._found
         if found is None and self._skipped_end:
             return Verdict(self._name, UNKNOWN, "another violation ended the run before `at_end` could be called")
+        unknown = [name for name in self._asked if name not in self._services and name not in self._scenario.services]
+        if found is None and unknown and not self._scenario.cluster.only:
+            return Verdict(self._name, UNKNOWN, f"it asks about the service `{unknown[0]}`, which this run never has")
         if found is None:
             return Verdict(self._name, PASS, "held throughout")
         broken = (Broken(found.at, found.cause, self._name, found.facts["text"]),) if found.cause else ()
         seen = broken[0].said(self._name) if broken else f"{found.facts['text']} at the end of the run"
         return Verdict(self._name, FAIL, seen, broken=broken, at=found.at, violations=(found,))
 
+    def _full_name(self, service: str) -> str:
+        self._asked[service] = None
+        return self._services.get(service, service)
+
     def _ask(self, method: Callable[..., Answer], at: Micros, cause: int, *arguments: Any) -> None:
         if self._found is not None:
             return
         cluster = self._cluster
+        swarm = Swarm(at, cluster.leader(), cluster.store(), cluster.containers, self._full_name)
         try:
-            text = _message(
-                method, method(*arguments, Swarm(at, cluster.leader(), cluster.store(), cluster.containers))
-            )
+            text = _message(method, method(*arguments, swarm))
         except AssertionError as error:
             text = (
                 str(error).partition("\n")[0] or traceback.extract_tb(error.__traceback__)[-1].line or "assert failed"

@@ -21,6 +21,7 @@ from ..trace.events import (
     ServiceChanged,
     StepAnswered,
     StepSent,
+    SwarmReady,
     TaskChanged,
 )
 from ..trace.recorder import Recorded
@@ -51,6 +52,11 @@ class Snapshot:
         for recorded in self.events(*watch.heeds):
             watch.feed(recorded)
         return watch
+
+    @property
+    def had_swarm(self) -> bool:
+        """False if the hosts began outside any swarm and none of them has created one."""
+        return any(self.events(SwarmReady, BecameLeader))
 
     # -- the subject of a problem --
     def service(self, problem: Violation) -> Service | None:

@@ -80,6 +80,7 @@ def grace(periods: float) -> type:
         (Never, KILL, "slot-left-empty", "refused to restart web.1: not today"),
         (NextDay, KILL, "task-not-running", "delayed the restart of web.1 by 1d"),
         (AtOnce, KILL, "restart-too-soon", "delayed the restart of web.1 by 0s"),
+        (AtOnce, CRASH, "restart-too-soon", "by 0s"),
         (Restless, KILL, "never-rests", "it moved web."),
         (Hasty, UPDATE, "update-too-fast", "a task of web."),
     ],

@@ -256,3 +256,13 @@ def test_explore_says_which_parts_of_a_file_it_ignores(tmp_path: Path, capsys: p
     main(["explore", str(file), "--seeds", "1", "--jobs", "1", "--out", str(tmp_path)])
 
     assert "ignoring `expect`, `duration`, because" in capsys.readouterr().out
+
+
+def test_a_search_without_a_run_does_not_pass(tmp_path: Path) -> None:
+    assert main(["explore", "--for", "0s", "--jobs", "1", "--out", str(tmp_path)]) == 2
+
+
+def test_hosts_that_never_form_a_swarm_have_not_lost_a_quorum() -> None:
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 2, "swarm": "none"}, duration="200s"))
+
+    assert (result.outcome, result.judgement.name) == (Outcome.NOT_JUDGED, "no-swarm")

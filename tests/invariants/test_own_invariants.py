@@ -14,6 +14,7 @@ import swarmsim
 from swarmsim.cli import main
 from swarmsim.components import Invariant, Swarm
 from swarmsim.errors import ComponentError
+from swarmsim.explore import matrix
 from swarmsim.trace.events import HostCrashed
 
 FILE = """\
@@ -139,3 +140,30 @@ def test_an_error_in_an_invariant_is_not_a_pass() -> None:
         swarmsim.run("shop.yaml", components=[Counts])
     with pytest.raises(ComponentError, match="`Raises`: IndexError"):
         swarmsim.run("shop.yaml", components=[Raises])
+
+
+def test_a_service_of_a_stack_is_found_by_the_name_in_its_file() -> None:
+    Path("stack.yml").write_text("services:\n  web: {image: 'web:1', deploy: {replicas: 9}}\n", encoding="utf-8")
+
+    assert swarmsim.run("stack.yml", components=["own_rules:OneWebPerNode"]).state == "FAIL"
+
+
+def test_an_invariant_about_a_service_that_does_not_exist_is_not_a_pass() -> None:
+    class Misspelt(Invariant):
+        def check(self, swarm: Swarm) -> bool:
+            return len(swarm.containers("wbe")) < 2
+
+    assert swarmsim.run("shop.yaml", components=[Misspelt]).state == "UNKNOWN"
+
+
+def test_an_invariant_that_exits_is_reported_with_its_message() -> None:
+    class Exits(Invariant):
+        def check(self, swarm: Swarm) -> None:
+            sys.exit("too few")
+
+    with pytest.raises(ComponentError, match="SystemExit: too few"):
+        swarmsim.run("shop.yaml", components=[Exits])
+
+
+def test_the_crash_matrix_shows_a_violated_invariant_as_such() -> None:
+    assert matrix.outcome_of(swarmsim.run("shop.yaml", components=[Yields])) is matrix.Outcome.VIOLATED

@@ -58,7 +58,7 @@ def _cuts_off(test: NodeTest) -> Condition:
 
 def _without_leader(problem: Violation, now: Snapshot) -> bool:
     """Is there no leader, and did the problem arise too late for the last one to fix it?"""
-    if now.cluster.leader() is not None or can_elect(now.cluster):
+    if now.cluster.leader() is not None or can_elect(now.cluster) or not now.had_swarm:
         return False
     return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, now.at)
 
