@@ -172,7 +172,8 @@ def test_a_command_that_a_page_shows_is_understood(command: str) -> None:
         assert type(error).__name__ == "MissingParameter", error
 
 
-@pytest.mark.parametrize(("page", "text"), blocks("console"))
+# The tutorial is a shell session with a server that does not end; tests/engine_api/test_commands.py runs it.
+@pytest.mark.parametrize(("page", "text"), [b for b in blocks("console") if b.values[0] != "docs/docker-tutorial.md"])
 def test_the_output_that_a_page_shows_is_real(
     page: str, text: str, clone: Path, capsys: pytest.CaptureFixture[str], request: pytest.FixtureRequest
 ) -> None:
