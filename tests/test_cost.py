@@ -131,6 +131,7 @@ def kept(workers: int) -> int:
     return held
 
 
+@pytest.mark.slow
 def test_a_node_keeps_as_much_in_a_large_swarm_as_in_a_small_one() -> None:
     """What all believe alike is kept once: nobody has a table of all others."""
     kept(5)  # what is made once in a process

@@ -77,6 +77,7 @@ def mutant(seed: int) -> Any:
 
 
 @pytest.mark.parametrize("seed", range(60))
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_mutant(seed: int, manager: Manager, tmp_path: Path) -> None:
     (tmp_path / "none.env").write_text("A=1\n")
     (tmp_path / "f").write_text("x")

@@ -20,6 +20,7 @@ from tests.explore.both_ways import end_of, judge
 
 
 @pytest.mark.parametrize("number", range(3, 13))
+@pytest.mark.mostly_slow(keep_every=2)
 def test_a_drawn_scenario_ends_alike_and_well_both_ways(number: int) -> None:
     assert judge(number) == []
 

@@ -78,6 +78,7 @@ def said(capsys: pytest.CaptureFixture[str]) -> str:
     return re.sub(r"in \d+\.\d s", "", capsys.readouterr().out)
 
 
+@pytest.mark.slow
 def test_of_the_runs_of_a_worker_that_dies_none_is_lost_and_none_counted_twice(
     folder: Path, address: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -112,6 +113,7 @@ def test_a_search_finds_the_same_on_a_cluster(folder: Path, address: str) -> Non
     assert found == list(search(None, range(1, 6), jobs=1))
 
 
+@pytest.mark.slow
 def test_a_run_that_kills_every_worker_is_told_and_the_others_go_on(folder: Path, address: str) -> None:
     with on_dask(address), pool_of(2) as pool:
         deadly, good = pool.submit(_die), pool.submit(abs, -3)
@@ -237,6 +239,7 @@ def test_a_worker_imports_a_changed_module_again_wherever_it_is(library: Path, a
     assert cli.main([*ELSEWHERE, "--dask", address]) == 2
 
 
+@pytest.mark.slow
 def test_a_worker_with_another_copy_of_a_module_is_refused(
     library: Path, address: str, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -101,6 +101,7 @@ def test_v2_twice_as_many_beyond_the_published_tail() -> None:
 @pytest.mark.parametrize(
     ("variant", "timeouts"), [("original", "150-155"), ("fixed", "150-155"), ("expo", "12-24"), ("combo", "150-300")]
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_v3_refloated_curves_are_near(variant: str, timeouts: str) -> None:
     curve = refloated.name(variant, timeouts)
     experiment = EXPERIMENTS["V3"]

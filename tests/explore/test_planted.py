@@ -29,12 +29,14 @@ def test_the_manual_counts_the_bugs_of_the_table() -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
+@pytest.mark.mostly_slow(keep_every=3)
 def test_a_planted_bug_is_found_at_the_seed_that_the_table_names(name: str) -> None:
     with planted(name) as base:
         assert look(base.words, base.file, FIRST[name]).wrong
 
 
 @pytest.mark.parametrize("seed", sorted({FIRST[name] for name in NAMES}))
+@pytest.mark.mostly_slow(keep_every=3)
 def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
     assert not look(NEUTRAL.words, NEUTRAL.file, seed).wrong
 
@@ -50,6 +52,7 @@ def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
         pytest.param("own-address-keeps-its-weight", id="an entry that another only waits for"),
     ],
 )
+@pytest.mark.mostly_slow(keep_every=2)
 def test_a_find_is_told_in_a_few_lines(name: str) -> None:
     one = found(name, [FIRST[name]])
 

@@ -116,6 +116,7 @@ def test_a_service_that_is_back_for_a_moment_was_not_back() -> None:
     assert not joined(found, 31 * s + 10)[-1].is_over
 
 
+@pytest.mark.slow
 def test_each_row_says_what_was_hit_and_the_worst_how_to_see_it(file: str, capsys: pytest.CaptureFixture[str]) -> None:
     options = [
         "--label",
@@ -202,6 +203,7 @@ def test_each_row_says_which_data_stays_behind_and_how_many_requests_are_lost(
     assert row["requests"]["lost"] > max(other["requests"]["lost"] for other in rows.values() if other is not row)
 
 
+@pytest.mark.slow
 def test_a_process_that_dies_changes_nothing(file: str) -> None:
     load = partial(load_stack_file, file)
     failures = chosen(load(), ["off"])

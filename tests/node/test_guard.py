@@ -141,6 +141,7 @@ def cut_off(name: str, minutes: int) -> Cluster:
 
 @pytest.mark.parametrize("name", ["m3", "w1"])
 @pytest.mark.parametrize("minutes", [20, 70])
+@pytest.mark.mostly_slow(keep_every=2)
 def test_nothing_passes_between_a_swarm_and_an_expired_certificate(name: str, minutes: int) -> None:
     """A node that was cut off until its certificate was over stays apart, though all packets pass again."""
     swarm = cut_off(name, minutes)

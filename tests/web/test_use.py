@@ -7,6 +7,8 @@ import re
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 import swarmsim
 from swarmsim.report.chain import chain as causal_chain
 from swarmsim.trace.events import BecameLeader, ContainerStarted, FaultStarted
@@ -16,6 +18,8 @@ from swarmsim.web.data import run_data
 from swarmsim.web.html import SHARED
 
 from .browser import driven, evaluated, opened
+
+pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[2]
 WORKER_CRASH = str(ROOT / "scenarios" / "worker-crash.yaml")
