@@ -173,7 +173,16 @@ def test_a_command_that_a_page_shows_is_understood(command: str) -> None:
 
 
 # The tutorial is a shell session with a server that does not end; tests/engine_api/test_commands.py runs it.
-@pytest.mark.parametrize(("page", "text"), [b for b in blocks("console") if b.values[0] != "docs/docker-tutorial.md"])
+@pytest.mark.parametrize(
+    ("page", "text"),
+    [
+        pytest.param(
+            *b.values, id=b.id, marks=[pytest.mark.slow] if b.values[1].startswith("$ swarmsim survive") else []
+        )
+        for b in blocks("console")
+        if b.values[0] != "docs/docker-tutorial.md"
+    ],
+)
 def test_the_output_that_a_page_shows_is_real(
     page: str, text: str, clone: Path, capsys: pytest.CaptureFixture[str], request: pytest.FixtureRequest
 ) -> None:
