@@ -139,3 +139,17 @@ def test_a_node_keeps_as_much_in_a_large_swarm_as_in_a_small_one() -> None:
 
     assert (large - middle) / 500 <= 1.1 * (middle - small) / 100
     assert (large - middle) / 500 < 40_000
+
+
+def test_a_full_network_is_explained_once_for_each_node(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An explanation lists every address, so one for each task of each node doubled the cost of a large swarm."""
+    from swarmsim.manager.allocator import allocator
+
+    calls = []
+    explain = allocator.explain_full
+    monkeypatch.setattr(allocator, "explain_full", lambda *arguments: calls.append(1) or explain(*arguments))
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 900}}}
+
+    swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 300}, services=services), gossip=False)
+
+    assert 0 < len(calls) <= 301

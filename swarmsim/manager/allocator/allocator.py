@@ -286,8 +286,9 @@ class Allocator(Machine):
         node: Node | None = self.store.nodes.get(node_id)
         held = self.networks.held(("node", node_id))
         for network in self._node_wants(node_id) if node is not None else ():
-            said = "" if network in held else explain_full(network, self.networks)
-            if node is not None and said and (node_id, network) not in self._lacking:
+            is_known = network in held or (node_id, network) in self._lacking
+            said = "" if is_known else explain_full(network, self.networks)  # it lists every address
+            if node is not None and said:
                 self._lacking.add((node_id, network))
                 out.cause = cause
                 text = f"{said}, so none is left for the node's load balancer; give the network a larger subnet"
