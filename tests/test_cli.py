@@ -597,6 +597,7 @@ def test_an_output_that_nobody_reads_to_its_end_is_no_success(folder: Path) -> N
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="the system has no /dev/full")
+@pytest.mark.slow
 def test_an_output_that_is_full_is_no_bug_of_ours(folder: Path) -> None:
     with open("/dev/full", "wb") as full:
         command = [sys.executable, "-m", "swarmsim", "run", "small.yaml"]
@@ -642,6 +643,7 @@ def begun(folder: Path, ctrl_c_is_heard: None) -> Iterator[subprocess.Popen[byte
 
 
 @pytest.mark.parametrize("send", [os.killpg, os.kill], ids=["from the terminal", "to one process"])
+@pytest.mark.slow
 def test_ctrl_c_ends_a_sweep_at_once(begun: subprocess.Popen[bytes], send: Callable[[int, int], None]) -> None:
     send(begun.pid, signal.SIGINT)
     _, err = begun.communicate(timeout=20)

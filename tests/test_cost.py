@@ -111,6 +111,7 @@ def crash_among(workers: int, monkeypatch: pytest.MonkeyPatch) -> tuple[int, int
     return result.sim_events, packets
 
 
+@pytest.mark.slow
 def test_a_crash_costs_a_node_no_more_among_a_thousand_than_among_a_hundred(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each node hears of it; that is all that a larger swarm adds."""
     few, many = crash_among(100, monkeypatch), crash_among(1_000, monkeypatch)

@@ -76,6 +76,7 @@ def test_a_notebook_opens_by_itself_outputs_included(source: Path) -> None:
     "source",
     [pytest.param(one, id=one.stem, marks=[] if one.stem == SAMPLE else [pytest.mark.slow]) for one in SOURCES],
 )
+@pytest.mark.slow
 def test_a_source_runs_and_prints_what_is_committed(source: Path) -> None:
     fresh = executed(source)
 

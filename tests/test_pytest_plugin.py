@@ -25,6 +25,7 @@ def run(folder: Path, *arguments: str) -> str:
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False).stdout
 
 
+@pytest.mark.slow
 def test_each_seed_of_a_scenario_is_a_test_and_a_failure_names_its_command(project: Path) -> None:
     out = run(project, "--swarmsim-seeds", "1..2")
 
@@ -40,6 +41,7 @@ def test_a_project_that_does_not_ask_has_no_tests_of_scenarios(project: Path) ->
     assert "no tests ran" in run(project)
 
 
+@pytest.mark.slow
 def test_a_stack_file_that_is_named_is_a_test(project: Path) -> None:
     (project / "shop.yml").write_text("services: {web: {image: nginx}}\n", encoding="utf-8")
 

@@ -49,6 +49,7 @@ def is_obscure(line: str, file: str = "") -> bool:
     return bool(SECTION.search(line)) and not names_its_source
 
 
+@pytest.mark.slow
 def test_every_reference_can_be_followed() -> None:
     """A failure lists each place as `file:line: text`."""
     found = [

@@ -144,6 +144,7 @@ def test_a_raft_member_that_breaks_a_rule_is_found_out(
 
 @pytest.mark.parametrize("words", [RIVALS, LEFT_BEHIND, POWER_CUTS], ids=["rivals", "left behind", "power cuts"])
 @pytest.mark.parametrize("careless", [None, forgets_the_lease], ids=["whole", "without the lease"])
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_whole_raft_is_safe_in_the_same_runs(monkeypatch: pytest.MonkeyPatch, words: Any, careless: Any) -> None:
     if careless is not None:
         careless(monkeypatch)

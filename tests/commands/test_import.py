@@ -172,6 +172,7 @@ def test_text_stays_text(command: Command) -> None:
 
 
 @pytest.mark.parametrize("name", DEPLOYS)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_the_services_of_a_stack_come_back_as_the_real_client_sent_them(command: Command, name: str) -> None:
     sent = json.loads((RECORDED / f"{name}.json").read_text())["services"]
 

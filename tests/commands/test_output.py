@@ -123,6 +123,7 @@ def test_a_yaml_file_is_recognised_by_its_name_or_its_content(tmp_path: Path, na
         "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --json",
     ],
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_an_earlier_report_is_replaced_whatever_its_name(command: Command, line: str, name: str) -> None:
     assert command(f"{line} {name}").code in (0, 1)
     assert Path(name).stat().st_size

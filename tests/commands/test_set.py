@@ -71,6 +71,7 @@ WEB = "A=1], deploy: *common"
         ),
     ],
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_setting_gives_the_run_of_the_edited_file(
     run: str, setting: str, file: str, old: str, new: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -97,6 +98,7 @@ def test_a_new_timeline_keeps_the_entries_of_options(capsys: pytest.CaptureFixtu
 
 
 @pytest.mark.parametrize("command", ["test crash.yaml", "survive shop.yml --failure gone:w1 --seeds 1"])
+@pytest.mark.slow
 def test_the_command_that_repeats_a_failure_has_the_setting(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     setting = "services.web.deploy.restart_policy.condition=none"
 

@@ -45,6 +45,7 @@ def test_there_are_many_of_both_kinds() -> None:
 
 
 @pytest.mark.parametrize("index", range(len(FRAGMENTS)))
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_fragment_is_judged_as_by_the_real_client(index: int, folder: Path) -> None:
     fragment = FRAGMENTS[index]
 

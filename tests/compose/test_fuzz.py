@@ -43,6 +43,7 @@ def survive(load: Any) -> None:
 @given(data=mutants())
 @example(data={"services": {"a": {"image": "i", "ports": [f"{i}-65535" for i in range(1, 50)]}}})
 @example(data={"services": {"a": {"image": "\ud800"}}})
+@pytest.mark.slow
 def test_a_stack_file_that_was_right(data: Any, tmp_path: Path) -> None:
     file = tmp_path / "f.yml"
     file.write_text(json.dumps(data), encoding="utf-8")

@@ -105,6 +105,7 @@ ACCEPTED = [fragment["text"] for fragment in fragments() if not fragment["said"]
 
 
 @pytest.mark.parametrize("index", range(0, len(ACCEPTED), 8))
+@pytest.mark.mostly_slow(keep_every=4)
 def test_what_it_sends_for_a_fragment(index: int, manager: Manager, tmp_path: Path) -> None:
     """Every eighth of them, for each is a process; what the daemon refuses is an error of the file here."""
     folder = side_files(tmp_path / "stacks")

@@ -139,6 +139,7 @@ def test_v3_the_table_counts_the_quantiles_that_are_off() -> None:
 
 
 @pytest.mark.parametrize("timeouts", ["150-155", "150-300", "12-24"])
+@pytest.mark.slow
 def test_v4_figure_16_has_its_medians(timeouts: str) -> None:
     experiment = EXPERIMENTS["V4"]
     assert isinstance(experiment, figure_16.Figure16)

@@ -29,14 +29,14 @@ def test_the_manual_counts_the_bugs_of_the_table() -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-@pytest.mark.mostly_slow(keep_every=3)
+@pytest.mark.mostly_slow(keep_every=9)
 def test_a_planted_bug_is_found_at_the_seed_that_the_table_names(name: str) -> None:
     with planted(name) as base:
         assert look(base.words, base.file, FIRST[name]).wrong
 
 
 @pytest.mark.parametrize("seed", sorted({FIRST[name] for name in NAMES}))
-@pytest.mark.mostly_slow(keep_every=3)
+@pytest.mark.mostly_slow(keep_every=9)
 def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
     assert not look(NEUTRAL.words, NEUTRAL.file, seed).wrong
 
@@ -52,7 +52,7 @@ def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
         pytest.param("own-address-keeps-its-weight", id="an entry that another only waits for"),
     ],
 )
-@pytest.mark.mostly_slow(keep_every=2)
+@pytest.mark.mostly_slow(keep_every=6)
 def test_a_find_is_told_in_a_few_lines(name: str) -> None:
     one = found(name, [FIRST[name]])
 
@@ -61,6 +61,7 @@ def test_a_find_is_told_in_a_few_lines(name: str) -> None:
     assert len(one.small.hosts) <= 5
 
 
+@pytest.mark.slow
 def test_of_two_finds_of_a_cause_the_shorter_is_written() -> None:
     one = found("entry-applied-again-is-blamed", [1178, 1356])
 

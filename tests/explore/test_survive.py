@@ -148,6 +148,7 @@ def test_each_row_says_what_was_hit_and_the_worst_how_to_see_it(file: str, capsy
 
 
 @pytest.mark.parametrize(("within", "code"), [("60s", 0), ("1s", 1)])
+@pytest.mark.slow
 def test_the_threshold_decides_the_exit_code(
     within: str, code: int, file: str, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -280,6 +280,7 @@ def crash_times(n: int, seed: int, exact: bool) -> tuple[int, int]:
 
 
 @pytest.mark.parametrize(("n", "suspect", "dead"), [(3, 1.72, 5.60), (10, 1.86, 5.67)])
+@pytest.mark.slow
 def test_lazy_probes_find_the_dead_as_exact_ones_do(
     n: int,
     suspect: float,
@@ -310,6 +311,7 @@ def write_time(n: int, seed: int, exact: bool) -> int:
 
 
 @pytest.mark.parametrize(("n", "runs", "mean"), [(3, 160, 0.10), (10, 160, 0.30), (25, 80, 0.46)])
+@pytest.mark.slow
 def test_planned_rumours_arrive_as_played_ones_do(n: int, runs: int, mean: float) -> None:
     """The time until the last node has a row has the same distribution both ways, and the expected mean."""
     lazy = [write_time(n, seed, exact=False) for seed in range(runs)]

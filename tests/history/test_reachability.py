@@ -61,6 +61,7 @@ def arrives(network: Network, src: str, dst: str, machine: str, transport: Trans
     st.lists(faults(HOSTS, [None, None, 2377, 7946, "7946/tcp", "7946/udp", 4789]), min_size=1, max_size=4),
     st.sampled_from(["1500ms", "2500ms", "3500ms", "4500ms"]),
 )
+@pytest.mark.slow
 def test_an_edge_is_there_exactly_when_the_simulated_network_delivers(timeline: list[dict[str, Any]], at: str) -> None:
     """The graph comes from the trace of the whole run, and the packets go through a run that stops at that time."""
     whole = run(*timeline)

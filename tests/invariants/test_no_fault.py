@@ -12,7 +12,7 @@ FILES = sorted(Path(__file__).with_name("no_fault").glob("*.yaml"))
 
 
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
-@pytest.mark.mostly_slow(keep_every=3)
+@pytest.mark.mostly_slow(keep_every=9)
 def test_nobody_is_blamed(file: Path) -> None:
     result = swarmsim.run(file)
 

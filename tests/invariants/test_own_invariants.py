@@ -102,6 +102,7 @@ def test_shrink_keeps_what_violates_it() -> None:
     assert list(small.scenario.services) == ["web"]
 
 
+@pytest.mark.slow
 def test_pytest_checks_it_and_counts_the_outcomes() -> None:
     command = [sys.executable, "-m", "pytest", "shop.yaml", "--swarmsim-component", "own_rules:OneWebPerNode"]
 

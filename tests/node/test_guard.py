@@ -141,7 +141,7 @@ def cut_off(name: str, minutes: int) -> Cluster:
 
 @pytest.mark.parametrize("name", ["m3", "w1"])
 @pytest.mark.parametrize("minutes", [20, 70])
-@pytest.mark.mostly_slow(keep_every=2)
+@pytest.mark.mostly_slow(keep_every=6)
 def test_nothing_passes_between_a_swarm_and_an_expired_certificate(name: str, minutes: int) -> None:
     """A node that was cut off until its certificate was over stays apart, though all packets pass again."""
     swarm = cut_off(name, minutes)
@@ -153,6 +153,7 @@ def test_nothing_passes_between_a_swarm_and_an_expired_certificate(name: str, mi
     assert all("certificate" in e.why for e in refused)
 
 
+@pytest.mark.slow
 def test_a_manager_with_an_expired_certificate_gets_no_votes() -> None:
     """It asks for them again and again, and disturbs nobody's leader."""
     swarm = cut_off("m3", 70)
@@ -221,6 +222,7 @@ def test_in_the_good_case_nobody_is_looked_at_twice() -> None:
 
 
 @pytest.mark.parametrize("path", sorted(IDENTITY.glob("*.yaml")), ids=lambda path: path.stem)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_an_identity_scenario_goes_as_its_file_says(path: Path) -> None:
     result = swarmsim.run(str(path))
 

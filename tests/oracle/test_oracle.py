@@ -53,6 +53,7 @@ def test_the_facts_of_the_recordings_hold(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", OF_ENGINES)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_the_facts_of_recorded_engines_hold(name: str) -> None:
     folder = HERE / "engine"
     real = compare.real_facts(str(folder / "facts"), name)

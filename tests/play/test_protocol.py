@@ -78,6 +78,7 @@ def test_time_passes_only_as_far_as_asked_and_only_news_is_sent(swarm: Tab) -> N
     assert (quiet["now"], quiet["data"], "setup" in quiet, "actions" in quiet) == (11 * S, None, False, False)
 
 
+@pytest.mark.slow
 def test_the_answer_to_an_action_does_not_grow_with_the_run(swarm: Tab) -> None:
     sizes = []
     for i in range(20):

@@ -73,6 +73,7 @@ def svg(figure: plots.Picture) -> bytes:
 
 
 @pytest.mark.parametrize("story", EXTREMES, ids=lambda story: story.__name__)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_no_text_overlaps_another_or_is_cut_off(story: Callable[[], Trace]) -> None:
     figure = drawn(story)
 
@@ -83,6 +84,7 @@ def test_no_text_overlaps_another_or_is_cut_off(story: Callable[[], Trace]) -> N
 
 
 @pytest.mark.parametrize("story", EXTREMES, ids=lambda story: story.__name__)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_figure_is_no_larger_than_a_page_can_hold(story: Callable[[], Trace]) -> None:
     figure = drawn(story)
 
@@ -95,6 +97,7 @@ def test_a_figure_is_no_larger_than_a_page_can_hold(story: Callable[[], Trace]) 
 @pytest.mark.parametrize(
     "story", [empty, worker_crash, everything_at_once, figure_8, long_names], ids=lambda s: s.__name__
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_panel_can_be_drawn_by_itself(story: Callable[[], Trace], name: str) -> None:
     axes = FIGURES[name](story())
 

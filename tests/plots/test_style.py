@@ -25,6 +25,7 @@ from .story import Story, us
 
 @settings(deadline=None)
 @given(st.text(max_size=60), st.floats(0.2, 3))
+@pytest.mark.slow
 def test_a_fitted_text_fits(text: str, room: float) -> None:
     assert style.text_width(style.fitted(text, room)) <= max(room, style.text_width("…"))
 

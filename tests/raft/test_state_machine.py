@@ -52,12 +52,14 @@ def search(hostile: type[Hostile], steps: int, derandomize: bool) -> None:
 
 
 @pytest.mark.parametrize("hostile", [Hostile, HostileToFive])
+@pytest.mark.slow
 def test_figure_3_holds_in_a_hostile_world(hostile: type[Hostile]) -> None:
     """Figure 3: election safety, leader append-only, log matching, leader completeness, state-machine safety."""
     search(hostile, STEPS // 2 or 3_000, derandomize=not STEPS)
 
 
 @pytest.mark.parametrize("hostile", [Hostile, HostileToFive])
+@pytest.mark.slow
 def test_figure_3_holds_on_a_random_walk(hostile: type[Hostile]) -> None:
     """The same, further: runs of 300 actions, and the calm after them."""
     first = randrange(1 << 30) if STEPS else 0

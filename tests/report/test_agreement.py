@@ -130,7 +130,7 @@ class Running:
 
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-@pytest.mark.mostly_slow(keep_every=7)
+@pytest.mark.mostly_slow(keep_every=21)
 def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """On who led when, which managers were members, how many containers ran, how long each service was short."""
     result = swarmsim.run(path, seed=seed)

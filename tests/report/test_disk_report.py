@@ -46,6 +46,7 @@ def told(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypa
         ("full-disk", ["m1's manager stops: failed to save entries to storage: no space left on device"]),
     ],
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_the_report_says_what_happened_to_the_disk(
     name: str,
     words: list[str],

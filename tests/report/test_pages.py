@@ -183,6 +183,7 @@ def test_a_command_that_a_page_shows_is_understood(command: str) -> None:
         if b.values[0] != "docs/docker-tutorial.md"
     ],
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_the_output_that_a_page_shows_is_real(
     page: str, text: str, clone: Path, capsys: pytest.CaptureFixture[str], request: pytest.FixtureRequest
 ) -> None:

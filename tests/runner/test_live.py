@@ -125,6 +125,7 @@ SEEDED = {"derandomize": True, "deadline": None, "database": None, "suppress_hea
 
 @settings(max_examples=15, **SEEDED)
 @given(*RUNS)
+@pytest.mark.slow
 def test_random_actions_exported_and_run_again_give_the_same_digest(start: Any, seed: int, steps: Any) -> None:
     check_export(start, seed, steps)
 

@@ -28,6 +28,7 @@ def failed(scenario: Scenario, seed: int) -> list[str]:
 
 
 @by_file
+@pytest.mark.mostly_slow(keep_every=4)
 def test_without_the_rule_it_shows(file: Path) -> None:
     scenario = load(file)
 
@@ -37,6 +38,7 @@ def test_without_the_rule_it_shows(file: Path) -> None:
 
 
 @by_file
+@pytest.mark.mostly_slow(keep_every=4)
 def test_with_the_rule_it_does_not(file: Path) -> None:
     """Only that one rule is put in force; a scenario may leave others off, to have the stage to itself."""
     scenario = load(file)
@@ -145,6 +147,7 @@ def test_incident_of_stale_tasks_never_ends_without_orphaning() -> None:
 
 
 @pytest.mark.parametrize("file", sorted(INCIDENTS.glob("*.yaml")), ids=lambda file: file.stem)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_incident_is_told_as_it_was(file: Path) -> None:
     results = {seed: swarmsim.run(load(file), seed).state for seed in SEEDS}
 

@@ -128,6 +128,7 @@ def repair(name: str, probes: str, seed: int) -> int:
     ],
     ids=["a worker is found dead", "its tasks are restored", "another leads"],
 )
+@pytest.mark.slow
 def test_times_are_distributed_alike(name: str, time: Any, low: float, high: float) -> None:
     """Two samples of one distribution: their ranges as the rules say, their means and quartiles close to each other."""
     samples = {probes: [time(name, probes, seed) / SECOND for seed in SEEDS] for probes in ("lazy", "exact")}

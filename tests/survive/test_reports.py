@@ -126,6 +126,7 @@ def test_the_matrix_leads_to_the_worst_run_and_text_stays_text(survive: Survive)
 
 @pytest.mark.skipif(sys.platform != "linux", reason="runs branch only on Linux")
 @pytest.mark.parametrize("name", ["off:m1", "reboots", "update", "deploy", "late-crash", "unhealthy"])
+@pytest.mark.mostly_slow(keep_every=4)
 def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -196,6 +196,7 @@ def run_here(verbose: bool) -> Any:
     return names["result"]
 
 
+@pytest.mark.slow
 def test_one_seed_gives_one_digest_in_every_process_and_verbosity_changes_nothing() -> None:
     """Neither PYTHONHASHSEED nor what a verbose run notes changes the digest."""
     code = RUN.replace("VERBOSE", "False") + "print(result.digest)"

@@ -145,6 +145,7 @@ def compared(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[tuple[i
 
 
 @pytest.mark.parametrize("name", RUNS)
+@pytest.mark.mostly_slow(keep_every=4)
 def test_the_browser_says_of_every_moment_what_python_says(name: str, compared: dict[str, Any]) -> None:
     assert len(compared[name]) >= MOMENTS - 2
 
