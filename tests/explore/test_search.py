@@ -126,8 +126,8 @@ def test_a_swarm_that_keeps_the_rules_recovers(capsys: pytest.CaptureFixture[str
 
 
 def test_a_component_that_is_not_there_is_the_users_mistake(capsys: pytest.CaptureFixture[str]) -> None:
-    assert cli.main(["explore", "--with-component", "nowhere:Mine"]) == cli.MISTAKE
-    assert capsys.readouterr().err.startswith("--with-component: there is no module `nowhere`")
+    assert cli.main(["explore", "--with-component", "no_such_module:Mine"]) == cli.MISTAKE
+    assert capsys.readouterr().err.startswith("--with-component: there is no module `no_such_module`")
 
 
 def test_finds_on_a_stack_file_are_told_too(tmp_path: Path) -> None:
