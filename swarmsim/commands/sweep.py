@@ -118,14 +118,14 @@ class _Function:
     """`--measure MODULE:FUNCTION`. It is pickled as its name, and each process finds it where components are found."""
 
     def __init__(self, name: str, file: str) -> None:
-        from ..components.named import _load
+        from ..components.modules import load_module
 
         self.name, self.file = name, file
         module, _, self.__name__ = name.partition(":")
         try:
             if not all(part.isidentifier() for part in (*module.split("."), self.__name__)):
                 raise ValueError(f"`{name}` is not MODULE:FUNCTION; for example, write mine:moves")
-            found = getattr(_load(module, [str(Path(file).resolve().parent), str(Path.cwd())]), self.__name__, None)
+            found = getattr(load_module(module, file), self.__name__, None)
             if not callable(found):
                 raise ValueError(f"`{module}` has no function `{self.__name__}`")
         except ValueError as error:

@@ -1,7 +1,6 @@
 """From what the user names, `mypackage:BinPack`, to the class; is it one that can be used? And whose is an error?
 
-A module is looked for beside the scenario, in the folder where the command runs, and among installed packages. A
-mistake in a name raises `ValueError`, one in the user's own file `ComponentError`, which has its line.
+A mistake in a name raises `ValueError`, one in the user's own file `ComponentError`, which has its line.
 """
 
 from __future__ import annotations
@@ -9,15 +8,10 @@ from __future__ import annotations
 import inspect
 import re
 import sys
-import sysconfig
 import traceback
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from difflib import get_close_matches
-from importlib import import_module, invalidate_caches
-from importlib.machinery import PathFinder
-from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 from ..ablation import REPLACEABLE, place_of
@@ -26,14 +20,12 @@ from ..errors import ComponentError, Problem, SwarmsimError, from_here, said
 from ..manager.orchestrator.beside import Orchestrator
 from ..manager.scheduler.placement import Placement
 from .invariant import Invariant
+from .modules import error_text, load_module
 
 _NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
 #: What a component must have.
 NEEDED: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
-
-#: Which modules were imported for components, and from which folder: another scenario may have its own of that name.
-_imported: dict[str, str] = {}
 
 
 def components(named: Sequence[Any], file: str) -> tuple[type, ...]:
@@ -45,7 +37,7 @@ def components(named: Sequence[Any], file: str) -> tuple[type, ...]:
 
 def component(named: Any, file: str) -> type:
     """The class of this name, or the class itself; see that it can be used."""
-    kind = named if isinstance(named, type) else _find(named, [str(Path(file).resolve().parent), str(Path.cwd())])
+    kind = named if isinstance(named, type) else _find(named, file)
     check(kind)
     return kind
 
@@ -72,12 +64,12 @@ def has_name(kind: type) -> bool:
 # ---- finding the class -----------------------------------------------------------------------------------
 
 
-def _find(named: Any, folders: list[str]) -> type:
+def _find(named: Any, file: str) -> type:
     match = _NAME.fullmatch(named) if isinstance(named, str) else None
     if match is None:
         raise ValueError(f"{said(named)} is not a valid component name; write module:Class, such as mypackage:BinPack")
     module, name = match.groups()
-    loaded = _load(module, folders)
+    loaded = load_module(module, file)
     kind = getattr(loaded, name, None)
     if isinstance(kind, type):
         return kind
@@ -85,76 +77,6 @@ def _find(named: Any, folders: list[str]) -> type:
     close = get_close_matches(name, classes, n=1)
     instead = f"did you mean `{close[0]}`?" if close else f"it has {', '.join(classes) or 'no class at all'}"
     raise ValueError(f"`{module}` has no class `{name}`; {instead}")
-
-
-def _load(module: str, folders: list[str]) -> ModuleType:
-    """Import it, from the first of the folders that has it."""
-    top = module.partition(".")[0]
-    if top == "swarmsim":
-        return _import(module, folders)
-    invalidate_caches()  # a file may have been written a moment ago
-    specs = ((folder, PathFinder.find_spec(top, [folder])) for folder in dict.fromkeys(folders))
-    home, spec = next(((folder, spec) for folder, spec in specs if spec is not None), ("", None))
-    if spec is None:
-        return _import(module, folders)
-    forget(but=home)
-    known = sys.modules.get(top)
-    if known is not None and getattr(known.__spec__, "origin", spec.origin) != spec.origin:
-        raise ValueError(f"another module named `{top}` is already imported; rename {from_here(spec.origin or home)}")
-    before = set(sys.modules)
-    sys.path.insert(0, home)
-    try:
-        return _import(module, folders)
-    finally:
-        sys.path.remove(home)
-        if home not in sys.path:
-            sys.path.append(home)  # for what is imported later; what Python has itself counts more then
-        _imported.update({name: home for name in sys.modules.keys() - before if _is_in(home, sys.modules[name])})
-
-
-def forget(but: str = "") -> None:
-    """What was imported for scenarios in other folders than this one; it is read anew when it is needed."""
-    for name, folder in list(_imported.items()):
-        if folder != but:
-            sys.modules.pop(name, None)
-            del _imported[name]
-
-
-def _is_in(home: str, module: ModuleType) -> bool:
-    file = getattr(module, "__file__", None) or ""
-    return file.startswith(home) and not file.startswith((OURS, *_INSTALLED))
-
-
-#: Where Python and what is installed are.
-_INSTALLED = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
-
-
-def _import(module: str, folders: list[str]) -> ModuleType:
-    try:
-        return import_module(module)
-    except ModuleNotFoundError as error:
-        if error.name is not None and f"{module}.".startswith(f"{error.name}."):
-            places = ", ".join(dict.fromkeys(from_here(folder) for folder in folders))
-            text = f"there is no module `{error.name}` in {places} or among installed packages"
-            raise ValueError(f"{text}; write module:Class, and make sure that module.py exists") from None
-        raise _raised_on_import(module, error) from error
-    except (Exception, SystemExit) as error:
-        raise _raised_on_import(module, error) from error
-
-
-def _raised_on_import(module: str, error: BaseException) -> ComponentError:
-    if isinstance(error, SyntaxError):
-        return ComponentError(Problem(from_here(error.filename or module), error.lineno or 0, _told(error)))
-    frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(("<", OURS))]
-    frames = [f for f in frames if not f.filename.startswith(_INSTALLED)]
-    if not frames:
-        return ComponentError(Problem(module, 0, _told(error)))
-    return ComponentError(Problem(from_here(frames[-1].filename), frames[-1].lineno or 0, _told(error)))
-
-
-def _told(error: BaseException) -> str:
-    text = error.msg if isinstance(error, SyntaxError) else str(error).split("\n")[0]
-    return type(error).__name__ + (f": {text}" if text else "")
 
 
 # ---- is it one? ------------------------------------------------------------------------------------------
@@ -265,7 +187,7 @@ def _blamed(error: BaseException, kinds: Sequence[type]) -> SwarmsimError:
         frames = [f for f in traceback.extract_tb(one.__traceback__) if f.filename in files]
         if frames:
             where, name = frames[-1], files[frames[-1].filename].__name__
-            return ComponentError(Problem(from_here(where.filename), where.lineno or 0, f"`{name}`: {_told(one)}"))
+            return ComponentError(Problem(from_here(where.filename), where.lineno or 0, f"`{name}`: {error_text(one)}"))
         one = one.__cause__ or one.__context__
     names = ", ".join(name_of(kind) for kind in kinds)
     return SwarmsimError(

@@ -21,7 +21,7 @@ from importlib import invalidate_caches
 from typing import Any, ParamSpec, TypeVar
 from uuid import uuid4
 
-from ..components.named import forget
+from ..components.modules import forget
 from ..compose.reader import take_standard_input
 from ..errors import SwarmsimError
 from .fingerprint import Fingerprint, Load, fingerprint, program

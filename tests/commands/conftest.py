@@ -10,7 +10,7 @@ from typing import NamedTuple
 import pytest
 
 from swarmsim import cli
-from swarmsim.components.named import forget
+from swarmsim.components.modules import forget
 
 TESTDATA = Path(__file__).parent / "testdata"
 FILES = {

@@ -15,7 +15,7 @@ import pytest
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.components.named import forget
+from swarmsim.components.modules import forget
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore import run_grid
 from swarmsim.explore.axes import Axis

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import py_compile
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -100,6 +102,38 @@ def test_other_processes_use_it_too(here: Path, capsys: pytest.CaptureFixture[st
     assert main([*command[:-1], "--with-component", "mine:First"]) == 1
 
     assert "again: swarmsim run shop.yaml --with-component mine:First --seed 1" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("edited", ["mine.py", "parts/rule.py"])
+def test_bytecode_of_an_earlier_version_is_not_used(here: Path, edited: str) -> None:
+    """Python would use it after an edit that keeps the file's size, made within the same second."""
+    write(here / "mine.py", "from parts.rule import First")
+    write(here / edited, FIRST)
+    py_compile.compile(edited, invalidation_mode=py_compile.PycInvalidationMode.TIMESTAMP)
+    before = os.stat(edited)
+    write(here / edited, LAST)
+    os.utime(edited, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+    assert used(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w3"}
+
+
+@pytest.mark.parametrize("edited", ["mine.py", "parts/rule.py"])
+def test_an_edited_module_is_read_again_in_the_same_process(here: Path, edited: str) -> None:
+    write(here / "mine.py", "from parts.rule import First")
+    write(here / edited, FIRST)
+    assert used(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w1"}
+
+    write(here / edited, LAST)
+
+    assert used(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w3"}
+
+
+def test_an_unchanged_module_is_imported_once(here: Path) -> None:
+    write(here / "mine.py", FIRST)
+
+    first, second = (swarmsim.run("shop.yaml", components=["mine:First"]) for _ in range(2))
+
+    assert first.scenario.components == second.scenario.components
 
 
 def test_a_scenario_stays_as_it_is_when_it_is_run_with_a_component(here: Path) -> None:

@@ -19,7 +19,7 @@ import pytest
 from distributed import Client, LocalCluster
 
 from swarmsim import cli
-from swarmsim.components.named import forget
+from swarmsim.components.modules import forget
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.processes import on_dask, pool_of, processors
 from swarmsim.explore.search import search

@@ -6,6 +6,7 @@ import json
 import shutil
 import sys
 from collections.abc import Iterator
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -13,7 +14,7 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.components import BinPack
-from swarmsim.components.named import forget
+from swarmsim.components.modules import forget
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.search import Find, open_log
 
@@ -105,12 +106,19 @@ def test_a_log_survives_a_change_to_other_files() -> None:
     assert saved() == [1, 2, 3]
 
 
-def test_a_module_that_changed_after_its_import_is_not_logged_as_the_new_code() -> None:
-    saved(1)
-    append("parts/index.py", "INDEX = 99\n")
+def test_a_module_that_changed_after_its_import_is_not_logged_as_the_new_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    """swarmsim reads again only the modules that it has imported itself."""
+    monkeypatch.syspath_prepend(Path.cwd())
+    monkeypatch.delitem(sys.modules, "own", raising=False)
+    Path("own.py").write_text("from swarmsim.components import BinPack\nclass Own(BinPack): pass\n")
+    Path("own.yaml").write_text("cluster: {managers: 1}\ncomponents: [own:Own]\n")
+    import_module("own")
+    open_log("log", swarmsim.load("own.yaml"))
+    append("own.py", "INDEX = 99\n")
 
-    with pytest.raises(SwarmsimError, match=r"index\.py has changed since Python imported it"):
-        open_log("other", swarmsim.load("small.yaml"))
+    with pytest.raises(SwarmsimError, match=r"own\.py has changed since Python imported it"):
+        open_log("other", swarmsim.load("own.yaml"))
+    del sys.modules["own"]
 
 
 def test_a_component_without_a_source_file_cannot_be_logged(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,0 +1,134 @@
+"""Imports the user's modules, always as their files are now.
+
+A module is looked for beside the scenario, in the folder where the command runs, and among installed packages. Modules
+in the first two places are compiled from their source, and are imported again after an edit. Python's bytecode cache is
+not used for them, because it misses an edit that keeps the file's size and is made within the same second.
+"""
+
+from __future__ import annotations
+
+import sys
+import sysconfig
+import traceback
+from collections.abc import Sequence
+from importlib import import_module, invalidate_caches
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import CodeType, ModuleType
+
+from ..bugs import OURS
+from ..errors import ComponentError, Problem, from_here
+
+#: Where Python and the installed packages are.
+INSTALLED = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
+
+
+def load_module(module: str, scenario_file: str) -> ModuleType:
+    """Import it from the first folder that has it. Raises `ValueError` if there is no such module."""
+    folders = list(dict.fromkeys([str(Path(scenario_file).resolve().parent), str(Path.cwd())]))
+    top = module.partition(".")[0]
+    if top == "swarmsim":
+        return _import(module, folders)
+    invalidate_caches()  # a file may have been written a moment ago
+    specs = ((folder, PathFinder.find_spec(top, [folder])) for folder in folders)
+    home, spec = next(((folder, spec) for folder, spec in specs if spec is not None), ("", None))
+    if spec is None:
+        return _import(module, folders)
+    _FINDER.use(home)
+    known = sys.modules.get(top)
+    if known is not None and getattr(known.__spec__, "origin", spec.origin) != spec.origin:
+        raise ValueError(f"another module named `{top}` is already imported; rename {from_here(spec.origin or home)}")
+    sys.path.insert(0, home)
+    _FINDER.importing = True
+    try:
+        return _import(module, folders)
+    finally:
+        _FINDER.importing = False
+        sys.path.remove(home)
+        if home not in sys.path:
+            sys.path.append(home)  # for later imports, which then prefer Python's own modules
+
+
+def forget() -> None:
+    """Remove the user's modules from `sys.modules`, so that they are read again when they are needed."""
+    for name in _FINDER.found:
+        sys.modules.pop(name, None)
+    _FINDER.found.clear()
+
+
+class _SourceOnly(SourceFileLoader):
+    """Compiles a module without the bytecode cache, and remembers the source that it read."""
+
+    source: bytes | None = None
+
+    def get_code(self, fullname: str) -> CodeType:
+        self.source = self.get_data(self.path)
+        return compile(self.source, self.path, "exec", dont_inherit=True)
+
+    def edited(self) -> bool:
+        try:
+            return self.source not in (None, self.get_data(self.path))
+        except OSError:
+            return True
+
+
+class _Finder:
+    """Finds the modules that a component imports from its own folder. Other imports of the program are left alone."""
+
+    def __init__(self) -> None:
+        self.home = ""
+        self.importing = False
+        self.found: dict[str, ModuleSpec] = {}
+
+    def use(self, home: str) -> None:
+        """Another folder may have modules with the same names, and an edited module may be imported by the others."""
+        loaders = (spec.loader for spec in self.found.values())
+        if home != self.home or any(isinstance(one, _SourceOnly) and one.edited() for one in loaders):
+            forget()
+        self.home = home
+        if self not in sys.meta_path:
+            sys.meta_path.insert(sys.meta_path.index(PathFinder), self)
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        if not self.importing and name.partition(".")[0] not in self.found:
+            return None
+        spec = PathFinder.find_spec(name, path, target)
+        if spec is None:
+            return None
+        place = spec.origin or next(iter(spec.submodule_search_locations or ()), "")
+        if Path(place).is_relative_to(self.home) and not place.startswith((OURS, *INSTALLED)):
+            if isinstance(spec.loader, SourceFileLoader):
+                spec.loader = _SourceOnly(name, place)
+            self.found[name] = spec
+        return spec
+
+
+_FINDER = _Finder()
+
+
+def _import(module: str, folders: list[str]) -> ModuleType:
+    try:
+        return import_module(module)
+    except ModuleNotFoundError as error:
+        if error.name is not None and f"{module}.".startswith(f"{error.name}."):
+            places = ", ".join(from_here(folder) for folder in folders)
+            text = f"there is no module `{error.name}` in {places} or among installed packages"
+            raise ValueError(f"{text}; write module:Class, and make sure that module.py exists") from None
+        raise _raised_on_import(module, error) from error
+    except (Exception, SystemExit) as error:
+        raise _raised_on_import(module, error) from error
+
+
+def _raised_on_import(module: str, error: BaseException) -> ComponentError:
+    if isinstance(error, SyntaxError):
+        return ComponentError(Problem(from_here(error.filename or module), error.lineno or 0, error_text(error)))
+    frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(("<", OURS))]
+    frames = [f for f in frames if not f.filename.startswith(INSTALLED)]
+    if not frames:
+        return ComponentError(Problem(module, 0, error_text(error)))
+    return ComponentError(Problem(from_here(frames[-1].filename), frames[-1].lineno or 0, error_text(error)))
+
+
+def error_text(error: BaseException) -> str:
+    text = error.msg if isinstance(error, SyntaxError) else str(error).split("\n")[0]
+    return type(error).__name__ + (f": {text}" if text else "")
