@@ -103,13 +103,14 @@ x-lesson:
       ask: What keeps the vote from being split again and again?
       choices: [The timers have random lengths, The server with the lowest name wins a tie, The majority gets smaller]
       answer: 1
-      until: 400ms
+      until: 580ms
       seconds: 12
       result: |
-        Each server picks a new random timeout, so sooner or later one of them asks before the others do, and wins.
+        By bad luck, two timers ran out almost together, and term 4 was split too. But each election picks new random
+        timeouts, so one server soon asks well before the others. m2 won term 5.
 
         Docker's managers hold the same elections with much longer timeouts, of 10 to 20 seconds.
-      facts: [{leader: any}, {event: BecameLeader, term: 3, count: 0}]
+      facts: [{event: BecameCandidate, term: 4, count: 2}, {event: BecameLeader, count: 1}, {event: BecameLeader, node: m2, term: 5}]
   challenge:
     title: Elect m3
     text: |

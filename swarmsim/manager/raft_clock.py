@@ -10,10 +10,11 @@ from acting; what falls due then is done when the disk is.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..machine import Handler, Micros, Outbox
+from ..raft.raft import RawNode
 from ..raft.state import LEADER
 from .raft_node import RaftNode
 
@@ -86,6 +87,10 @@ class ClockedRaftNode(RaftNode):
     def _step(self, rpc: Any, out: Outbox) -> None:
         self._count(out.now)
         super()._step(rpc, out)
+
+    def _ask(self, stimulus: Callable[[RawNode], None], out: Outbox) -> None:
+        self._count(out.now)
+        super()._ask(stimulus, out)
 
     def _after_persist(self, ready: Any, out: Outbox) -> None:
         self._count(out.now)
