@@ -73,6 +73,12 @@ class StartElection(NamedTuple):
     """Of experiments: the member shall campaign now (etcd raft/node.go, `Campaign`)."""
 
 
+class SetElectionTimer(NamedTuple):
+    """Of experiments: the member's election timer shall run out after so many microseconds."""
+
+    left: int
+
+
 class ProposeEntries(NamedTuple):
     """Of experiments: so many entries for the log. Answered when the leader's log has them, committed or not."""
 

@@ -101,7 +101,7 @@ def _weighed() -> Iterator[Verb]:
     for fault in FAULTS:
         if fault.generated and not fault.needs_swarm and ends(fault):
             yield from [fault] * OFTEN.get(fault.verb, 1)
-    yield from (step for step in STEPS if issubclass(step, RaftStep))
+    yield from (step for step in STEPS if issubclass(step, RaftStep) and step.generated)
 
 
 #: What can happen to a Raft group by itself, each as often as it shall.

@@ -8,7 +8,7 @@ from .availability import Activate, Drain, Pause
 from .base import Book, Order, Step
 from .create import Create, CreateObject
 from .deploy import Deploy
-from .experiments import Campaign, ChangeMembers, Propose, RaftStep, Read
+from .experiments import Campaign, ChangeMembers, Propose, RaftStep, Read, SetTimer
 from .init_swarm import InitSwarm
 from .join import Join
 from .join_token import JoinToken
@@ -66,6 +66,7 @@ STEPS: tuple[type[Step], ...] = (
     ChangeMembers,
     Read,
     Campaign,
+    SetTimer,
 )
 
 BY_VERB: dict[str, type[Step]] = {step.verb: step for step in STEPS}

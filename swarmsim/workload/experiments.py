@@ -1,4 +1,4 @@
-"""`propose`, `change_members`, `read`, `campaign`: what is asked of a Raft group by itself (docs/scenarios.md#steps).
+"""The steps that are sent to a Raft server itself, such as `propose` and `campaign` (docs/scenarios.md#steps).
 
 For `only: raft`. The server that is named is asked, as by a program that runs beside it; no swarm lies between.
 """
@@ -9,18 +9,19 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
 from pydantic import Field, StrictInt, model_validator
 
-from ..api.messages import AskToRead, ProposeEntries, StartElection
+from ..api.messages import AskToRead, ProposeEntries, SetElectionTimer, StartElection
 from ..api.messages import ChangeMembers as Change
+from ..api.values import format_duration
 from ..errors import ApiError
 from ..trace.events import ClientSaid
-from .base import CLIENT_TIMEOUT, Aim, Asking, DirectStep, Order, Text
+from .base import CLIENT_TIMEOUT, Aim, Asking, DirectStep, Duration, Order, Text
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 
 class RaftStep(DirectStep):
-    """Base of all four: each target is asked itself, one after the other."""
+    """Base of these steps: each target is asked itself, one after the other."""
 
     no_via: ClassVar[str] = "the request goes to the server that the entry names"
 
@@ -124,3 +125,23 @@ class Campaign(RaftStep):
 
     def request(self, cluster: Cluster, order: Order) -> Any:
         return StartElection()
+
+
+class SetTimer(RaftStep):
+    """Make election timers run out after `left`. With `apart`, each further server gets that much longer."""
+
+    verb: ClassVar[str] = "set_timer"
+    aims: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
+    generated: ClassVar[bool] = False
+
+    set_timer: Aim
+    left: Duration
+    apart: Duration = 0
+
+    def detail(self, order: Order) -> str:
+        return f"{format_duration(self.left)} left" + (f", {format_duration(self.apart)} apart" if self.apart else "")
+
+    def ask(self, cluster: Cluster, order: Order) -> Asking:
+        for place, name in enumerate(order.targets):
+            request = SetElectionTimer(self.left + place * self.apart)
+            yield from cluster.ask(name, request, CLIENT_TIMEOUT, order.cause, machine="raft")

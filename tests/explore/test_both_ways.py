@@ -31,7 +31,7 @@ def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
     scenarios = [*map(draw, range(240)), *(draw(number, timeline=Objects) for number in range(20))]
     drawn = {key for words in scenarios for entry in words["timeline"] for key in entry}
 
-    raft_only = {"propose", "change_members", "read", "campaign"}
+    raft_only = {"propose", "change_members", "read", "campaign", "set_timer"}
     harmless = {"eavesdrop", "push", "ca", "drop_message"}
     not_generated = {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory", "api"}
     assert left_out == not_generated | harmless | raft_only

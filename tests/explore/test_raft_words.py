@@ -228,7 +228,7 @@ def test_raft_alone_has_nothing_to_act_on_or_to_look_at() -> None:
         "5: `only: raft` runs no services; remove `services`",
         (
             "7: `drain` needs a swarm, which `only: raft` does not have; use propose, change_members, read, "
-            "campaign, or faults of managers and links"
+            "campaign, set_timer, or faults of managers and links"
         ),
         "9: `node` needs a swarm, which `only: raft` does not have; use leader or leader_changes",
     ]

@@ -8,18 +8,20 @@ is asked goes straight to the core, as a call of etcd's `Node` would; driver, di
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from math import ceil
 from typing import Any
 
-from ...api.messages import AskToRead, ChangeMembers, ProposeEntries, StartElection, WakeUp
+from ...api.messages import AskToRead, ChangeMembers, ProposeEntries, SetElectionTimer, StartElection, WakeUp
 from ...errors import ApiError, LeadershipLost
-from ...machine import ASIDE, Address, Call, Outbox
+from ...machine import ASIDE, Address, Call, Micros, Outbox
 from ...raft.membership import ConfChange, ConfChangeError, ConfChangeSingle, ConfChangeType, ConfChangeV2, as_v2
 from ...raft.messages import RaftError, ReadState
 from ...raft.raft import RawNode
+from ...raft.state import LEADER
 from ...trace.events import ReadAnswered, ReadAsked
 from .applying import Applying
 
-REQUESTS = (StartElection, ProposeEntries, ChangeMembers, AskToRead)
+REQUESTS = (StartElection, SetElectionTimer, ProposeEntries, ChangeMembers, AskToRead)
 
 
 class Experiments(Applying):
@@ -36,6 +38,10 @@ class Experiments(Applying):
             self._ask(RawNode.campaign, out)
             out.reply(call, 0)
             return
+        if type(request) is SetElectionTimer:
+            self._set_election_timer(request.left, out)
+            out.reply(call, 0)
+            return
         if not self.is_raft_leader:
             raise LeadershipLost
         if type(request) is ChangeMembers:
@@ -44,6 +50,16 @@ class Experiments(Applying):
             for _ in range(request.entries):
                 self._ask(lambda raw: raw.propose(request.value, size=64), out)
         out.reply(call, self.raw.log.last_index)
+
+    def _set_election_timer(self, left: Micros, out: Outbox) -> None:
+        """The timeout keeps its random length, so the timer runs as usual once something has restarted it."""
+        if self.raw.role is LEADER:
+            raise ApiError("FailedPrecondition", "a leader has no election timer")
+
+        def set_timer(raw: RawNode) -> None:
+            raw.election_elapsed = raw.randomized_election_timeout - max(1, ceil(left / self.tick))
+
+        self._ask(set_timer, out)
 
     def _propose_members(self, change: ConfChange | ConfChangeV2, out: Outbox) -> None:
         """etcd tells nobody that a change may not be made now: it logs "ignoring conf change", and why.
