@@ -287,7 +287,7 @@ class Allocator(Machine):
         held = self.networks.held(("node", node_id))
         for network in self._node_wants(node_id) if node is not None else ():
             is_known = network in held or (node_id, network) in self._lacking
-            said = "" if is_known else explain_full(network, self.networks)  # it lists every address
+            said = "" if is_known else explain_full(network, self.networks)
             if node is not None and said:
                 self._lacking.add((node_id, network))
                 out.cause = cause

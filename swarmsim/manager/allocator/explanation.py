@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from ...api.objects import NetworkAttachment, Service, Task
 from ...store import MemoryStore
-from .network import NetworkAllocator, Owner
+from .network import OWNER_KINDS, AddressPool, NetworkAllocator, Owner
 
 #: So many of those who use a network are named.
 NAMED = 4
@@ -36,19 +36,21 @@ def explain_full(network_id: str, networks: NetworkAllocator) -> str:
     if pools is None or any(pool.has_room() for pool in pools.pools):
         return ""
     subnets = ", ".join(str(pool.subnet) for pool in pools.pools)
-    users = _users(networks.store, [owner for pool in pools.pools for owner in pool.owners()])
+    users = _users(networks.store, pools.pools)
     name = network.spec.name if network is not None else network_id
     return f"network {name} ({subnets}) has no address left: its gateway{users}"
 
 
-def _users(store: MemoryStore, owners: Sequence[Owner]) -> str:
+def _users(store: MemoryStore, pools: Sequence[AddressPool]) -> str:
     """` and service echo use them`: a service has a virtual IP, a node one for its load balancer, a task its own."""
-    names = {kind: [_name(store, one) for one in owners if one[0] == kind] for kind in ("service", "task", "node")}
-    said = [
-        f"{kind if len(some) == 1 else kind + 's'} {', '.join(some)}" if len(some) <= NAMED else f"{len(some)} {kind}s"
-        for kind, some in names.items()
-        if some
-    ]
+    said = []
+    for kind in OWNER_KINDS:
+        count = sum(len(pool.owners_of(kind)) for pool in pools)
+        if count > NAMED:
+            said.append(f"{count} {kind}s")
+        elif count:
+            names = ", ".join(_name(store, owner) for pool in pools for owner in pool.owners_of(kind))
+            said.append(f"{kind if count == 1 else kind + 's'} {names}")
     if not said:
         return " uses it"
     return f"{''.join(f', {one}' for one in said[:-1])} and {said[-1]} use them"

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import ipaddress
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from random import Random
 
 from ...api.objects import Endpoint, Network, NetworkAttachment, Service, Subnet
@@ -29,7 +29,8 @@ NODE_LOCAL_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "null")
 NO_IP = "could not find an available IP"
 NO_VIP = "could not find an available IP while allocating VIP"
 
-Owner = tuple[str, str]  # ("service" | "task" | "node", id)
+OWNER_KINDS = ("service", "task", "node")
+Owner = tuple[str, str]  # (kind, id)
 IPNetwork = ipaddress.IPv4Network | ipaddress.IPv6Network
 
 
@@ -51,6 +52,7 @@ class AddressPool:
         self._first = int(inner.network_address) - self._base
         self._last = int(inner.broadcast_address) - self._base
         self._owners: dict[int, Owner | None] = {}
+        self._by_kind: dict[str, dict[int, Owner]] = {kind: {} for kind in OWNER_KINDS}
         if self.subnet.num_addresses > 2:
             self._owners[0] = self._owners[self.subnet.num_addresses - 1] = None
         self._next = self._first
@@ -91,6 +93,10 @@ class AddressPool:
         """All but the gateway, which nobody owns."""
         return [owner for owner in self._owners.values() if owner is not None]
 
+    def owners_of(self, kind: str) -> Collection[Owner]:
+        """The services, tasks or nodes that have an address here."""
+        return self._by_kind[kind].values()
+
     def take(self, address: str, owner: Owner | None) -> None:
         offset = self._offset(address)
         if offset in self._owners:
@@ -114,11 +120,15 @@ class AddressPool:
     def _set(self, offset: int, owner: Owner | None) -> None:
         assert offset not in self._owners, f"{self._text(offset)} was given twice"
         self._owners[offset] = owner
+        if owner is not None:
+            self._by_kind[owner[0]][offset] = owner
         self._free -= self._in_range(offset)
 
     def free(self, address: str) -> None:
         offset = self._offset(address)
-        del self._owners[offset]
+        owner = self._owners.pop(offset)
+        if owner is not None:
+            del self._by_kind[owner[0]][offset]
         self._free += self._in_range(offset)
 
 
