@@ -197,7 +197,7 @@ def _one_way(graph: networkx.DiGraph[str], names: Sequence[str]) -> tuple[tuple[
 
 
 def _read_blocks(trace: Trace) -> StepFunction[tuple[Block, ...]]:
-    """The trace has a fault's direction and percentage only in `detail`, whose text is part of the trace format."""
+    """The trace has a fault's direction only in `detail`, whose text is part of the trace format."""
     found: StepFunction[tuple[Block, ...]] = StepFunction(())
     active: dict[int, Block] = {}  # by the seq of FaultStarted, which is the cause of the fault's other events
     for recorded in trace.of(ev.FaultStarted, ev.PortBlocked, ev.FaultEnded):
@@ -206,7 +206,7 @@ def _read_blocks(trace: Trace) -> StepFunction[tuple[Block, ...]]:
             active[recorded.cause] = replace(active[recorded.cause], port=e.port)
         elif type(e) is ev.FaultEnded:
             active.pop(recorded.cause, None)
-        elif e.kind == "partition" or (e.kind == "loss" and e.detail.startswith("100%")):
+        elif e.is_partition:
             inward, outward = not e.detail.endswith("out only"), not e.detail.endswith("in only")
             active[recorded.seq] = Block(recorded.seq, frozenset(e.nodes), frozenset(e.peers), inward, outward)
         found.put(recorded.at, tuple(active.values()))

@@ -178,7 +178,7 @@ class Traffic:
     def _fault(self, recorded: Recorded) -> None:
         """An answer needs both directions, so it does not matter which of them is closed."""
         e: FaultStarted = recorded.event
-        if e.kind == "partition":
+        if e.is_partition:
             closed = Closed(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
             self._cuts.setdefault(e.entry, []).append(closed)
         elif e.kind == "eavesdrop":

@@ -40,6 +40,18 @@ class _Provider:
     node: str
 
 
+@dataclass
+class _Partition:
+    """`seq` is that of its FaultStarted. A request needs both directions, so it does not matter which is blocked."""
+
+    seq: int
+    nodes: frozenset[str]
+    peers: frozenset[str]
+
+    def separates(self, a: str, b: str) -> bool:
+        return (a in self.nodes and b in self.peers) or (b in self.nodes and a in self.peers)
+
+
 class Dependencies:
     """One for the whole cluster."""
 
@@ -54,7 +66,7 @@ class Dependencies:
         self._finished: set[str] = set()
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
         self._boots: dict[str, Recorded] = {}  # by task
-        self._partitions: dict[str, Recorded] = {}  # by timeline entry
+        self._partitions: dict[str, _Partition] = {}  # by timeline entry
         self._changed: dict[str, int] = {}  # services to look at again, each with the cause
         self._handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._service,
@@ -83,7 +95,7 @@ class Dependencies:
     def _reason(self, service: str) -> int:
         """Why a container may not find the service: if it is serving somewhere, because of a partition."""
         if self._serving.get(service) and self._partitions:
-            return max(recorded.seq for recorded in self._partitions.values())
+            return max(partition.seq for partition in self._partitions.values())
         return self._reasons.get(service, 0)
 
     def _check(self, program: Program, service: str, cause: int) -> None:
@@ -97,8 +109,7 @@ class Dependencies:
             program.fail(service, service, dict(program.behaviour.needs)[service], cause)
 
     def _reaches(self, a: str, b: str) -> bool:
-        faults = (recorded.event for recorded in self._partitions.values())
-        return not any((a in e.nodes and b in e.peers) or (b in e.nodes and a in e.peers) for e in faults)
+        return not any(partition.separates(a, b) for partition in self._partitions.values())
 
     def _look_again(self, service: str, cause: int) -> None:
         """Later in this microsecond, because a listener of the trace must not record events."""
@@ -181,8 +192,9 @@ class Dependencies:
             self._look_again(provider.service, seq)
 
     def _fault(self, recorded: Recorded) -> None:
-        if recorded.event.kind == "partition":
-            self._partitions[recorded.event.entry] = recorded
+        e: FaultStarted = recorded.event
+        if e.is_partition:
+            self._partitions[e.entry] = _Partition(recorded.seq, frozenset(e.nodes), frozenset(e.peers))
             self._links_changed(recorded.seq)
 
     def _port(self, recorded: Recorded) -> None:

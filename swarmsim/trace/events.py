@@ -207,6 +207,11 @@ class FaultStarted(NamedTuple):
     def disturbs_links(self) -> bool:
         return bool(self.peers) and self.kind not in HARMLESS
 
+    @property
+    def is_partition(self) -> bool:
+        """A loss of 100% is one, too. The percentage is only in `detail`, whose text is part of the trace format."""
+        return self.kind == "partition" or (self.kind == "loss" and self.detail.startswith("100%"))
+
 
 class PortBlocked(NamedTuple):
     """The fault that has just started drops only packets to this port, or ESP packets. Emitted by faults/partition.

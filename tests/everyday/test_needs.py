@@ -91,6 +91,28 @@ def test_a_partition_hides_a_service_only_if_it_blocks_data(port: dict[str, Any]
     assert [serving(result, "app", at) for at in (9, 12, 16)] == [1, not lost, 1]
 
 
+@pytest.mark.parametrize(("share", "lost"), [("100%", True), ("10%", False)])
+def test_a_loss_of_all_packets_hides_a_service_as_a_partition_does(share: str, lost: bool) -> None:
+    loss = {"at": "10s", "loss": "w1", "peers": "w2", "share": share, "for": "5s"}
+    result = run({"db": service(on("w1")), "app": service(on("w2"), needs={"db": "fail"})}, loss)
+
+    assert [serving(result, "app", at) for at in (9, 12, 16)] == [1, not lost, 1]
+
+
+def test_a_loss_of_all_packets_costs_the_same_requests_as_a_partition() -> None:
+    services = {"app": service(on("w1"), {"ports": ["80:80"]})}
+    client = {"at": "5s", "request": "app", "rate": "10/s", "to": "w2"}
+    between = {"at": "10s", "peers": "w2", "for": "2s"}
+
+    lossy, parted = (
+        run(services, client, between | fault, duration="20s").history.clients[0]
+        for fault in ({"loss": "w1", "share": "100%"}, {"partition": "w1"})
+    )
+
+    assert lossy.counts == parted.counts
+    assert lossy.counts["served"] < lossy.sent
+
+
 @pytest.mark.parametrize(("outage", "replaced"), [("1s", False), ("20s", True)])
 def test_a_service_turns_unhealthy_only_if_enough_probes_fail(outage: str, replaced: bool) -> None:
     services = {"db": service(on("w1")), "app": service(on("w2"), CHECK, needs={"db": "unhealthy"})}
