@@ -12,7 +12,6 @@ from pydantic import Field, StrictInt
 
 from ..api.messages import RaftEnvelope
 from ..api.values import Micros
-from ..machine import Address
 from .base import Aim, Fault, Hit
 
 if TYPE_CHECKING:
@@ -36,8 +35,7 @@ class DropMessage(Fault):
         return self.protocol
 
     def _in_flight(self, cluster: Cluster, hit: Hit) -> list[tuple[Micros, Packet]]:
-        ways = [(Address(src, self.protocol), Address(dst, self.protocol)) for src in hit.nodes for dst in hit.peers]
-        found = sorted((one for way in ways for one in cluster.network.in_flight(*way)), key=lambda one: one[0])
+        found = cluster.network.in_flight(self.protocol, hit.nodes, hit.peers)
         return [one for one in found if self.protocol == "gossip" or type(one[1].body) is RaftEnvelope]
 
     def unfit(self, cluster: Cluster, hit: Hit) -> str:

@@ -13,7 +13,7 @@ word on it; of those that let it pass, delays add up and losses combine, for fau
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
@@ -249,10 +249,11 @@ class Network:
         if self.observer is not None:
             self.observer.sent(packet, delay, arrives=True)
 
-    def in_flight(self, src: Address, dst: Address) -> list[tuple[Micros, Packet]]:
-        """The packets on their way from one machine to another, with their times of arrival, in that order."""
+    def in_flight(self, machine: str, nodes: Iterable[str], peers: Iterable[str]) -> list[tuple[Micros, Packet]]:
+        """The packets from `machine` on the nodes to `machine` on the peers, with their times of arrival, in order."""
+        srcs, dsts = ({Address(node, machine) for node in side} for side in (nodes, peers))
         packets = ((due, event) for due, event in self.env.pending() if type(event) is Packet and event.callbacks)
-        return [(due, packet) for due, packet in packets if packet.src == src and packet.dst == dst]
+        return [(due, packet) for due, packet in packets if packet.src in srcs and packet.dst in dsts]
 
     def discard(self, packet: Packet, due: Micros) -> None:
         """Destroy one of the packets that are `in_flight`."""
@@ -286,10 +287,9 @@ class Network:
         """How much later than usual one TCP segment arrives, on a connection that no rule blocks."""
         loss, extra = link.loss, 0
         for rule in self.rules:
-            what, value = (_concerns(rule, link.port) and rule.verdict(link.src, link.dst, True, self.env.now)) or (
-                "",
-                0,
-            )
+            if not _concerns(rule, link.port):
+                continue
+            what, value = rule.verdict(link.src, link.dst, True, self.env.now) or ("", 0)
             if what == "delay":
                 extra += value
             elif what == "lose":
