@@ -143,12 +143,13 @@ def test_a_node_keeps_as_much_in_a_large_swarm_as_in_a_small_one() -> None:
 
 
 def test_a_full_network_is_explained_once_for_each_node(monkeypatch: pytest.MonkeyPatch) -> None:
-    """An explanation lists every address, so one for each task of each node doubled the cost of a large swarm."""
-    from swarmsim.manager.allocator import allocator
+    """And not for each task of each node. Holders of addresses are named only if they are few."""
+    from swarmsim.manager.allocator import allocator, explanation
 
     calls = []
     explain = allocator.explain_full
     monkeypatch.setattr(allocator, "explain_full", lambda *arguments: calls.append(1) or explain(*arguments))
+    monkeypatch.setattr(explanation, "_name", lambda *_: pytest.fail("looked up the name of one of 253 nodes"))
     services = {"web": {"image": "web:1", "deploy": {"replicas": 900}}}
 
     swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 300}, services=services), gossip=False)

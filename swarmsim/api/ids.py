@@ -12,6 +12,7 @@ from typing import TypeVar
 T = TypeVar("T")
 
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
+_PAIRS = [high + low for high in _DIGITS for low in _DIGITS]
 
 
 def new_id(rng: Random) -> str:
@@ -26,11 +27,12 @@ def docker_id(node_id: str) -> str:
 
 
 def _base36(n: int) -> str:
-    out = []
-    for _ in range(25):
-        n, digit = divmod(n, 36)
-        out.append(_DIGITS[digit])
-    return "".join(reversed(out))
+    """The 25 digits of a number of 128 bits, two at a time."""
+    text = ""
+    for _ in range(12):
+        n, pair = divmod(n, 1296)
+        text = _PAIRS[pair] + text
+    return _DIGITS[n] + text
 
 
 def by_id(objects: Iterable[T]) -> list[T]:

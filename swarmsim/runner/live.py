@@ -83,7 +83,8 @@ class Simulation:
         if hear is not None:
             self.trace.listeners.append(hear)
         description = replace(describe(scenario), gossip=gossip, **overrides or {})
-        self.cluster = Cluster(description, self.seed, self.trace)
+        with collecting_seldom():
+            self.cluster = Cluster(description, self.seed, self.trace)
         self.env = self.cluster.env
         if live:
             scenario = copy(scenario)

@@ -45,6 +45,13 @@ class Clock(simpy.Environment):
         """As `schedule`, which takes a SimPy event."""
         heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), happening))  # type: ignore[misc]
 
+    def schedule(self, event: simpy.Event, priority: int = NORMAL, delay: Micros = 0) -> None:  # type: ignore[override]
+        """As SimPy's, but the end of an `ImmediateProcess` that nobody waits for takes no event."""
+        if type(event) is ImmediateProcess and not event.callbacks:
+            event.callbacks = None  # type: ignore[assignment]
+        else:
+            heappush(self._queue, (self._now + delay, priority, next(self._eid), event))  # type: ignore[misc]
+
     def pending(self) -> list[tuple[Micros, Any]]:
         """Everything that is scheduled, with its time, in the order in which it will happen."""
         return [(int(at), event) for at, _, _, event in sorted(self._queue, key=lambda item: item[:3])]
@@ -83,7 +90,7 @@ def trigger(env: Clock, event: simpy.Event, priority: int, delay: Micros = 0, va
     """Schedule `event` with that priority. `Event.succeed` always uses SimPy's normal priority."""
     event._ok = True
     event._value = value
-    env.schedule(event, priority, delay)  # type: ignore[arg-type]
+    env.schedule(event, priority, delay)
 
 
 class Wakeup(simpy.Event):
@@ -109,6 +116,8 @@ class ImmediateProcess(simpy.Process):
     `env.active_process` afterwards. An exception that escapes from it is raised at once, with its own traceback.
     """
 
+    _ok = True
+
     def __init__(self, env: Clock, generator: Generator[simpy.Event, Any, None], name: str) -> None:
         self.env = env
         self.callbacks = []
@@ -133,6 +142,6 @@ class ImmediateProcess(simpy.Process):
         outer = env._active_proc
         _resume(self, event)
         env._active_proc = outer
-        if self._value is not PENDING and not self._ok:
+        if not self._ok:
             self._defused = True
             raise self._value  # type: ignore[misc]

@@ -131,11 +131,9 @@ class Driver:
     def beside(self, handler: Generator[Any, Any, Any]) -> None:
         """Run `handler` in a process of its own."""
         cause = self.out.cause
-        name = f"{self.process.name}/{handler.__name__}"  # type: ignore[attr-defined]
-        process = ImmediateProcess(self.env, self._wait_for_effects(handler, beside=True), name)
+        name = f"{self.host.name}/{self.name}/{handler.__name__}"  # type: ignore[attr-defined]
+        process = self._beside[handler] = ImmediateProcess(self.env, self._wait_for_effects(handler, True), name)
         process.start()
-        if process.is_alive:
-            self._beside[handler] = process
         self.out.cause = cause
 
     # -- stimuli --

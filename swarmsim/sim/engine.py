@@ -19,6 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any, NamedTuple
 
 import simpy
@@ -94,7 +95,6 @@ class Engine:
         self.networks: dict[str, Network] = {}  # those of local scope that users have created
         self.follows: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
-        self.dependencies = Dependencies(self.env, host.trace)
         self.memory = Memory(self)
         self._unfollowed: set[str] = set()
         self._pulling: dict[str, Pull] = {}
@@ -112,6 +112,11 @@ class Engine:
         host.performers[Execute] = self._perform
         host.on_crash.append(self._ended)
         host.restore = self._restore
+
+    @cached_property
+    def dependencies(self) -> Dependencies:
+        """Of an engine by itself. A cluster replaces this with one for all of its engines."""
+        return Dependencies(self.env, self.host.trace)
 
     def running(self) -> list[Container]:
         return [c for c in self.containers.values() if c.running]
@@ -413,6 +418,7 @@ class Engine:
     # -- what the world does --
     def end(self, container: Container, code: int, why: str, cause: int) -> None:
         container.exit_code = code
+        self.memory.ended(container)
         fact = ContainerExited(self.host.name, container.task, container.name, container.service, code, why)
         seq = self.record(fact, cause)
         self._tell_watchers(container, seq)

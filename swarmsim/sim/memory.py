@@ -21,13 +21,18 @@ class Memory:
         self.engine = engine
         self.total = 8 << 30
         self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
+        self._used = 0  # by the running containers
         self._in_use = False  # has a container said what it uses? Until then only reservations count, and they fit
 
     def started(self, container: Container, seq: int) -> None:
         """The container takes its memory at once, after its start has been reported."""
+        self._used += _uses(container)
         self._in_use = self._in_use or bool(container.spec.spec.container.behaviour.memory)
         if self._in_use or self._shortages:
             self.engine.host.env.timeout(0).callbacks.append(lambda _: self._allocate(container, seq))
+
+    def ended(self, container: Container) -> None:
+        self._used -= _uses(container)
 
     def leak(self, container: Container, cause: int) -> None:
         """The container grows until it reaches its limit, or until it is the largest on a full host."""
@@ -52,13 +57,13 @@ class Memory:
         self._reclaim(max(self._shortages, default=cause))
 
     def _reclaim(self, cause: int) -> None:
-        available, running = self._available(), self.engine.running()
-        used = sum(map(_uses, running))
-        for container in sorted(running, key=self._score, reverse=True):
-            if available and used <= available:
-                return
-            used -= _uses(container)
+        available = self._available()
+        if available and self._used <= available:
+            return
+        for container in sorted(self.engine.running(), key=self._score, reverse=True):
             self._kill(container, "node", available, cause)
+            if available and self._used <= available:
+                return
 
     def _score(self, container: Container) -> int:
         """As Linux's `oom_badness`: `oom_score_adj` counts in thousandths of the host's memory."""
