@@ -28,6 +28,7 @@ def draw(
     group: bool = False,
     timeline: type[InSequence] = InSequence,
     phases: type[Phases] = Phases,
+    quiet: int = 0,
 ) -> Words:
     """The scenario of that number: the same on every machine.
 
@@ -35,10 +36,12 @@ def draw(
     `look`: runs what is drawn so far of a swarm; then some entries begin right after an event that happened there.
     `group`: of a Raft group by itself, not of a swarm. `timeline`: how that of a swarm is drawn.
     `phases`: how the timeline of a Raft-only cluster is generated.
+    `quiet`: how many milliseconds longer than usual the swarm is left alone before the last entry.
     """
     dice = rng.stream(seed, "draw")
     bounds = BudgetWords() if base is None else base.budget
     start = begin(dice, base, group and (not bounds.only or bool(bounds.of(GROUP_VERBS))))
+    start.healed += quiet
     allowed = bounds.of(start.verbs if start.alone else (*start.verbs, *timeline.more_verbs))
     if not allowed and not start.alone:
         timeline, allowed = Objects, bounds.of(Objects.more_verbs)

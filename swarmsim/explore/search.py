@@ -19,6 +19,7 @@ from ..checks.outcome import Finding, Judgement
 from ..checks.violation import violation
 from ..errors import ScenarioError, SwarmsimError
 from ..invariants.scope import changes_of
+from ..manager.orchestrator.beside import Orchestrator
 from ..raft.raft import RawNode
 from ..report.page import lines
 from ..runner.run import Result, run
@@ -46,6 +47,8 @@ TIMELINES = (
     Rollouts, InSequence, GROUP, Outage, Comeback, Rush, GROUP, Outage,
     Rollouts, Objects, GROUP, AfterElection, GROUP, InSequence, GROUP, Outage,
 )  # fmt: skip
+#: Milliseconds without any disturbance that a third of the scenarios get if an orchestrator is loaded.
+LONG_QUIET = 1_200_000
 #: Of one run in so many the report is made, too: it may crash on what nobody thought of.
 REPORTED = 5
 # Kinds of violation for a run that could not be finished.
@@ -159,7 +162,7 @@ def drawn(seed: int, base: Scenario | None) -> Words:
 
     timeline, phases = _timeline_of(seed, base)
     try:
-        return draw(seed, base, look, group=timeline is GROUP, timeline=timeline or InSequence, phases=phases)
+        return draw(seed, base, look, timeline is GROUP, timeline or InSequence, phases, _quiet_time(seed, base))
     except Exception:
         if not crashed:
             raise
@@ -176,6 +179,12 @@ def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | N
     if own and of_raft == own and timeline in (Rollouts, Objects):
         return GROUP, StaleLeader
     return timeline, Phases
+
+
+def _quiet_time(seed: int, base: Scenario | None) -> int:
+    """Only a long quiet period shows whether an orchestrator that acts every few minutes ever stops."""
+    has_orchestrator = base is not None and any(issubclass(kind, Orchestrator) for kind in base.components)
+    return LONG_QUIET if has_orchestrator and seed % 3 == 2 else 0
 
 
 def search(

@@ -80,7 +80,7 @@ class Conduct(Monitor):
         self._since: dict[str, Micros] = {}  # when a node came into its state
         self._open: dict[str, Micros] = {}  # and into its availability
         self._touched: dict[str, Micros] = {}  # until when a fault or a step befell the node
-        self._given_up: dict[str, Micros] = {}  # when its heartbeat last expired
+        self._given_up: dict[str, Micros] = {}  # when its heartbeat last expired, by SwarmKit's own limit
         self._tasks: dict[str, TaskChanged] = {}
         self._pending: dict[str, Micros] = {}  # when a task was given to the scheduler
         self._over: dict[str, Micros] = {}  # when a task ended
@@ -191,7 +191,8 @@ class Conduct(Monitor):
         A leader that was frozen gives nodes up that were UNKNOWN to its successor only: it heard them before that.
         """
         e: HeartbeatExpired = recorded.event
-        self._given_up[e.node] = recorded.at
+        longer = 0 if self._limits.grace is None else max(0, e.grace - 3 * self._period)  # than SwarmKit would wait
+        self._given_up[e.node] = recorded.at - longer
         known = self._nodes.get(e.node)
         waits = known is not None and known.state is NodeState.UNKNOWN and known.message != ""  # it says: a new leader
         waits = waits and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from ..api.states import TaskState
 from ..checks import PASS, UNKNOWN, Timeline, Verdict, slots
+from ..checks.limits import LONGEST_WAIT
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.verdict import seconds
 from ..checks.violation import Violation, violation
@@ -14,6 +15,7 @@ from ..trace.events import StepSent, TaskChanged
 from .blame import attributed
 from .conduct import WAITS
 from .ends import end_problems, is_healed
+from .interference import is_being_moved, withheld_node
 from .limitations import LIMITATIONS
 from .rest import creates_probe, problems_at_rest
 from .result import Result
@@ -130,6 +132,9 @@ def _explained(problem: Violation, now: Snapshot, doubt: Doubt | None) -> Findin
     if free := free_nodes(problem, now):
         template, facts = problem.template + ", though it fits {free}", {**problem.facts, "free": free[0]}
         problem = replace(problem, template=template, facts=facts)
+    elif withheld := withheld_node(problem, now):
+        template = problem.template + "; it would fit {free} if the component had not changed that node"
+        problem = replace(problem, template=template, facts={**problem.facts, "free": withheld[0]})
     return Finding.violation(problem)
 
 
@@ -137,9 +142,13 @@ def _in_progress(problem: Violation, now: Snapshot) -> Doubt | None:
     """Is the slot doing something that takes longer than the run has lasted?"""
     if not now.had_swarm:
         return "no-swarm", "no host has run `docker swarm init`"
+    if is_being_moved(problem, now):
+        return "task-being-moved", "a component had just moved the task when the run ended"
     task, spec = now.task(problem), now.spec(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or spec is None:
         return None
+    if (withheld := withheld_node(problem, now)) and now.at - withheld[1] <= LONGEST_WAIT:
+        return "node-withheld", "a component closed the node that the task needs, less than six minutes before the end"
     age = now.at - problem.at
     if task.job_iteration is not None and task.state is TaskState.RUNNING and age <= spec.run_time + MOVING:
         return "job-running", "the job was still running when the run ended"

@@ -97,10 +97,11 @@ def misplaced(result: Result, moving: Collection[str]) -> Iterator[Violation]:
                 yield violation("constraints-not-enforced", template, task)
 
 
-def nodes_that_fit(task: Task, store: MemoryStore) -> list[Node]:
+def nodes_that_fit(task: Task, store: MemoryStore, among: Collection[Node] | None = None) -> list[Node]:
     """The nodes that could take the task now, worked out from the store and not from the scheduler's own records."""
     fitting = []
-    for node in (node for node in store.nodes.values() if task.node_id in ("", node.id)):
+    nodes = store.nodes.values() if among is None else among
+    for node in (node for node in nodes if task.node_id in ("", node.id)):
         there = [one for one in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= one.state <= TaskState.RUNNING]
         if _unsuited(task, node) or _no_room(task, node, there) or not _is_equipped(task, node, there, store):
             continue

@@ -23,6 +23,7 @@ from ..manager.orchestrator.restart import RestartSupervisor
 from ..manager.scheduler.placement import Placement
 from ..store import MemoryStore
 from ..trace.events import ContainerFailing, OutOfMemory, PullDenied, RestartRefused, RestartScheduled, TaskChanged
+from .interference import withheld_node
 from .placement import nodes_that_fit
 from .snapshot import MOVING, Snapshot
 
@@ -46,7 +47,7 @@ def free_nodes(problem: Violation, now: Snapshot) -> list[str] | None:
 def _no_suitable_node(problem: Violation, now: Snapshot) -> bool:
     """A task that is bound to an unavailable node is not the user's request: that is left to the limitations."""
     task = now.task(problem)
-    if task is None or free_nodes(problem, now) != []:
+    if task is None or free_nodes(problem, now) != [] or withheld_node(problem, now):
         return False
     return not task.node_id or now.takes_tasks(task.node_id)
 

@@ -70,7 +70,9 @@ def down(group: Group[NodeDown], history: History) -> list[str]:
     new = _is_new(period, beats)
     low, high = _limit(period, beats)
     since = f"no contact with {history.nodes.leader.at(group.at) or 'the leader'}" if new else "no heartbeat"
-    text = f"{_nodes(group)} marked DOWN: {since} for {silent} (limit {exact(low)} to {exact(high)})"
+    is_usual = all(low <= b.grace <= high for b in beats)  # a component may choose another limit
+    limit = f"{exact(low)} to {exact(high)}" if is_usual else between([b.grace for b in beats])
+    text = f"{_nodes(group)} marked DOWN: {since} for {silent} (limit {limit})"
     return [text + spread(group)]
 
 

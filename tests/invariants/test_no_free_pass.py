@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
 import swarmsim
+from swarmsim.api.states import Availability
 from swarmsim.checks.outcome import Outcome
-from swarmsim.components import Dispatcher, Orchestrator, Placement, RestartSupervisor, TaskState, Updater
+from swarmsim.components import Dispatcher, Node, Orchestrator, Placement, RestartSupervisor, TaskState, Updater
 from swarmsim.errors import ComponentError
-from swarmsim.trace.events import ContainerStarted
+from swarmsim.report.page import lines
+from swarmsim.trace.events import ContainerStarted, HeartbeatExpired
 
 SECOND = 1_000_000
 CRASH = {"at": "20s", "crash": "w1", "for": "150s"}
@@ -139,6 +142,60 @@ def test_a_move_during_an_update_is_not_taken_for_a_step_of_the_update() -> None
             )
 
     assert run([MovesOnce], UPDATE).outcome is Outcome.RECOVERED
+
+
+def test_a_move_just_before_the_last_command_is_not_taken_for_a_stuck_task() -> None:
+    class MovesLate(Idle):
+        def begin(self, out: Any) -> Any:
+            yield out.sleep(119 * SECOND)
+            yield from self.move(next(iter(self.store.tasks.values())), out)
+
+    assert run([MovesLate], {"at": "120s", "scale": "web", "replicas": 4}).outcome is Outcome.RECOVERED
+
+
+class DrainsAllNodes(Idle):
+    def begin(self, out: Any) -> Any:
+        def drain(tx: Any) -> None:
+            for node in [tx.get(Node, id) for id in self.store.nodes]:
+                tx.update(node.evolve(spec=replace(node.spec, availability=Availability.DRAIN)))
+
+        yield out.sleep(20 * SECOND)
+        yield out.update(drain)
+
+
+def test_a_node_that_an_orchestrator_has_closed_does_not_make_a_service_unsatisfiable() -> None:
+    found = run([DrainsAllNodes], duration="600s").violations[0]
+
+    assert found.kind == "task-not-running"
+    assert "if the component had not changed that node" in found.text
+    assert found.component.endswith(":DrainsAllNodes")
+
+
+def test_an_orchestrator_has_six_minutes_to_open_a_node_again() -> None:
+    assert run([DrainsAllNodes], duration="200s").judgement.summary == "not judged (node-withheld)"
+
+
+def test_a_node_that_a_command_has_drained_is_not_blamed_on_an_orchestrator() -> None:
+    drains = [{"at": "20s", "drain": node} for node in ("m1", "w1", "w2")]
+
+    assert run([Idle], *drains, duration="600s").judgement.name == "no-suitable-node"
+
+
+def test_a_long_grace_that_ends_after_a_fault_is_not_taken_for_a_healthy_node_going_down() -> None:
+    """The demoted manager stops, and the dispatcher notices that four minutes later."""
+    timeline = [
+        {"at": "40s", "crash": "m1", "for": "41s"},
+        {"at": "66s", "demote": "m1"},
+        {"at": "80s", "when": {"event": "EntriesAppended", "count": 3}, "partition": "m1", "for": "60s"},
+    ]
+    four_minutes = type("Own", (Dispatcher,), {"grace": lambda self, period: 240 * SECOND})
+    scenario = swarmsim.Scenario(cluster={"managers": 3}, timeline=timeline, checks="invariants")
+
+    result = swarmsim.run(scenario, 68, components=[four_minutes])
+
+    assert [r.event.node for r in result.trace.of(HeartbeatExpired)] == ["m1"]
+    assert not result.violations
+    assert "(limit 240.0 s)" in str(lines(result))
 
 
 @pytest.mark.parametrize("checks", ["invariants", "standard"])
