@@ -89,7 +89,8 @@ def _for_simulation(
         task.placement, constraints=nodes.constraints(task.placement.constraints, notes.append)
     )
     networks = tuple(replace(one, target=network_name(one.target)) for one in task.networks)
-    return replace(spec, task=replace(task, container=container, placement=placement, networks=networks))
+    task = replace(task, container=container, placement=placement, networks=networks)
+    return replace(spec, task=task, unsimulated="")
 
 
 def _platform(platform: Platform) -> str:

@@ -268,16 +268,10 @@ class ServiceWrite(Write):
             raise invalid(f"{count} tasks are too many to simulate; swarmsim takes at most {MAX_REPLICAS} per service")
 
     def resolved(self, daemon: Daemon, view: View, current: ServiceSpec | None = None) -> ServiceSpec:
-        swarm = {name for network in view.directory.networks.values() for name in (network.id, network.name)}
-        for attachment in self.spec.task.networks:
-            for network in local.local_networks(daemon) if attachment.target not in swarm else ():
-                if attachment.target in (network.id, network.name):
-                    raise EngineError(
-                        f"The network {network.name} cannot be used with services. Only networks scoped to the swarm "
-                        "can be used, such as those created with the overlay driver.",
-                        "PermissionDenied",
-                    )
-        spec = dj.service_spec_from_json(self.request.body, view.directory, current, self.request.images)
+        directory = dj.Directory(
+            view.all("network"), view.all("secret"), view.all("config"), local.local_networks(daemon)
+        )
+        spec = dj.service_spec_from_json(self.request.body, directory, current, self.request.images)
         return with_credentials(daemon.cluster, spec, self.request.with_registry_auth)
 
 
@@ -329,6 +323,10 @@ class UpdateService(ServiceWrite):
         if source is None:
             raise EngineError("service does not have a previous spec", "Unknown")
         spec = keep_credentials(spec, source)
+        old, new = map(dj.service_spec_to_json, (service.spec, spec))
+        if old.get("Networks") != new.get("Networks"):
+            if old["TaskTemplate"].get("Networks") == new["TaskTemplate"].get("Networks"):
+                raise ApiError("Unimplemented", "networks must be migrated to TaskSpec before being changed")
         yield from daemon.ask(m.UpdateService(service.id, self.version, spec, self.rollback == "previous"))
 
 

@@ -55,6 +55,13 @@ def test_the_scheduler_places_replacements_as_usual(command: Command) -> None:
     assert len(set(placement(result, "web"))) >= 3
 
 
+def test_networks_in_the_deprecated_place_are_imported(command: Command) -> None:
+    scenario, notes = imported(command, services=[service("web", Networks=[{"Target": id_of("back")}])])
+
+    assert list(scenario.words["services"]["web"]["networks"]) == ["back"]
+    assert "service web: left out" not in notes
+
+
 def test_a_node_that_does_not_fit_gets_no_first_task() -> None:
     web = {"image": "web", "x-sim": {"starts_on": ["w1"]}}
     cluster = {"managers": 1, "workers": 1, "nodes": {"w1": {"availability": "drain"}}}

@@ -7,7 +7,7 @@ completely. The functions are pure; the caller supplies the `Clock` for timestam
     shapes.py       JSON as Go reads and writes it      unsimulated.py  fields that our specs do not have
     formats.py      times, IDs, keys, certificates      directory.py    names and IDs in references
     answers.py      the objects of a real engine, for `import`
-    swarm.py, nodes.py, services.py, templates.py, containers.py, tasks.py, networks.py, files.py, volumes.py
+    swarm.py, nodes.py, services.py, templates.py, containers.py, tasks.py, networks.py, files.py
 
 Departures: certificates are placeholders, so a signing key is never checked against its certificate. A Raft or
 dispatcher setting that an update leaves out reads back as its default, where the engine reports zero.
@@ -28,24 +28,13 @@ from .networks import network_spec_from_json, network_spec_to_json, network_to_j
 from .nodes import ManagerStatus, node_spec_from_json, node_spec_to_json, node_to_json
 from .services import service_spec_from_json, service_spec_to_json, service_to_json
 from .shapes import InvalidJson, parse_body
-from .swarm import (
-    InitRequest,
-    JoinRequest,
-    init_request_from_json,
-    join_request_from_json,
-    swarm_spec_from_json,
-    swarm_spec_to_json,
-    swarm_to_json,
-)
+from .swarm import init_request_from_json, join_request_from_json, swarm_spec_from_json, swarm_to_json
 from .tasks import task_to_json
-from .volumes import volume_spec_from_json, volume_spec_to_json, volume_to_json
 
 __all__ = [
     "Clock",
     "Directory",
-    "InitRequest",
     "InvalidJson",
-    "JoinRequest",
     "ManagerStatus",
     "config_spec_from_json",
     "config_spec_to_json",
@@ -70,12 +59,8 @@ __all__ = [
     "service_spec_to_json",
     "service_to_json",
     "swarm_spec_from_json",
-    "swarm_spec_to_json",
     "swarm_to_json",
     "task_to_json",
     "unlock_key_from_json",
     "unlock_key_to_json",
-    "volume_spec_from_json",
-    "volume_spec_to_json",
-    "volume_to_json",
 ]

@@ -11,11 +11,19 @@ from .shapes import InvalidJson, Json
 
 
 class Directory:
-    """The objects that specs may refer to at one point in time. Make a new one for each request."""
+    """The objects that specs may refer to at one point in time. Make a new one for each request.
+
+    `local` has the networks of the daemon that reads the request.
+    """
 
     def __init__(
-        self, networks: Iterable[Network] = (), secrets: Iterable[Secret] = (), configs: Iterable[Config] = ()
+        self,
+        networks: Iterable[Network] = (),
+        secrets: Iterable[Secret] = (),
+        configs: Iterable[Config] = (),
+        local: Iterable[Network] = (),
     ) -> None:
+        self._local = tuple(local)
         self.networks = {network.id: network for network in networks}
         self._network_ids = {network.name: id for id, network in self.networks.items()}
         self._file_ids = {
@@ -34,10 +42,13 @@ class Directory:
             raise InvalidJson(f"network {target} is ambiguous ({len(matches)} matches found based on ID prefix)")
         if matches:
             return matches[0].name
-        if target in ("none", "docker_gwbridge"):
+        local = next((one for one in self._local if target and (one.name == target or one.id.startswith(target))), None)
+        if local is not None and local.name in ("bridge", "host"):  # the swarm has networks that stand for these
+            return local.name
+        if local is not None:
             raise EngineError(
-                f"The network {target} cannot be used with services. Only networks scoped to the swarm can be used, "
-                "such as those created with the overlay driver.",
+                f"The network {local.name} cannot be used with services. Only networks scoped to the swarm can be "
+                "used, such as those created with the overlay driver.",
                 "PermissionDenied",
             )
         raise EngineError(f"network {target} not found", "Unknown")
@@ -47,6 +58,7 @@ class Directory:
         return _changed(template, self.network_name, self._without_id)
 
     def with_ids(self, template: Json) -> Json:
+        """Also takes a service spec, for its deprecated `Networks`."""
         return _changed(template, lambda name: self._network_ids.get(name, name), self._with_id)
 
     def _without_id(self, kind: str, reference: Json) -> Json:

@@ -39,11 +39,10 @@ def node_spec_to_json(spec: NodeSpec) -> Json:
     return restored(data, spec.unsimulated)
 
 
-def node_to_json(node: Node, clock: Clock, manager: ManagerStatus | None = None, node_id: str | None = None) -> Json:
-    """`node_id` replaces the ID that `docker_id` makes of the node's own."""
+def node_to_json(node: Node, clock: Clock, manager: ManagerStatus | None = None) -> Json:
     data = {
         **meta(node, clock),
-        "ID": node_id or docker_id(node.id),
+        "ID": docker_id(node.id),
         "Spec": node_spec_to_json(node.spec),
         "Description": _description_to_json(node.description),
         "Status": given(State=word(node.status.state), Message=node.status.message, Addr=node.status.addr),

@@ -66,8 +66,10 @@ SERVICE_SPEC = {
     ),
     "UpdateConfig": _UPDATE,
     "RollbackConfig": _UPDATE,
+    "Networks": TEMPLATE["Networks"],  # deprecated, but docker-py's `create_service(networks=...)` sends it
     "EndpointSpec": {"Mode": Always(str, "vip"), "Ports": [PORT]},
 }
+_KEPT_EXACTLY = ("UpdateConfig", "RollbackConfig", "Networks")
 _DEFAULT_GRACE_PERIOD = 10_000_000
 
 
@@ -81,7 +83,11 @@ def service_spec_from_json(
     """
     data = read(data, SERVICE_SPEC, "ServiceSpec")
     template = data.pop("TaskTemplate")
-    task = template_from_json(directory.with_names(template) if directory else template)
+    deprecated = "Networks" in data and "Networks" not in template
+    if deprecated:
+        template["Networks"] = data["Networks"]
+    template = directory.with_names(template) if directory else template
+    task = template_from_json(template)
     endpoint = data.get("EndpointSpec")
     spec = ServiceSpec(
         data.get("Name", ""),
@@ -92,9 +98,12 @@ def service_spec_from_json(
         _update_from_json(data.get("RollbackConfig")),
         None if endpoint is None else _endpoint_from_json(endpoint),
     )
-    # Only the update settings can hold more than the spec does: fractions of a microsecond.
-    exact = {key: data[key] for key in ("UpdateConfig", "RollbackConfig") if key in data}
-    spec = replace(spec, unsimulated=difference(_updates_to_json(spec), exact))
+    # The spec cannot hold fractions of a microsecond in the update settings, or where its networks were listed.
+    written, exact = _updates_to_json(spec), {key: data[key] for key in _KEPT_EXACTLY if key in data}
+    if deprecated:
+        written["TaskTemplate"] = {"Networks": template["Networks"]}
+        exact |= {"TaskTemplate": {}, "Networks": template["Networks"]}
+    spec = replace(spec, unsimulated=difference(written, exact))
     return _with_behaviour(spec, current, images or {})
 
 
@@ -112,7 +121,7 @@ def service_spec_to_json(spec: ServiceSpec, directory: Directory | None = None, 
     data = restored(data, spec.unsimulated)
     if insert_defaults:
         _insert_defaults(data)
-    return data
+    return directory.with_ids(data) if directory else data
 
 
 def service_to_json(

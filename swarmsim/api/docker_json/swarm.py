@@ -62,7 +62,7 @@ _RAFT = {
 }
 _DATA_PATH_PORT = 4789
 _DEFAULTS = ClusterSpec()
-_INTERFACE = re.compile(r"lo|(eth|en[ops]|docker|wlan)\d\w*")
+_INTERFACE = re.compile(r"lo|(eth|en[opsx]?|wl(an|[opx])|br|bond|docker|tailscale|tun|vlan|wg)[0-9][\w.-]*")
 
 
 class InitRequest(NamedTuple):
@@ -92,12 +92,6 @@ def swarm_spec_from_json(data: Any, current: ClusterSpec) -> ClusterSpec:
         raft=current.raft,
     )
     return _merged(read(data, SWARM_SPEC, "Spec"), base, _settings(current)["DataPathPort"])
-
-
-def swarm_spec_to_json(spec: ClusterSpec) -> Json:
-    """Never includes the signing certificate or its key."""
-    data: Json = _settings(spec)["Spec"]
-    return data
 
 
 def swarm_to_json(cluster: Cluster, clock: Clock, tokens: bool = True) -> Json:
@@ -162,9 +156,11 @@ def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
     if spec.election_tick <= spec.heartbeat_tick:
         raise InvalidJson("election tick must be greater than heartbeat tick")
     written = _settings(spec)
+    exact = given(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
     kept = {
         "Labels": data["Labels"],
-        "CAConfig": {**written["Spec"]["CAConfig"], **given(ExternalCAs=ca.get("ExternalCAs"))},
+        "Dispatcher": written["Spec"]["Dispatcher"] | data["Dispatcher"],
+        "CAConfig": written["Spec"]["CAConfig"] | exact,
     }
     stored = {"Spec": {**written["Spec"], **kept}, "DataPathPort": data_path_port}
     return replace(spec, unsimulated=difference(written, stored))
@@ -222,11 +218,14 @@ def _check_addresses(data: Json) -> None:
     if data["AdvertiseAddr"] and not _is_address(data["AdvertiseAddr"], allow_zero=False):
         text = "advertise address must be a non-zero IP address or network interface (with optional port number)"
         raise InvalidJson(text)
+    if data["DataPathAddr"] and not _is_address(data["DataPathAddr"], allow_zero=False, allow_port=False):
+        text = "data path address must be a non-zero IP address or network interface (without a port number)"
+        raise InvalidJson(text)
 
 
-def _is_address(text: str, allow_zero: bool) -> bool:
-    """Is it an IP address or the usual name of an interface, with or without a port?"""
-    for host in (text, re.sub(r":\d{1,5}$", "", text)):
+def _is_address(text: str, allow_zero: bool, allow_port: bool = True) -> bool:
+    """Is it an IP address or the usual name of an interface?"""
+    for host in (text, re.sub(r":\d{1,5}$", "", text) if allow_port else text):
         try:
             return allow_zero | (not ipaddress.ip_address(host.strip("[]") or "0.0.0.0").is_unspecified)
         except ValueError:

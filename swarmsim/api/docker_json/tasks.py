@@ -14,8 +14,7 @@ from .shapes import Json
 from .templates import generic_to_json, template_to_json
 
 
-def task_to_json(task: Task, clock: Clock, directory: Directory, node_id: str | None = None) -> Json:
-    """`node_id` replaces the ID that `docker_id` makes of the task's node."""
+def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
     spec = directory.with_ids(template_to_json(task.spec))
     if spec["Runtime"] == "container":
         del spec["Runtime"]
@@ -31,9 +30,7 @@ def task_to_json(task: Task, clock: Clock, directory: Directory, node_id: str | 
         **meta(task, clock),
         "Labels": {},
         "Spec": spec,
-        **given(
-            ServiceID=task.service_id, Slot=task.slot, NodeID=task.node_id and (node_id or docker_id(task.node_id))
-        ),
+        **given(ServiceID=task.service_id, Slot=task.slot, NodeID=task.node_id and docker_id(task.node_id)),
         "Status": _status_to_json(task, clock),
         "DesiredState": word(task.desired_state),
         **given(NetworksAttachments=attachments, GenericResources=generic_to_json(task.assigned_generic)),

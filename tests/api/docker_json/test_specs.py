@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from swarmsim.api import docker_json as dj
 from swarmsim.api.docker_json import shapes
 from swarmsim.api.docker_json.services import SERVICE_SPEC
+from swarmsim.api.docker_json.swarm import _settings
 from swarmsim.api.objects import Network, Secret, Service
 from swarmsim.api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, SecretSpec, ServiceSpec
 from swarmsim.compose import load_stack
@@ -34,6 +35,10 @@ def service(container: Any = None, template: Any = None, **top: Any) -> dict[str
 
 def stored(data: Any, **options: Any) -> Any:
     return dj.service_spec_to_json(dj.service_spec_from_json(data, DIRECTORY), DIRECTORY, **options)
+
+
+def swarm_spec_to_json(spec: ClusterSpec) -> Any:
+    return _settings(spec)["Spec"]
 
 
 def is_outdated(old: ServiceSpec, data: Any) -> bool:
@@ -203,12 +208,12 @@ def test_swarm_init_keeps_the_defaults_for_zeros_and_remembers_the_rest() -> Non
     request = {"ListenAddr": "0.0.0.0:2377", "DefaultAddrPool": [], "DataPathPort": 5000, "Spec": spec}
 
     made = dj.init_request_from_json(request).spec
-    back = dj.swarm_spec_to_json(made)
+    back = swarm_spec_to_json(made)
 
     assert replace(made, unsimulated="", external_cas=()) == ClusterSpec()
     assert (back["Labels"], back["CAConfig"]["ExternalCAs"]) == ({"a": "b"}, external)
     assert dj.swarm_spec_from_json(back, made) == made
-    assert dj.swarm_spec_to_json(dj.swarm_spec_from_json({}, made))["Labels"] == {}
+    assert swarm_spec_to_json(dj.swarm_spec_from_json({}, made))["Labels"] == {}
 
 
 @pytest.mark.parametrize(
@@ -217,6 +222,9 @@ def test_swarm_init_keeps_the_defaults_for_zeros_and_remembers_the_rest() -> Non
         ({"ListenAddr": ""}, "invalid empty address"),
         ({"AdvertiseAddr": "0.0.0.0"}, "advertise address must be a non-zero IP"),
         ({"AdvertiseAddr": "nowhere:2377"}, "advertise address must be a non-zero IP"),
+        ({"AdvertiseAddr": "manager1"}, "advertise address must be a non-zero IP"),
+        ({"DataPathAddr": "nowhere"}, "data path address must be a non-zero IP"),
+        ({"DataPathAddr": "10.0.0.1:4789"}, "without a port number"),
         ({"DataPathPort": 80}, "not in valid range"),
         ({"SubnetSize": 30}, "subnet size is out of range"),
         ({"DefaultAddrPool": ["10.0.0.0/25"]}, "too small for pool"),
@@ -229,23 +237,28 @@ def test_a_bad_init_request_is_refused(fields: Any, text: str) -> None:
         dj.init_request_from_json({"ListenAddr": "eth0:2377", **fields})
 
 
-def test_nodes_networks_configs_and_volumes_come_back_as_sent() -> None:
+@pytest.mark.parametrize("name", ["eth0", "eth0.100", "ens3", "enp0s8", "wlp3s0", "bond0", "wg0", "tailscale0"])
+def test_the_usual_names_of_interfaces_are_addresses(name: str) -> None:
+    request = {"ListenAddr": name, "AdvertiseAddr": f"{name}:2377", "DataPathAddr": name}
+
+    assert dj.init_request_from_json(request).listen_addr == name
+
+
+def test_the_durations_of_a_swarm_keep_their_nanoseconds() -> None:
+    sent = {"Dispatcher": {"HeartbeatPeriod": 10**9 + 1}, "CAConfig": {"NodeCertExpiry": 10**15 + 1}}
+
+    assert sent.items() <= swarm_spec_to_json(dj.swarm_spec_from_json(sent, ClusterSpec())).items()
+
+
+def test_nodes_networks_and_configs_come_back_as_sent() -> None:
     node = {"Name": "n", "Labels": {"a": "b"}, "Role": "manager", "Availability": "drain"}
     pool = {"Subnet": "10.1.0.0/24", "IPRange": "10.1.0.0/25", "AuxiliaryAddresses": {"a": "10.1.0.9"}}
     ipam = {"Driver": "default", "Options": {"a": "b"}, "Config": [pool]}
     config = {"Name": "c", "Labels": {}, "Data": "aGk=", "Templating": {"Name": "golang"}}
-    mode = {"Scope": "multi", "Sharing": "onewriter", "MountVolume": {"FsType": "ext4"}}
-    volume = {
-        "Name": "v",
-        "Driver": "d",
-        "Labels": {},
-        "ClusterVolumeSpec": {"AccessMode": mode, "Availability": "pause"},
-    }
 
     assert dj.node_spec_to_json(dj.node_spec_from_json(node)) == node
     assert dj.network_spec_to_json(dj.network_spec_from_json({"Name": "n", "IPAM": ipam}))["IPAM"] == ipam
     assert dj.config_spec_to_json(dj.config_spec_from_json(config)) == config
-    assert dj.volume_spec_to_json(dj.volume_spec_from_json(volume)) == volume
     assert "Data" not in dj.secret_spec_to_json(dj.secret_spec_from_json(config))
 
 
