@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import sys
 from dataclasses import replace
@@ -236,12 +237,14 @@ def _is_dissolved(server: Server) -> bool:
 
 
 def _before_teardown(result: Result) -> Result:
-    """The run without the `docker swarm leave` commands at its end, until its checks are decided."""
+    """The run without the `docker swarm leave` commands that end the swarm, until its checks are decided."""
     from ..runner.run import run
 
     entries = list(result.scenario.words["timeline"])
-    while entries and str(entries[-1].get("api")).startswith(("POST /swarm/leave", "DELETE /nodes/")):
-        entries.pop()
+    # Local networks are all that can be changed after the last host has left.
+    for last in (r"\w+ /networks/", "POST /swarm/leave|DELETE /nodes/"):
+        while entries and ("refused" in entries[-1] or re.match(last, str(entries[-1].get("api")))):
+            entries.pop()
     return run(result.scenario.but(timeline=entries, duration=None, stop_at=None), result.seed)
 
 

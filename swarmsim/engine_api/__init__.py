@@ -7,8 +7,9 @@ step of the simulation (`workload/api_writes.py`), so it is part of the saved sc
     server.py     puts the parts together; read it first     pacer.py      simulated time against the wall clock
     sockets.py    listening sockets and connections          protocol.py   versions, headers, errors and limits
     writes.py     routes that change something               reads.py      routes for the objects of the swarm
-    system.py     /info, /version, images and containers     events.py     /events
+    system.py     /info, /version and /distribution          events.py     /events
     logs.py       logs of services and tasks                 control.py    `swarmsim inject`
     discovery.py  how `env` and `inject` find a server       start.py      the scenario that a server starts from
+    containers.py `docker ps` and `docker images`            connection.py workarounds for the docker CLI
     testing.py    the object behind the pytest fixture
 """

@@ -8,6 +8,7 @@ from typing import Any
 from ..api import docker_json as dj
 from ..api.health import health_check
 from ..errors import EngineError
+from ..report.tables import human_duration
 from ..sim.container import Container
 from ..sim.registry import kept_as, repository
 from ..workload.api_filters import Filters, flag, invalid
@@ -46,19 +47,12 @@ def _labels(container: Container) -> dict[str, str]:
     return {**task.spec.container.labels, **{f"com.docker.swarm.{key}": value for key, value in own.items()}}
 
 
-def _age(nanoseconds: int) -> str:
-    seconds = nanoseconds // 10**9
-    for unit, length in (("days", 86_400), ("hours", 3_600), ("minutes", 60), ("seconds", 1)):
-        if seconds >= 2 * length:
-            return f"{seconds // length} {unit}"
-    return "1 second" if seconds else "Less than a second"
-
-
 def _summary(call: Call, container: Container) -> dict[str, Any]:
     task, status = container.spec, "Created"
     if container.running:
         health = {"none": "", "starting": " (health: starting)"}.get(_health(container), f" ({_health(container)})")
-        status = f"Up {_age(call.pacer.wall() - call.clock(container.started_at or 0))}{health}"
+        age = call.pacer.wall() - call.clock(container.started_at or 0)
+        status = f"Up {human_duration(age // 1000)}{health}"
     elif container.exit_code is not None:
         status = f"Exited ({container.exit_code})"
     return {
@@ -78,7 +72,13 @@ def _summary(call: Call, container: Container) -> dict[str, Any]:
     }
 
 
+def no_statistics() -> EngineError:
+    return not_simulated("watching containers with `docker stats` or `docker events`")
+
+
 async def containers(call: Call) -> Any:
+    if call.connection.wants_statistics:  # see `connection`
+        raise no_statistics()
     filters = Filters(call.query, (*_FILTERS, *_OTHER_FILTERS))
     for key in _OTHER_FILTERS:
         if filters[key]:

@@ -9,11 +9,13 @@ from contextlib import suppress
 from typing import Any
 
 from ..api import docker_json as dj
+from ..api.docker_json.formats import given
 from ..api.objects import Config, Network, Node, Secret, Service
 from ..api.specs import Replicated
 from ..node import SwarmNode
 from ..store.actions import Change
 from ..workload.api_filters import Filters, invalid
+from .containers import no_statistics
 from .protocol import Call, Routes, Stream, encode, unix_time
 
 Event = dict[str, Any]
@@ -47,9 +49,9 @@ class EventLog:
             attributes = {"name": name}
             if change.kind.name == "UPDATE" and change.old is not None:
                 before, after = _watched(change.old), _watched(new)
-                for key in (key for key in after if before[key] != after[key]):
-                    attributes |= {f"{key}.old": before[key]} if before[key] else {}
-                    attributes |= {f"{key}.new": after[key]} if after[key] else {}
+                for key, value in after.items():
+                    if value and value != before[key]:
+                        attributes |= given(**{f"{key}.old": before[key], f"{key}.new": value})
             id = dj.docker_id(new.id) if kind == "node" else new.id
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
 
@@ -93,6 +95,9 @@ async def events(call: Call) -> Stream:
     since, until, filters = unix_time(call.query, "since"), unix_time(call.query, "until"), Filters(call.query, None)
     if since is not None and until is not None and until < since:
         raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
+    if call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}:
+        call.connection.wants_statistics = True
+        raise no_statistics()
     log = call.server.events[call.daemon.name]
 
     def wanted(event: Event) -> bool:

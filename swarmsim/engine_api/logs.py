@@ -34,11 +34,12 @@ async def task_logs(call: Call) -> Stream:
 
 
 async def container_logs(call: Call) -> Stream:
-    found = find_container(call).spec
-    return _logs(call, lambda task: task.id == found.id, found.spec)
+    found = find_container(call)
+    return _logs(call, lambda task: task.id == found.task, found.spec.spec, lambda: found.exit_code is not None)
 
 
-def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec) -> Stream:
+def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Callable[[], bool] = bool) -> Stream:
+    """A client that follows the log is served until `ended`."""
     if not flag(call.query, "stdout") and not flag(call.query, "stderr"):
         raise EngineError("Bad parameters: you must choose at least one stream", "Unknown")
     tail, since = _tail(call.query.get("tail") or "all"), unix_time(call.query, "since") or 0
@@ -52,12 +53,13 @@ def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec) -> Stream
             event = recorded.event
             if type(event) in _EVENTS and cluster.hosts[event.node].up and call.clock(recorded.at) >= since:
                 container = cluster.engines[event.node].containers.get(event.task)
-                if container is not None and selects(container.spec):
+                # The first state of health is recorded before the start, and is no change.
+                if container is not None and selects(container.spec) and recorded.seq >= container.start_event:
                     found.append((recorded, container))
         return found
 
     async def frames() -> AsyncGenerator[bytes, None]:
-        lines, seen = select(trace.of(*_EVENTS)), len(trace)
+        lines, seen, is_last = select(trace.of(*_EVENTS)), len(trace), ended()
         yield b""
         if tail is not None:
             by_task = defaultdict(list)
@@ -68,10 +70,10 @@ def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec) -> Stream
             for recorded, container in lines:
                 text = _line(call, recorded, container).encode(errors="replace")
                 yield struct.pack(">BxxxI", 1, len(text)) + text if framed else text
-            if not flag(call.query, "follow"):
+            if is_last or not flag(call.query, "follow"):
                 return
             await call.pacer.until(lambda seen=seen: len(trace) > seen, drives=False)  # type: ignore[misc]
-            lines, seen = select(trace.events[seen:]), len(trace)
+            lines, seen, is_last = select(trace.events[seen:]), len(trace), ended()
 
     kind = "multiplexed" if framed and call.version >= (1, 42) else "raw"
     return Stream(frames(), f"application/vnd.docker.{kind}-stream")

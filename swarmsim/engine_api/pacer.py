@@ -20,8 +20,6 @@ SLICE = 20_000_000
 MAX_LAG = 250_000_000
 #: It warns once it has given up this much time, and then keeps quiet for a while.
 LOST_BEFORE_WARNING, QUIET = 1_000_000_000, 30_000_000_000
-#: How long `hold` stops the clock, in nanoseconds.
-HOLD = 100_000_000
 #: The longest sleep, in seconds.
 IDLE = 1.0
 
@@ -71,9 +69,9 @@ class Pacer:
         wall, rate = self._lines[index]
         return wall + round((at - self._starts[index]) * rate)
 
-    def _anchor(self, jumps: bool = False, delay: int = 0) -> None:
+    def _anchor(self, jumps: bool = False) -> None:
         """Let the present of the simulation be the present of the wall clock. In a jump, no wall time passes."""
-        now, self._anchored = self.simulation.now, self.wall() + delay
+        now, self._anchored = self.simulation.now, self.wall()
         wall = max(self._anchored, self.timestamp(now)) if self._starts else self._anchored
         if len(self._starts) > 1 and self._starts[-1] == now:
             del self._starts[-1], self._lines[-1]
@@ -92,10 +90,6 @@ class Pacer:
         self.paused = paused
         self._anchor()
         self.wake()
-
-    def hold(self) -> None:
-        """Stop the clock for a moment, so that a client which polls without a pause sees the same state again."""
-        self._anchor(delay=HOLD)
 
     async def step(self, duration: Micros, holds: Callable[[], bool] = bool) -> None:
         """Simulate that much time as fast as possible, or until `holds`."""
@@ -185,7 +179,7 @@ class Pacer:
             self._busy = self._jumps()
             self._anchor()
         elif not self.paused:
-            if self.wall() < self._anchored - HOLD:  # the wall clock was set back
+            if self.wall() < self._anchored:  # the wall clock was set back
                 self._anchor()
             due = self._due()
             while simulation.now < due and not simulation.stopped and not self._busy:

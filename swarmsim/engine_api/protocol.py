@@ -24,6 +24,7 @@ from ..workload.base import CLIENT_TIMEOUT
 from ..workload.daemon import Daemon, View, deadline_exceeded
 
 if TYPE_CHECKING:
+    from .connection import Connection
     from .server import Server
 
 API_VERSION, MIN_API_VERSION = "1.50", "1.24"
@@ -63,6 +64,16 @@ class Call:
         self.version: tuple[int, ...] = request.state.version
         self.id: str = request.path_params.get("id", "")
         self.query = dict(reversed(request.query_params.multi_items()))  # the first value of a key counts
+        self.connection: Connection = request.state.connection
+
+    @property
+    def from_cli(self) -> bool:
+        return self.request.headers.get("user-agent", "").startswith("Docker-Client/")
+
+    @property
+    def has_credentials(self) -> bool:
+        """For a registry. A client that has none for the image sends `{}` in base64."""
+        return self.request.headers.get("x-registry-auth", "").rstrip("=") not in ("", "e30")
 
     async def view(self, within: Micros = CLIENT_TIMEOUT) -> View:
         """The swarm as its leader has it. Use it before the next `await`."""
@@ -162,10 +173,9 @@ def error_response(status: int, message: str) -> Response:
     return json_response({"message": message}, status)
 
 
-def not_simulated(what: str) -> EngineError:
-    return EngineError(
-        f"{what} is not simulated: swarmsim runs no containers, only a swarm's control plane", "Unimplemented"
-    )
+def not_simulated(what: str, instead: str = "") -> EngineError:
+    text = f"{what} is not simulated: swarmsim runs no containers, only a swarm's control plane"
+    return EngineError(f"{text}; {instead}" if instead else text, "Unimplemented")
 
 
 async def read_body(request: Request) -> bytes:

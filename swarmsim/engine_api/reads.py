@@ -18,7 +18,7 @@ from ..manager.orchestrator.task import is_task_dirty
 from ..workload import local_networks as local
 from ..workload.api_filters import Filters, boolean, invalid
 from ..workload.daemon import STATS_TIMEOUT, View
-from .protocol import Call, Routes, encode
+from .protocol import Call, Routes, encode, json_response
 
 MAX_CACHED = 16
 _MODES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
@@ -112,6 +112,8 @@ async def tasks(call: Call) -> Any:
     known = ("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date")
     filters = Filters(call.query, known)
     desired = _members(filters, "desired-state", TaskState)
+    if repeated := call.connection.task_lists.get(call.query.get("filters", "")):
+        return repeated.pop()
     view = await call.view()
     found = view.all(
         "task",
@@ -123,24 +125,16 @@ async def tasks(call: Call) -> Any:
     )
     if filters["_up-to-date"]:
         found = _up_to_date(view, found)
-    _hold_for_stack_rm(call, found)
-    return [
-        dj.task_to_json(one, call.clock, view.directory)
+    found = tuple(
+        one
         for one in found
         if _has_runtime(filters, one.spec) and (not filters["name"] or filters.prefix("name", task_name(one)))
-    ]
-
-
-def _hold_for_stack_rm(call: Call, found: tuple[Task, ...]) -> None:
-    """`docker stack rm --detach=false` counts the polls that show a finished task, up to the number of tasks.
-
-    If the tasks are deleted before then, as they would be at a high speed, the command never ends.
-    """
-    connection = call.request.state.connection
-    if connection.removed_a_service and connection.holds < len(found):
-        if any(one.state > TaskState.RUNNING for one in found):
-            connection.holds += 1
-            call.pacer.hold()
+    )
+    answer = json_response([dj.task_to_json(one, call.clock, view.directory) for one in found])
+    is_stack_rm = call.from_cli and call.connection.removed_a_service and filters["label"]  # see `connection`
+    if is_stack_rm and any(TaskState.RUNNING < one.state <= TaskState.REJECTED for one in found):
+        call.connection.task_lists[call.query["filters"]] = [answer] * (len(found) - 1)
+    return answer
 
 
 def _up_to_date(view: View, found: tuple[Task, ...]) -> tuple[Task, ...]:
@@ -233,9 +227,9 @@ async def network(call: Call) -> Any:
     if not call.id:
         return await networks(call)
     verbose, scope = boolean(call.query, "verbose"), call.query.get("scope", "")
-    found = local.local_networks(call.daemon) if scope != "swarm" else []
+    found = local.local_networks(call.daemon) if scope in ("", "local") else []
     view = None
-    if scope != "local" and not any(call.id in (one.id, one.name) for one in found):
+    if scope in ("", "swarm") and not any(call.id in (one.id, one.name) for one in found):
         view = await _view_if_possible(call)
         # With the scope, `bridge` and `host` are the swarm's objects that services refer to.
         found += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)

@@ -22,6 +22,7 @@ from uvicorn.server import ServerState
 
 from ..errors import SwarmsimError
 from ..loopback import HOST, bind
+from .connection import Connection
 from .discovery import answers
 
 BACKLOG = 512
@@ -29,13 +30,6 @@ BACKLOG = 512
 SPARE_FILES = 256
 #: The lower of the limits of Linux and macOS.
 MAX_PATH = 103
-
-
-class Connection:
-    """What the server remembers between the requests of one client."""
-
-    removed_a_service = False
-    holds = 0  # how often the clock was held for it
 
 
 class Http(H11Protocol):

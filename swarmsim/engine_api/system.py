@@ -161,7 +161,7 @@ async def distribution(call: Call) -> Any:
     if not registry.reaches(host):
         await call.pacer.until(bool, PATIENCE)
         raise EngineError(f"the registry of {image} cannot be reached: timeout while waiting for connection", "Unknown")
-    credentials = cluster.env.now if call.request.headers.get("x-registry-auth") else None
+    credentials = cluster.env.now if call.has_credentials else None
     digest = registry.digest(image)
     if not digest or registry.denies(host, image, credentials):
         raise EngineError("errors:\ndenied: requested access to the resource is denied\n", "PermissionDenied")
@@ -191,6 +191,15 @@ async def no_plugins(call: Call) -> Any:
     return []
 
 
+async def no_such_plugin(call: Call) -> Any:
+    """`docker inspect NAME` tries plugins before secrets and configs, and stops at any other error."""
+    raise EngineError(f'plugin "{call.id}" not found', "NotFound")
+
+
+async def refuse_to_stop(call: Call) -> Any:
+    raise not_simulated("stopping a container", "to make a task fail, run `swarmsim inject kill SERVICE.SLOT`")
+
+
 ROUTES: Routes = {
     "GET /_ping": ping,
     "GET /version": version,
@@ -199,12 +208,17 @@ ROUTES: Routes = {
     "GET /volumes": no_volumes,
     "GET,DELETE /volumes/{id}": no_such_volume,
     "GET /plugins": no_plugins,
+    "GET /plugins/{id:path}/json": no_such_plugin,
 }
 
 #: These come after all other routes.
 REFUSED: Routes = {
     "POST /containers/create": partial(refuse, "`docker run` or `docker create`"),
     "POST /containers/{id}/exec": partial(refuse, "`docker exec`"),
+    "POST /containers/{id}/kill": refuse_to_stop,
+    "POST /containers/{id}/stop": refuse_to_stop,
+    "DELETE /containers/{id}": refuse_to_stop,
+    "GET /containers/{id}/stats": partial(refuse, "`docker stats`"),
     "GET,POST /exec/{rest:path}": partial(refuse, "`docker exec`"),
     "POST /build{rest:path}": partial(refuse, "`docker build`"),
     "POST /session": partial(refuse, "`docker build`"),

@@ -59,7 +59,7 @@ async def write(route: str, call: Call) -> Response:
     answer, fate.answer = fate.answer, None  # an error's traceback would keep this request's body alive
     if isinstance(answer, ApiError):
         raise answer
-    call.request.state.connection.removed_a_service |= kind is writes.RemoveService
+    call.connection.removed_a_service |= kind is writes.RemoveService
     await call.pacer.until(bool, SETTLE)
     return _response(call, checked, answer)
 
@@ -78,7 +78,7 @@ def _settings(call: Call, checked: writes.Write) -> dict[str, Any]:
     elif isinstance(checked, writes.ServiceWrite):
         if isinstance(checked, writes.CreateService) and not checked.spec.name:
             body = {key: value for key, value in body.items() if key.lower() != "name"} | {"Name": _new_name(call)}
-        if call.request.headers.get("x-registry-auth") not in (None, "", "e30=", "e30"):  # {} in base64
+        if call.has_credentials:
             settings["with_registry_auth"] = True
         if call.server.images:
             settings["images"] = call.server.images

@@ -17,6 +17,8 @@ import pytest
 from swarmsim.engine_api.testing import ServedSwarm
 
 ROOT = Path(__file__).parents[2]
+#: Seconds after which a test gives up waiting for a server. No test that passes waits for it.
+PATIENCE = 120
 needs_cli = pytest.mark.skipif(
     not shutil.which("docker") and os.environ.get("CI") != "true", reason="the docker CLI is not installed"
 )
@@ -32,9 +34,9 @@ def connect(url: str) -> socket.socket:
     kind, _, where = url.partition("://")
     if kind == "tcp":
         host, _, port = where.partition(":")
-        return socket.create_connection((host, int(port)), 20)
+        return socket.create_connection((host, int(port)), PATIENCE)
     made = socket.socket(socket.AF_UNIX)
-    made.settimeout(20)
+    made.settimeout(PATIENCE)
     try:
         made.connect(where)
     except OSError:
@@ -43,11 +45,18 @@ def connect(url: str) -> socket.socket:
     return made
 
 
+def client(swarm: ServedSwarm, on: str | None = None) -> http.client.HTTPConnection:
+    """One connection to a host, for any number of requests."""
+    url = swarm.docker_host(on)
+    connection = http.client.HTTPConnection(url.removeprefix("tcp://") if "tcp:" in url else "docker")
+    connection.auto_open = 0  # it would open the name `docker` if the server hung up
+    connection.sock = connect(url)
+    return connection
+
+
 def ask(swarm: ServedSwarm, line: str, body: Any = None, on: str | None = None, **headers: str) -> Answer:
     """`line` is `METHOD PATH`. `body` is sent as JSON, unless it is bytes."""
-    url = swarm.docker_host(on)
-    with closing(http.client.HTTPConnection(url.removeprefix("tcp://") if "tcp:" in url else "docker")) as connection:
-        connection.sock = connect(url)
+    with closing(client(swarm, on)) as connection:
         sent = {} if body is None else {"Content-Type": "application/json"}
         sent |= {name.replace("_", "-"): value for name, value in headers.items()}
         raw = body if body is None or isinstance(body, bytes) else json.dumps(body)

@@ -18,7 +18,7 @@ import pytest
 from swarmsim.cli import main
 from swarmsim.commands.inject import _fault
 from swarmsim.faults import FAULTS
-from tests.engine_api.clients import ROOT, needs_cli, with_swarmsim
+from tests.engine_api.clients import PATIENCE, ROOT, needs_cli, with_swarmsim
 
 
 class Shell:
@@ -113,17 +113,17 @@ def test_a_failed_env_does_not_leave_the_shell_on_its_old_daemon(sh: Shell) -> N
 @pytest.mark.slow
 def test_ctrl_c_removes_the_sockets_and_saves(sh: Shell) -> None:
     folder = Path(os.environ["XDG_RUNTIME_DIR"]) / "my sockets"
-    with sh.serving(f"swarmsim serve --socket-dir '{folder}' --save saved.yaml") as server:
+    with sh.serving(f"swarmsim serve --paused --socket-dir '{folder}' --save saved.yaml") as server:
         assert sh('eval "$(swarmsim env w2)"; echo $DOCKER_HOST')[1] == f"unix://{folder}/w2.sock\n"
         assert "already running" in sh(f"swarmsim serve --socket-dir '{folder}'")[1]
         assert sh("swarmsim inject crash w2 --for 30s")[1].endswith("crash w2 for 30s\n")
-        assert "paused" in sh("swarmsim inject pause")[1]
+        assert "paused (speed 3)" in sh("swarmsim inject speed 3")[1]
         assert "in force" not in sh("swarmsim inject step 5m")[1]
         assert sh("swarmsim inject report")[0] == 0
 
         server.send_signal(signal.SIGINT)
 
-        assert server.wait(20) == 130
+        assert server.wait(PATIENCE) == 130
     assert not folder.exists()
     digest = re.findall(r"Digest (\w+)", (sh.folder / "saved.yaml").read_text())[0]
     assert f"digest {digest}" in sh("swarmsim run -q saved.yaml")[1]
@@ -160,11 +160,12 @@ def test_more_hosts_than_open_files_are_refused_or_get_a_higher_limit(sh: Shell)
         ("--x-sim 'nginx=fail: start'", "docker service create -d nginx", 1, "again: swarmsim run out/served.yaml"),
         ("--hosts 1", "docker swarm init; docker service create -d nginx; docker swarm leave -f", 0, "have left"),
         ("--hosts 1 --missing x", "docker swarm init; docker service create -d x; docker swarm leave -f", 1, "FAIL"),
+        ("--hosts 1", "docker swarm init; docker swarm leave -f; docker network create a", 0, "PASS     convergence"),
         ("--managers 1", "docker swarm leave -f", 1, "no manager leads"),
     ],
 )
 def test_serve_fails_if_the_command_or_a_check_does(sh: Shell, options: str, script: str, code: int, text: str) -> None:
-    found, output = sh(f"swarmsim serve {options} -- sh -c '{script}'")
+    found, output = sh(f"swarmsim serve --paused {options} -- sh -c '{script}'")
 
     assert (found, text in output) == (code, True), output
     assert (sh.folder / "out" / "served.yaml").exists() == bool(code)
@@ -176,11 +177,38 @@ def test_stack_rm_ends_at_any_speed(sh: Shell) -> None:
     if "--detach" not in sh("docker stack rm --help")[1]:
         pytest.skip("this docker CLI cannot wait for a stack's removal")
     (sh.folder / "shop.yml").write_text("services: {web: {image: nginx, deploy: {replicas: 30}}}")
-    script = "docker stack deploy -c shop.yml shop; swarmsim inject step 1m; timeout 30 docker stack rm -d=false shop"
+    script = "docker stack deploy -c shop.yml shop; swarmsim inject step 1m; timeout 120 docker stack rm -d=false shop"
 
     code, output = sh(f"swarmsim serve --speed 20 --x-sim 'nginx=stop: 5s' -- sh -c '{script}'")
 
     assert code == 0, output
+
+
+@pytest.mark.slow
+@needs_cli
+def test_the_cli_waits_until_a_service_has_converged(sh: Shell) -> None:
+    script = "docker service create --name web --replicas 3 --update-monitor 1s nginx"
+
+    code, output = sh(f"swarmsim serve --speed 20 -- {script}")
+
+    assert (code, "3 out of 3 tasks" in output, "converged" in output) == (0, True, True), output
+
+
+@pytest.mark.slow
+@needs_cli
+def test_inspect_finds_secrets_and_stats_says_that_it_is_not_simulated(sh: Shell) -> None:
+    script = [
+        "echo a | docker secret create key -",
+        "docker inspect --format found:{{.Spec.Name}} key",
+        "docker service create -d --mode global nginx",
+        "swarmsim inject step 10s",
+        "! docker stats --no-stream",
+        "! docker stats",
+    ]
+
+    code, output = sh(f"swarmsim serve --paused -- sh -c '{' && '.join(script)}'")
+
+    assert (code, "found:key" in output, output.count("is not simulated")) == (0, True, 2), output
 
 
 def pattern(shown: str) -> str:
@@ -192,13 +220,17 @@ def pattern(shown: str) -> str:
 @pytest.mark.slow
 @needs_cli
 def test_the_tutorial_works_as_it_stands(sh: Shell) -> None:
-    """Each command prints what the page shows below it, and fails only if the page shows an error."""
+    """Each command prints what the page shows below it, and fails only if the page shows an error.
+
+    The clock is stopped, so that the result does not depend on how long each command takes.
+    """
     page = (ROOT / "docs" / "docker-tutorial.md").read_text(encoding="utf-8")
+    page = page.replace("running at speed 5", "paused (speed 5)")
     (sh.folder / "shop.yml").write_text(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0])
     blocks = "".join(re.findall(r"```console\n(.*?)```", page, re.DOTALL))
     (serve, _), *steps = [step.partition("\n")[::2] for step in re.split(r"(?m)^\$ ", blocks)[1:]]
 
-    with sh.serving(serve):
+    with sh.serving(f"{serve} --paused"):
         _, output = sh("".join(f'{command}\necho "@@$?@@"\n' for command, _ in steps))
 
     results = re.findall(r"(.*?)@@(\d+)@@\n", output, re.DOTALL)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
@@ -20,9 +19,15 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.fixture
-def client() -> Iterator[Any]:
-    """One host outside any swarm, in real time."""
-    with ServedSwarm(hosts=1) as swarm, closing(docker.DockerClient(swarm.docker_host())) as made:
+def host() -> Iterator[ServedSwarm]:
+    """One host outside any swarm."""
+    with ServedSwarm(hosts=1, paused=True) as swarm:
+        yield swarm
+
+
+@pytest.fixture
+def client(host: ServedSwarm) -> Iterator[Any]:
+    with closing(docker.DockerClient(host.docker_host())) as made:
         yield made
 
 
@@ -155,14 +160,16 @@ def test_local_networks_need_no_swarm(client: Any) -> None:
     assert sorted(network.name for network in client.networks.list()) == ["bridge", "host", "none"]
 
 
-def test_streams_follow_and_end_when_they_are_closed(client: Any) -> None:
+def test_streams_follow_and_end_when_they_are_closed(host: ServedSwarm, client: Any) -> None:
     client.swarm.init()
     events = client.events(decode=True, filters={"type": "service"})
-    web = client.services.create("busybox", ["echo", "hello"], name="web", labels={"x-sim.pull": "10ms"})
+    web = client.services.create("busybox", ["echo", "hello"], name="web")
+    logs = web.logs(stdout=True, follow=True)
+    host.step("10s")
 
     assert next(events)["Actor"]["ID"] == web.id
-    assert next(web.logs(stdout=True, follow=True)) == b"[simulated] container started: busybox echo hello\n"
-    threading.Timer(0.1, events.close).start()
+    assert next(logs) == b"[simulated] container started: busybox echo hello\n"
+    events.close()
     assert all(event["Type"] == "service" for event in events)
     assert client.df()["Containers"][0]["State"] == "running"
     assert client.images.get("alpine:3.10").id.startswith("sha256:")

@@ -7,6 +7,7 @@ import json
 import re
 import stat
 from collections.abc import Iterator
+from contextlib import closing
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -18,7 +19,7 @@ import swarmsim
 from swarmsim.engine_api.protocol import MAX_BODY
 from swarmsim.engine_api.testing import ServedSwarm
 from swarmsim.errors import SwarmsimError
-from tests.engine_api.clients import ask, connect, service
+from tests.engine_api.clients import PATIENCE, ask, client, connect, service
 
 INIT = {"ListenAddr": "0.0.0.0:2377"}
 
@@ -77,6 +78,8 @@ def test_a_bad_request_gets_dockers_error_and_changes_nothing(swarm: ServedSwarm
         ("POST /containers/x/exec", {}, {}, 501, "not simulated"),
         ("POST /swarm/update?version=1", {"Dispatcher": {"HeartbeatPeriod": 1}}, {}, 400, "too short"),
         ("POST /build", None, {}, 501, "not simulated"),
+        ("POST /containers/x/kill", None, {}, 501, "swarmsim inject kill"),
+        ("GET /plugins/x/json", None, {}, 404, 'plugin "x" not found'),
     ]
     for line, body, headers, status, text in cases:
         answer = ask(swarm, line, body, **headers)
@@ -154,7 +157,7 @@ def test_a_frozen_host_answers_when_it_thaws(swarm: ServedSwarm) -> None:
         waiting.setblocking(False)
         with pytest.raises(BlockingIOError):
             waiting.recv(100)
-        waiting.settimeout(20)
+        waiting.settimeout(PATIENCE)
 
         swarm.heal()
 
@@ -221,10 +224,93 @@ def test_logs_are_framed_lifecycle_lines(swarm: ServedSwarm) -> None:
     assert ask(swarm, "GET /services/web/logs").status == 500
 
 
+def test_a_log_begins_with_the_start_and_ends_with_its_container(swarm: ServedSwarm) -> None:
+    spec = service(Mode={"Global": {}}, Labels={"x-sim.run": "10s"})
+    spec["TaskTemplate"]["ContainerSpec"] |= {"TTY": True, "Healthcheck": {"Test": ["CMD", "true"], "Interval": 10**9}}
+    ask(swarm, "POST /services/create", spec)
+    swarm.step("5s")
+    (container,) = ask(swarm, "GET /containers/json").data
+
+    with closing(client(swarm)) as following:
+        following.request("GET", f"/containers/{container['Id']}/logs?stdout=1&follow=1")
+        response = following.getresponse()
+        swarm.step("10s")
+        lines = response.read().decode().replace("[simulated] container ", "").splitlines()
+
+    assert lines == ["started: nginx:1.27", "health: healthy", "exited with code 0"]
+
+
+def test_stack_rm_sees_finished_tasks_until_it_has_counted_them(swarm: ServedSwarm) -> None:
+    """Only the CLI gets the same answer again."""
+    ask(swarm, "POST /services/create", service(replicas=3, Labels={"stack": "shop"}))
+    swarm.step("10s")
+    swarm.inject("kill", "web.1")
+    swarm.step("1s")
+
+    def states(agent: str) -> list[str]:
+        connection.request("GET", f"/tasks{filters(label=['stack'])}", headers={"User-Agent": agent})
+        return [task["Status"]["State"] for task in json.load(connection.getresponse())]
+
+    with closing(client(swarm)) as connection:
+        ask(swarm, "POST /services/create", service("other"))
+        connection.request("DELETE", "/services/other")
+        connection.getresponse().read()
+        assert "failed" in states("docker-sdk-python/7.2.0")
+        swarm.step("10s")
+        first = states("Docker-Client/28.2.2")
+        assert sorted(first) == ["failed", "running", "running", "running"]
+        ask(swarm, "DELETE /services/web")
+        swarm.step("1m")
+
+        assert [states("Docker-Client/28.2.2") for _ in range(4)] == [first, first, first, []]
+
+
+def test_networks_in_the_deprecated_place_are_attached_and_stay_there(swarm: ServedSwarm) -> None:
+    front, _ = (ask(swarm, "POST /networks/create", {"Name": name, "Driver": "overlay"}).data["Id"] for name in "ab")
+    ask(swarm, "POST /services/create", service(Networks=[{"Target": "a"}]))
+    made = ask(swarm, "GET /services/web").data
+    spec = made["Spec"]
+
+    assert (spec["Networks"], spec["TaskTemplate"].get("Networks")) == ([{"Target": front}], None)
+    assert [one["NetworkID"] for one in made["Endpoint"]["VirtualIPs"]] == [front]
+    assert update(swarm, "/services/web", spec | {"Labels": {"a": "b"}}).status == 200
+    refused = update(swarm, "/services/web", spec | {"Networks": [{"Target": "b"}]})
+    assert (refused.status, "must be migrated to TaskSpec" in refused.data["message"]) == (501, True)
+    spec["TaskTemplate"]["Networks"] = spec.pop("Networks")
+    assert update(swarm, "/services/web", spec).status == 200
+    assert ask(swarm, "GET /services/web").data["Spec"] == spec
+
+
+def test_a_service_can_use_the_id_of_a_predefined_local_network_but_no_other(swarm: ServedSwarm) -> None:
+    """Ansible looks up the ID of `host` on the node, and sends that."""
+    ask(swarm, "POST /networks/create", {"Name": "mine"})
+
+    def create(network: str) -> int:
+        spec = service(network)
+        spec["TaskTemplate"]["Networks"] = [{"Target": ask(swarm, f"GET /networks/{network}").data["Id"]}]
+        return ask(swarm, "POST /services/create", spec).status
+
+    assert [create(name) for name in ("host", "bridge", "none", "mine")] == [201, 201, 403, 403]
+    twin = ask(swarm, "GET /networks/host?scope=swarm").data["Id"]
+    assert ask(swarm, "GET /services/host").data["Spec"]["TaskTemplate"]["Networks"] == [{"Target": twin}]
+
+
+def test_a_network_is_found_only_in_its_own_scope(swarm: ServedSwarm) -> None:
+    def scopes(name: str) -> list[str]:
+        return [
+            s for s in ("", "local", "swarm", "global") if ask(swarm, f"GET /networks/{name}?scope={s}").status == 200
+        ]
+
+    assert (scopes("none"), scopes("ingress")) == (["", "local"], ["", "swarm"])
+
+
 def test_events_are_those_of_the_manager_that_is_asked(swarm: ServedSwarm) -> None:
     swarm.inject("partition", "m3")
     ask(swarm, "POST /services/create", service())
-    update(swarm, "/services/web", service(replicas=3))
+    swarm.step("10s")
+    update(swarm, "/services/web", service(image="nginx:1.28"))
+    swarm.step("1m")  # the next update clears this one's state, which no event reports
+    update(swarm, "/services/web", service(replicas=3, image="nginx:1.28"))
     now = ask(swarm, "GET /info").data["SystemTime"]
     path = f"GET /events{filters(type=['service'])}&until={datetime.fromisoformat(now).timestamp() + 0.01:.3f}"
 
