@@ -61,7 +61,7 @@ def encoding_of(start: bytes) -> str:
 KINDS = {
     "trace": "a trace written by --trace",
     "recording": "a recording written by --record",
-    "log": "a log written by explore --log",
+    "log": "a log written by --log",
     "baseline": "a baseline written by test --baseline",
     "markup": "an HTML, XML or SVG file",
 }
@@ -81,7 +81,12 @@ def output_kind(text: str) -> str | None:
 
 
 def is_stream(path: str | os.PathLike[str]) -> bool:
-    """Whether `path` is a pipe, a device or an open descriptor. These are written to and never replaced."""
+    """Whether `path` is a pipe, a device, an open descriptor or GitHub's step summary.
+
+    These are appended to and never replaced.
+    """
+    if os.fspath(path) and os.fspath(path) == os.environ.get("GITHUB_STEP_SUMMARY"):
+        return True
     if not os.path.exists(path) or os.path.isdir(path):
         return False
     return not os.path.isfile(path) or os.path.abspath(path).startswith(_DESCRIPTORS)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated
 
@@ -15,6 +14,7 @@ from .run_options import RunOptions
 from .seeds import MAX_SEED
 from .stack_options import StackOptions
 from .sweep import load_variant
+from .traces import open_trace
 
 if TYPE_CHECKING:
     from ..report.diff import Side
@@ -75,17 +75,13 @@ def _side(
     """The run, and the command or the file that it comes from."""
     from ..history import History
     from ..report.diff import Side
-    from ..report.saved import saved_result
     from ..runner.run import run
-    from ..trace.reader import is_trace_file, read_trace_file
+    from ..trace.reader import is_trace_file
 
     if not is_trace_file(file):
         result = run(load_variant(file, changes, given, settings), seed)
         return Side(result.history, {one.name: str(one.state) for one in result.verdicts}), result.again
-    trace = read_trace_file(file)
-    saved = saved_result(trace)
-    for warning in saved.warnings:
-        say(f"warning: {file}: {warning}", file=sys.stderr)
+    trace, saved = open_trace(file)
     verdicts = {one.name: str(one.state) for one in saved.verdicts} if trace.result else None
     return Side(History(trace), verdicts), file
 

@@ -75,7 +75,7 @@ def explore(
     wanted = parse_seeds(seeds)
     limit = parse_time("--for", for_)
     base = _base(file, given, without or [], with_component)
-    room_for(log, json_)
+    room_for(json_, updated=log)
     room_in(out)
     if file is not None and base is not None:
         _report_ignored(file, base)

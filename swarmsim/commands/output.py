@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import errno
 import itertools
-import json
 import os
 import re
 from collections.abc import Iterator
@@ -17,7 +16,8 @@ from pathlib import Path
 from typing import TextIO
 
 from ..errors import SwarmsimError, from_here, printable
-from ..files import Chunks, encoding_of, input_at, is_stream, output_kind, replace_file
+from ..files import Chunks, input_at, is_stream, replace_file
+from .replaceable import reason_to_keep
 
 
 def say(text: object, file: TextIO | None = None) -> None:
@@ -30,14 +30,17 @@ def file_name(name: str) -> str:
     return re.sub(r"[^\w.-]+", "-", name).strip(".-")[:100] or "run"
 
 
-def room_for(*paths: str | None) -> None:
-    """Refuse, before the run, output paths that are inputs, YAML files, given twice or not writable."""
+def room_for(*paths: str | None, updated: str | None = None) -> None:
+    """Refuse, before the run, output paths that hold anything but an earlier report, are given twice or not writable.
+
+    `updated` is a log or a baseline. The command reads it first, which checks its content.
+    """
     seen: dict[object, str] = {}
-    for path in paths:
+    for path in (updated, *paths):
         if path is None or is_stream(path):
             continue
         with _writing(path):
-            _check_replaceable(path)
+            _check_replaceable(path, is_updated=path == updated)
             identity = os.stat(path)[1:3] if os.path.exists(path) else os.path.normcase(os.path.realpath(path))
         if identity in seen:
             also = "" if seen[identity] == path else f" (also as {seen[identity]})"
@@ -55,8 +58,15 @@ def room_in(folder: str) -> None:
 
 
 def write(path: str, chunks: Chunks) -> None:
-    """Write an output file atomically. An earlier report is replaced; an input or a YAML file is not."""
+    """Write an output file atomically. An earlier report is replaced; any other file is not."""
     room_for(path)
+    with _writing(path):
+        replace_file(path, chunks)
+
+
+def update(path: str, chunks: Chunks) -> None:
+    """Like `write`, for the new version of a file that the command has read."""
+    room_for(updated=path)
     with _writing(path):
         replace_file(path, chunks)
 
@@ -106,7 +116,7 @@ def _prepare_folder(folder: str) -> None:
         raise PermissionError(errno.EACCES, "Permission denied")
 
 
-def _check_replaceable(path: str) -> None:
+def _check_replaceable(path: str, is_updated: bool) -> None:
     if not path:
         raise SwarmsimError("the name of an output file is empty")
     if os.path.isdir(path) or path.endswith(("/", os.sep)):
@@ -119,30 +129,8 @@ def _check_replaceable(path: str) -> None:
         same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
         what = "an input of this command" if same else f"the same file as the input {from_here(source)}"
         raise SwarmsimError(f"{path}: is {what} and is not overwritten; choose another name for the output")
-    if _is_yaml(path):
-        raise SwarmsimError(f"{path}: is a YAML file and is not overwritten; is the name of the output file missing?")
-    if path.endswith(".py") and os.path.getsize(path):  # a component may import it later, or may have failed to
-        raise SwarmsimError(f"{path}: is a Python file and is not overwritten; choose another name for the output")
+    reason = reason_to_keep(path, is_updated)
+    if reason is not None:
+        raise SwarmsimError(f"{path}: {reason}")
     if not os.access(path, os.W_OK):
         raise PermissionError(errno.EACCES, "Permission denied")
-
-
-#: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
-_KEYS = ("cluster", "services", "managers")
-
-
-def _is_yaml(path: str) -> bool:
-    """Whether an existing file holds the user's YAML. An earlier report does not, even if it is named `*.yaml`."""
-    with open(path, "rb") as stream:
-        data = stream.read(1 << 22)
-    text = data.decode(encoding_of(data), "replace").lstrip()
-    if not text or output_kind(text):
-        return False
-    is_named_yaml = any(name.lower().endswith((".yaml", ".yml")) for name in (path, os.path.realpath(path)))
-    try:
-        first, _ = json.JSONDecoder().raw_decode(text)
-    except (ValueError, RecursionError):
-        first = None
-    if isinstance(first, dict):  # JSON is also YAML, but only a report has `seeds`
-        return "seeds" not in first and (is_named_yaml or any(key in first for key in _KEYS))
-    return is_named_yaml or re.search(rf"^({'|'.join(_KEYS)}):", text, re.MULTILINE) is not None

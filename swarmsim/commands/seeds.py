@@ -16,7 +16,7 @@ Seed = Annotated[int | None, typer.Option(min=0, max=MAX_SEED, help="Random seed
 def parse_seeds(text: str) -> list[int]:
     """`7`, or `1..5`."""
     first, dots, last = text.partition("..")
-    if not first.isdigit() or (dots and not last.isdigit()):
+    if not first.isdecimal() or (dots and not last.isdecimal()):
         raise SwarmsimError(f"--seeds: `{text}` is not a range of seeds; write 1..5, or 7")
     low, high = int(first), int(last or first)
     if high < low:

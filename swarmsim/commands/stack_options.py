@@ -6,6 +6,7 @@ command that repeats the run.
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
@@ -115,7 +116,7 @@ class StackOptions:
     # -- as a scenario --
     def read(self, file: str) -> Scenario:
         """A scenario as it is, or a stack file with these options; one that is shipped goes by its name."""
-        from ..explore.suite import is_stack_file
+        from ..scenario.finding import is_stack_file
         from ..scenario.loader import load
         from ..scenario.shipped import found
 
@@ -246,7 +247,7 @@ def count_or_names(option: str, text: str | None) -> int | list[str] | None:
     if text is None:
         return None
     names = [name.strip() for name in text.split(",")]
-    if len(names) == 1 and text.strip().lstrip("+-").isdigit():
+    if re.fullmatch(r"[+-]?\d+", text.strip()):
         return int(text)
     if not all(names):
         raise SwarmsimError(f"--{option}: `{text}` is not a number or a list of names; write 3, or nas,w2,w3")

@@ -74,7 +74,7 @@ def survive(
     dask: Dask = None,
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
-    from ..explore import suite
+    from ..explore import suite_reports
     from ..explore.failures import chosen
     from ..explore.survive import text
     from ..explore.survive.findings import Surveyor
@@ -117,7 +117,7 @@ def survive(
         write_new(fix, report.override_text([called, *given.over], fix))
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
-        write(junit, [suite.junit(survey.trials)])
+        write(junit, [suite_reports.junit(survey.trials)])
     if json_ is not None:
         write(json_, [json.dumps(report_as_json(report), indent=2, ensure_ascii=False) + "\n"])
     if markdown is not None:

@@ -81,7 +81,7 @@ def sweep(
     kind = Path(figure).suffix.lower().lstrip(".")
     if figure and kind not in FORMATS:
         raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
-    room_for(figure or None, csv, json_, log)
+    room_for(figure or None, csv, json_, updated=log)
     saved = None if log is None else plan.open_log(log)
     if saved is not None and saved.outdated:
         say(f"{log}: {count_of(len(saved.outdated), 'result')} from another version of swarmsim, kept but not used")

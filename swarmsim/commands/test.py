@@ -16,7 +16,7 @@ from ..files import note_input
 from .added import Component, using
 from .option_groups import with_option_groups
 from .outcomes import Json, Strict
-from .output import room_for, say, write
+from .output import room_for, say, update, write
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .stack_options import StackOptions
@@ -60,26 +60,27 @@ def test(
     with_component: Component = None,
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel."""
-    from ..explore import suite
+    from ..explore import suite, suite_reports
     from ..report.outcomes import tally_lines
+    from ..scenario.finding import choose, is_stack_file
     from ..scenario.shipped import found
 
     wanted = parse_seeds(seeds) if seeds is not None else None
     kept = _Kept.of(baseline, wanted, tolerance, update_baseline)
-    outputs = [junit, json_, baseline if kept.writes else None]
+    updated = baseline if kept.writes else None
     if baseline is not None and not kept.writes:
         note_input(baseline)
-    room_for(*outputs)
-    chosen = suite.choose([found(path) for path in paths])
+    room_for(junit, json_, updated=updated)
+    chosen = choose([found(path) for path in paths])
     if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
-    if not any(map(suite.is_stack_file, chosen.files)):
+    if not any(map(is_stack_file, chosen.files)):
         given.check_unused()
     started = time.perf_counter()
     read = partial(_read, given, tuple(with_component or ()))
-    if any(path is not None and Path(path).is_file() for path in outputs):
+    if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
         _note_inputs(chosen.files, given, read)
-        room_for(*outputs)
+        room_for(junit, json_, updated=updated)
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
@@ -92,13 +93,13 @@ def test(
     kept.end(reports)
     outcomes = [outcome for report in reports for outcome in report.outcomes]
     code = suite.exit_code(outcomes)
-    for line in tally_lines(suite.tally(outcomes)):
+    for line in tally_lines(suite_reports.tally(outcomes)):
         say(line)
-    print(suite.summary(reports, time.perf_counter() - started, code))
+    print(suite_reports.summary(reports, time.perf_counter() - started, code))
     if junit is not None:
-        write(junit, [suite.junit(outcomes)])
+        write(junit, [suite_reports.junit(outcomes)])
     if json_ is not None:
-        write(json_, [suite.as_json(outcomes)])
+        write(json_, [suite_reports.as_json(outcomes)])
     return code
 
 
@@ -142,7 +143,7 @@ class _Kept:
             return
         if self.writes:
             self.baseline.take(reports)
-            write(self.baseline.path, [self.baseline.text()])
+            update(self.baseline.path, [self.baseline.text()])
             say(f"{self.baseline.path} written")
         for file in self.unknown:
             say(f"not in {self.baseline.path}: {file}; --update-baseline adds it")

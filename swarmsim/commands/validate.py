@@ -24,10 +24,11 @@ def validate(
     given: StackOptions,
 ) -> int:
     """Check files without running them, and report all errors."""
-    from ..explore import suite
+    from ..explore.suite import MISTAKE
+    from ..scenario.finding import collect
     from ..scenario.shipped import found
 
-    scenarios, stacks = suite.collect([found(file) for file in files])
+    scenarios, stacks = collect([found(file) for file in files])
     if not scenarios and not stacks:
         raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
     bad = 0
@@ -41,7 +42,7 @@ def validate(
         for warning in scenario.warnings:
             say(f"{file}: warning: {warning}")
         say(f"{file}: OK, {_said(scenario)}" + (" (a stack file)" if file in stacks else ""))
-    return suite.MISTAKE if bad else 0
+    return MISTAKE if bad else 0
 
 
 def _said(scenario: Scenario) -> str:

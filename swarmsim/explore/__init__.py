@@ -10,7 +10,7 @@ The modules, by the job that they belong to:
 
     running in parallel     in_order (the one loop), processes, dask_pool, time_limit
     resuming                log, fingerprint (hashes of code and files, also for Dask)
-    `swarmsim test`         suite, baseline
+    `swarmsim test`         suite, suite_reports, baseline
     `swarmsim survive`      survive, failures
     `swarmsim explore`      search, smallest, matrix
     generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:

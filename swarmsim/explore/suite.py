@@ -1,4 +1,4 @@
-"""Many runs: files and folders under several seeds, in parallel, told file by file (docs/ci.md#what-test-prints).
+"""The runs of `swarmsim test`: files with several seeds, in parallel, grouped by file (docs/ci.md#what-test-prints).
 
 A worker process runs one file under one seed and sends back an `Outcome`, small and plain. With `twice`, each file's
 first seed is repeated in a fresh interpreter under another PYTHONHASHSEED: equal digests, or exit code 4.
@@ -6,28 +6,24 @@ first seed is repeated in a fresh interpreter under another PYTHONHASHSEED: equa
 
 from __future__ import annotations
 
-import json
 import os
 import pickle
 import shlex
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
-from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from ..bugs import bug_said
-from ..errors import ScenarioError, SwarmsimError, printable
-from ..scenario.deploys import files_deployed
-from ..scenario.loader import is_stack
+from ..errors import ScenarioError, SwarmsimError
 from ..scenario.problems import MAX_PROBLEMS
 from ..scenario.words import count_of
 
 if TYPE_CHECKING:
-    from ..checks.outcome import Judgement, Tally
+    from ..checks.outcome import Judgement
     from ..scenario.loader import Scenario
 
 #: Reads a file, in a worker process.
@@ -131,52 +127,6 @@ def seeds_said(seeds: list[int]) -> str:
     shown = [str(s) for s in seeds[:5]]
     last = f"{len(seeds) - 4} more" if len(seeds) > 5 else shown[-1]
     return f"seeds {', '.join(shown[:4] if len(seeds) > 5 else shown[:-1])} and {last}"
-
-
-# ---- what to run -----------------------------------------------------------------------------------------
-
-
-def collect(paths: list[str]) -> tuple[list[str], list[str]]:
-    """Scenario files and stack files among files and folders, in order; a path that is not there is an error."""
-    files: list[str] = []
-    for path in paths:
-        if os.path.isdir(path):
-            found = (p for p in sorted(Path(path).rglob("*")) if p.suffix in (".yaml", ".yml") and p.is_file())
-            files += [str(p) for p in found if not any(part.startswith(".") for part in p.relative_to(path).parts)]
-        elif os.path.exists(path):
-            files.append(path)
-        else:
-            raise SwarmsimError(f"{path}: no such file or folder; write the path of a scenario or of a folder of them")
-    scenarios: list[str] = []
-    stacks: list[str] = []
-    for file in dict.fromkeys(files):
-        (stacks if is_stack_file(file) else scenarios).append(file)
-    return scenarios, stacks
-
-
-def is_stack_file(file: str) -> bool:
-    """False, too, where it cannot be read."""
-    try:
-        return is_stack(file)
-    except ScenarioError:
-        return False  # it is told when it is run
-
-
-class Chosen(NamedTuple):
-    """What `swarmsim test` runs of the files that it finds."""
-
-    files: list[str]
-    deployed: list[str]  # stack files that one of the scenarios deploys: they are tested there
-    parts: frozenset[str]  # of `files`: found beside scenarios, where not all can be deployed by itself
-
-
-def choose(paths: list[str]) -> Chosen:
-    """Scenarios, and the stack files that none of them deploys."""
-    scenarios, stacks = collect(paths)
-    known = {path for file in scenarios for path in files_deployed(file)} if stacks else set()
-    deployed = [file for file in stacks if Path(file).resolve() in known]
-    alone = [file for file in stacks if file not in deployed]
-    return Chosen([*scenarios, *alone], deployed, frozenset(alone).difference(paths) if scenarios else frozenset())
 
 
 # ---- one run, in a worker process ------------------------------------------------------------------------
@@ -360,81 +310,3 @@ def exit_code(outcomes: Iterable[Outcome]) -> int:
     states = {o.state for o in outcomes}
     codes = [(BUG, "BUG"), (DIFFERED, "DIFFERED"), (MISTAKE, "ERROR"), (FAILED, "FAIL"), (FAILED, "UNKNOWN")]
     return next((code for code, state in codes if state in states), 0)
-
-
-def tally(outcomes: Iterable[Outcome]) -> Tally:
-    from ..checks.outcome import Tally
-
-    counted = Tally()
-    for outcome in outcomes:
-        if outcome.judgement is not None:
-            counted.add(outcome.judgement, outcome.seed)
-    return counted
-
-
-def summary(reports: list[FileReport], seconds: float, code: int) -> str:
-    """`1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
-    words = {
-        "PASS": "passed",
-        "FAIL": "failed",
-        "UNKNOWN": "unknown",
-        "ERROR": "in error",
-        "DIFFERED": "not repeatable",
-        "BUG": "stopped by a bug",
-        "SKIPPED": "skipped",
-    }
-    states = [r.state for r in reports]
-    parts = [f"{states.count(s)} {word}" for s, word in words.items() if s in states]
-    runs = sum(o.state not in ("ERROR", "SKIPPED") for r in reports for o in r.outcomes)
-    return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
-
-
-#: The fields of a run's first finding that become JUnit properties.
-_FIELDS = ("name", "kind", "service", "slot", "node", "time", "cause", "component")
-
-
-def junit(outcomes: Sequence[Outcome]) -> str:
-    """One test for each run, in JUnit's XML."""
-    from xml.etree import ElementTree
-
-    failures = sum(o.state in ("FAIL", "UNKNOWN") for o in outcomes)
-    errors = sum(o.state in ("ERROR", "BUG", "DIFFERED") for o in outcomes)
-    numbers = {"tests": str(len(outcomes)), "failures": str(failures), "errors": str(errors)}
-    skipped = sum(o.state == "SKIPPED" for o in outcomes)
-    numbers |= {"skipped": str(skipped)} if skipped else {}
-    suite = ElementTree.Element("testsuite", {"name": "swarmsim", **numbers})
-    for o in outcomes:
-        case = ElementTree.SubElement(
-            suite, "testcase", classname=printable(o.file), name=printable(o.test), time=f"{o.seconds:.3f}"
-        )
-        properties = ElementTree.SubElement(case, "properties") if o.judgement is not None else case
-        for name, value in _properties(o):
-            ElementTree.SubElement(properties, "property", name=name, value=printable(value))
-        if o.state == "SKIPPED":
-            ElementTree.SubElement(case, "skipped", message=printable(o.lines[0]))
-        elif o.state != "PASS":
-            kind = "failure" if o.state in ("FAIL", "UNKNOWN") else "error"
-            told = ElementTree.SubElement(
-                case, kind, message=printable(o.lines[0] if o.lines else o.state), type=o.state
-            )
-            told.text = printable("\n".join([*o.lines, *o.again()]))
-    ElementTree.indent(suite)
-    return ElementTree.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
-
-
-def _properties(outcome: Outcome) -> Iterator[tuple[str, str]]:
-    if outcome.judgement is None:
-        return
-    yield "outcome", outcome.judgement.outcome.value
-    for first in (finding.to_json() for finding in outcome.judgement.findings[:1]):
-        yield from ((name, str(first[name])) for name in _FIELDS if first[name] not in ("", None))
-    yield from (("disabled", text) for text in outcome.judgement.disabled)
-
-
-def as_json(outcomes: Sequence[Outcome]) -> str:
-    runs = [
-        {"file": o.file, "seed": o.seed, "state": o.state, "lines": o.lines, "digest": o.digest}
-        | ({} if o.judgement is None else o.judgement.to_json())
-        for o in outcomes
-    ]
-    return json.dumps({**tally(outcomes).to_json(), "runs": runs}, indent=2) + "\n"

@@ -107,7 +107,7 @@ def _metadata(kind: str, said: str) -> dict[str, Any]:
     if kind == "svg":
         return {"Date": None, "Creator": "swarmsim", "Title": said}
     if kind == "png":
-        return {"Software": None, "Title": said}
+        return {"Software": "swarmsim", "Title": said}
     if kind == "pdf":
         return {"CreationDate": None, "Creator": "swarmsim", "Producer": None, "Title": said}
     return {}

@@ -8,7 +8,7 @@ from typing import Any
 
 from ..errors import ScenarioError
 from . import loader
-from .kinds import is_stack
+from .finding import is_stack_file
 from .shipped import found
 
 
@@ -22,19 +22,12 @@ def load(path: str | os.PathLike[str], more: Sequence[Mapping[str, Any]] = ()) -
     try:
         scenario = loader.load(file, more)
     except ScenarioError:  # a stack file is never a valid scenario, because it has no `cluster`
-        if not _is_stack(file):
+        if not is_stack_file(file):
             raise
         scenario = None
     scenario = scenario or loader.load_stack_file(file, timeline=list(more))
     scenario.called = name
     return scenario
-
-
-def _is_stack(file: str) -> bool:
-    try:
-        return is_stack(file)
-    except ScenarioError:
-        return False
 
 
 __all__ = ["load"]

@@ -118,8 +118,12 @@ def test_a_yaml_file_is_recognised_by_its_name_or_its_content(tmp_path: Path, na
         "run app.yml -q --trace",
         "run app.yml -q --record",
         "test tiny.yaml -j1 --junit",
-        "explore app.yml --seeds 1 -j1 --log",
-        "test tiny.yaml -j1 --update-baseline --baseline",
+        "test tiny.yaml -j1 --json",
+        "explore app.yml --seeds 1 -j1 --json",
+        "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv",
+        "sweep tiny.yaml --seeds 1 -j1 --figure '' --json",
+        "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --html",
+        "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --markdown",
         "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --json",
     ],
 )
@@ -131,6 +135,75 @@ def test_an_earlier_report_is_replaced_whatever_its_name(command: Command, line:
     write(name, ["new"])
 
     assert Path(name).read_text() == "new"
+
+
+@pytest.mark.parametrize("kind", ["svg", "png", "pdf"])
+@pytest.mark.mostly_slow(keep_every=3)
+def test_an_earlier_figure_is_replaced(command: Command, kind: str) -> None:
+    line = f"sweep tiny.yaml --seeds 1 -j1 --figure figure.{kind}"
+
+    assert (command(line).code, command(line).code) == (0, 0)
+
+
+@pytest.mark.parametrize(
+    ("name", "data"),
+    [
+        ("report.md", b""),
+        ("result.json", b"{}\n"),
+        ("report.html", b"not run yet\n"),
+        ("junit.xml", b'<?xml version="1.0"?><testsuites><testsuite name="pytest"/></testsuites>'),
+        ("sorted.json", b'{"assumed":[],"failures":[],"file":"a.yml","nodes":{},"seeds":[1]}'),
+    ],
+)
+def test_a_placeholder_or_a_reformatted_report_is_replaced(tmp_path: Path, name: str, data: bytes) -> None:
+    (tmp_path / name).write_bytes(data)
+
+    write(str(tmp_path / name), ["new"])
+
+    assert (tmp_path / name).read_text() == "new"
+
+
+@pytest.mark.parametrize(
+    ("line", "data"),
+    [
+        ("survive app.yml --markdown README.md", b"# Shop\n\nWe test it with swarmsim.\n"),
+        ("survive app.yml --json package.json", b'{"name": "shop"}'),
+        ("run tiny.yaml --html index.html", b"<!DOCTYPE html><title>Notes on swarmsim</title>"),
+        ("run tiny.yaml --html notes.txt", b"call Ann\n"),
+        ("run tiny.yaml --trace orders.jsonl", b'{"id": 1}\n'),
+        ("test tiny.yaml --junit pom.xml", b'<?xml version="1.0"?>\n<project/>'),
+        ("test tiny.yaml --json baseline.json", b'{"seconds short": {}}'),
+        ("test tiny.yaml --json search.jsonl", b'{"draws": 1, "explored": null}\n'),
+        ("sweep tiny.yaml --csv prices.csv", b"item,price\n"),
+        ("sweep tiny.yaml --figure logo.png", b"\x89PNG\r\n\x1a\n"),
+    ],
+)
+def test_a_file_that_is_not_a_report_is_not_replaced(command: Command, line: str, data: bytes) -> None:
+    path = Path(line.rsplit(maxsplit=1)[-1])
+    path.write_bytes(data)
+
+    code, out, err = command(line)
+
+    assert (code, out, path.read_bytes()) == (2, "", data)
+    assert "and is not overwritten" in err
+
+
+def test_a_glob_after_html_does_not_replace_the_first_trace(command: Command) -> None:
+    command("run tiny.yaml -q --trace a.jsonl")
+    Path("b.jsonl").write_bytes(Path("a.jsonl").read_bytes())
+
+    assert command("replay --html a.jsonl b.jsonl").code == 2
+    assert Path("a.jsonl").read_bytes() == Path("b.jsonl").read_bytes()
+
+
+def test_the_step_summary_of_github_is_appended_to(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    summary = tmp_path / "step_summary_1"
+    summary.write_text("# Deploy\n")
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", str(summary))
+
+    write(str(summary), ["report\n"])
+
+    assert summary.read_text() == "# Deploy\nreport\n"
 
 
 @pytest.mark.parametrize(
