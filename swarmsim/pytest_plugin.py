@@ -64,6 +64,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
         tally = Tally()
         tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
+        tally.expected = sum(name == "expected" for name, _ in properties)
         tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
         for line in tally_lines(tally):
             terminalreporter.write_line(f"swarmsim {line}")
@@ -111,6 +112,8 @@ class Run(pytest.Item):
         outcome = run_one(_shown(self.path, self.config), self.seed, read, self.config.getoption("--swarmsim-strict"))
         if outcome.judgement is not None:
             self.user_properties.append(("outcome", outcome.judgement.outcome.value))
+            if outcome.judgement.is_expected:
+                self.user_properties.append(("expected", "true"))
             self.user_properties += [("disabled", text) for text in outcome.judgement.disabled]
         if outcome.state != "PASS":
             raise NotPassed(outcome)

@@ -96,6 +96,11 @@ class Judgement:
         return tuple(finding.problem for finding in self.findings if finding.outcome is Outcome.VIOLATION)
 
     @property
+    def is_expected(self) -> bool:
+        """Whether there are violations, and the scenario asks for all of them with `violates`."""
+        return {finding.name for finding in self.findings if finding.outcome is Outcome.VIOLATION} == {EXPECTED}
+
+    @property
     def summary(self) -> str:
         """`recovered`, or `SwarmKit limitation (update-paused)`."""
         names = dict.fromkeys(finding.name for finding in self.findings if finding.outcome is self.outcome)
@@ -115,12 +120,14 @@ class Tally:
 
     def __init__(self) -> None:
         self.outcomes: Counter[Outcome] = Counter()
+        self.expected = 0  # of the runs with a violation, those whose scenario asks for it
         self.names: Counter[tuple[Outcome, str]] = Counter()
         self.first_seed: dict[tuple[Outcome, str], int] = {}
         self.disabled: dict[str, None] = {}
 
     def add(self, judgement: Judgement, seed: int) -> None:
         self.outcomes[judgement.outcome] += 1
+        self.expected += judgement.is_expected
         self.disabled |= dict.fromkeys(judgement.disabled)
         if judgement.findings:
             self.names[judgement.outcome, judgement.name] += 1
@@ -128,12 +135,14 @@ class Tally:
 
     def line(self) -> str:
         """`recovered 140 · cannot be satisfied 6 · SwarmKit limitation 4 · not judged 0 · violation 0`."""
-        return " · ".join(f"{outcome.label} {self.outcomes[outcome]}" for outcome in Outcome)
+        counts = self.outcomes - Counter({Outcome.VIOLATION: self.expected})
+        parts = [f"{outcome.label} {counts[outcome]}" for outcome in Outcome]
+        return " · ".join([*parts, f"expected violation {self.expected}"] if self.expected else parts)
 
     def to_json(self) -> dict[str, Any]:
         names = [{"outcome": outcome.value, "name": name, "runs": runs} for (outcome, name), runs in self.names.items()]
         outcomes = {outcome.value: self.outcomes[outcome] for outcome in Outcome}
-        return {"outcomes": outcomes, "reasons": names, "disabled": list(self.disabled)}
+        return {"outcomes": outcomes, "expected": self.expected, "reasons": names, "disabled": list(self.disabled)}
 
 
 __all__ = ["Finding", "Judgement", "Outcome", "Tally"]
