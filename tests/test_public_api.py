@@ -111,3 +111,12 @@ def test_a_public_package_is_an_attribute_after_a_plain_import() -> None:
     code = "import swarmsim; swarmsim.explore.sweep, swarmsim.components.Placement, swarmsim.ablation.RULES"
 
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
+
+
+def test_names_that_have_moved_are_still_at_their_released_place() -> None:
+    from swarmsim.invariants import verdicts_by_invariants
+    from swarmsim.scenario.runner import Scenario, run
+
+    result = run(Scenario(cluster={"managers": 1}, checks="invariants"))
+
+    assert "invariants" in [verdict.name for verdict in verdicts_by_invariants(result)]

@@ -82,7 +82,7 @@ class Log(Generic[R]):
         """Did this version of swarmsim write it? Raises if it describes other runs."""
         ours = self._header
         if "log" not in header:
-            command, same = "explore", header["explored"] == ours["subject"]
+            command, same = "explore", _without_cluster(header["explored"]) == _without_cluster(ours["subject"])
         else:  # compared as text, because the order of services matters
             command, same = header["log"], json.dumps(header["subject"]) == json.dumps(ours["subject"])
         if command != ours["log"]:
@@ -130,6 +130,13 @@ class Log(Generic[R]):
                 file.write(text.encode())
         except OSError as error:
             raise SwarmsimError(f"{self.path}: cannot be written: {error.strerror}") from None
+
+
+def _without_cluster(subject: Any) -> Any:
+    """The cluster for a stack file is assumed, and the first releases assumed other labels than this one does."""
+    if isinstance(subject, dict) and "stack" in subject:
+        return {key: value for key, value in subject.items() if key != "cluster"}
+    return subject
 
 
 def _parsed(text: bytes) -> Json | None:

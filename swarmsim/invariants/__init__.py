@@ -57,4 +57,9 @@ def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
     return kept
 
 
-__all__ = ["PROBE", "Observer", "Outcome", "judge", "verdicts_of", "wrong_in"]
+def verdicts_by_invariants(result: Result) -> list[Verdict]:
+    """The name of `verdicts_of` in earlier releases."""
+    return verdicts_of(result, strict=False)
+
+
+__all__ = ["PROBE", "Observer", "Outcome", "judge", "verdicts_by_invariants", "verdicts_of", "wrong_in"]

@@ -197,6 +197,15 @@ def test_a_log_of_the_first_releases_keeps_its_lines_and_its_runs_are_repeated(
     assert json.loads(record)["seed"] == 2
 
 
+def test_a_log_of_the_first_releases_opens_although_other_nodes_are_assumed_now() -> None:
+    shutil.copytree(RELEASED, ".", dirs_exist_ok=True)
+    log = Path("shop.jsonl")
+    log.write_text(log.read_text().replace('"nodes": {}', '"nodes": {"w2": {"labels": {"disk": "ssd"}}}'))
+    base = swarmsim.load("shop.yml").but(without=["persist-log"])
+
+    assert len(open_log("shop.jsonl", base).outdated) == 3
+
+
 def test_a_log_of_the_first_releases_is_refused_for_another_scenario() -> None:
     shutil.copy(RELEASED / "shop.jsonl", "log")
 
