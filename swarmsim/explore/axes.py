@@ -77,6 +77,7 @@ def _range(text: str) -> _Range | None:
         return None
     numbers, units = zip(*map(number_in, (found[1], found[2], "1" if found[3] is None else found[3])), strict=True)
     first, last, step = numbers
+    units = units[1:] if first == 0 else units  # zero needs no unit
     if first is None or last is None or step is None or len(set(units)) > 1:
         raise ValueError(f"`{text}` is not a valid range; write FIRST..LAST:STEP in one unit, such as 1s..5s:500ms")
     if step <= 0 or last < first:

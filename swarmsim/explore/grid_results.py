@@ -163,14 +163,23 @@ class Grid:
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": plain(variants)}
 
     def plot(self, path: str | None = None) -> Picture:
-        """The figure, saved to `path` if one is given. Measures that are always zero are left out."""
+        """The figure, saved to `path` if one is given. Measures that are always zero are left out.
+
+        The pass rate gets a panel if it differs between variants, unless only some measures were asked for.
+        """
         from ..plots.sweep import Dimension, Panel, sweep_figure
 
         dimensions = [Dimension(name, _short(name, texts), _positions(texts)) for name, texts in self.axes.items()]
+        rates = [one.rate for one in self.pass_rates]
+        has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
+        shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
         panels = [
             Panel(title(name), [row[:2] for row in self.rows[name]], [self.sample(one, name) for one in self.variants])
-            for name in [name for name in self.measures if not self.is_zero(name)] or self.measures[:1]
+            for name in shown
         ]
+        if has_rates:
+            percent = [(100 * value, 100 * (low or 0), 100 * (high or 0)) for value, low, high in rates]
+            panels.append(Panel.of_rates("pass rate (% of all runs)", percent))
         figure = sweep_figure(f"{self.name}, {count_of(len(self.seeds), 'seed')}", dimensions, panels)
         if path is not None:
             figure.savefig(path)

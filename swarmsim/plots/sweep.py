@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from itertools import product
-from math import ceil, inf, isfinite, nan
+from itertools import chain, product
+from math import ceil, inf, isfinite, isnan, nan
 from typing import NamedTuple
 
 from matplotlib import colormaps
@@ -56,6 +56,11 @@ class Panel(NamedTuple):
     estimates: Sequence[tuple[Estimate, Estimate]]  # the median and the 95th percentile
     samples: Sequence[Sequence[float]]
 
+    @classmethod
+    def of_rates(cls, title: str, rates: Sequence[Estimate]) -> Panel:
+        """A rate takes the place of the median. It has no percentile and no values of single runs."""
+        return cls(title, [(rate, (nan, None, None)) for rate in rates], [()] * len(rates))
+
 
 @styled
 def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence[Panel]) -> Picture:
@@ -71,6 +76,8 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     else:
         draw, height = _distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
         key = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
+    if not panels[-1].samples[0]:
+        key = key.replace("median", "median or rate")
     columns = min(2, len(panels))
     rows = ceil(len(panels) / columns)
     figure = Picture(
@@ -121,22 +128,26 @@ def _lines(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
 
 
 def _distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
+    bounds = [[_finite(value) for value in median] for median, _ in panel.estimates]
+    known = [0, *filter(isfinite, chain(*panel.samples, *bounds))]
+    low, width = min(known), max(known) - min(known) or 1
     for y, (sample, (median, p95)) in enumerate(zip(panel.samples, panel.estimates, strict=True)):
         values = sorted(filter(isfinite, sample))
-        dots = values[:: ceil(len(values) / MAX_DOTS) or 1] + values[-1:]
+        dots = values[: -1 : ceil(len(values) / MAX_DOTS) or 1] + values[-1:]
         heights = [y + 0.5 * (n * 0.618 % 1 - 0.5) for n in range(len(dots))]
         axes.plot(dots, heights, "o", color=SKY, markersize=3, markeredgewidth=0, alpha=0.7)
         axes.plot([_finite(median[1]), _finite(median[2])], [y, y], color=INK, linewidth=2)
         axes.plot([_finite(median[0])], [y], "D", color="white", markeredgecolor=INK, markersize=5)
         axes.plot([_finite(p95[0])], [y], "|", color=INK, markersize=14, markeredgewidth=1.2)
+        labelled: list[float] = []
         for value, count in Counter(values).most_common(2):  # equal values hide each other
-            if count > max(1, len(sample) / 10):
+            if count > max(1, len(sample) / 10) and all(abs(value - other) > width / 7 for other in labelled):
                 axes.annotate(f"{count} runs", (value, y + 0.27), ha="center", va="top", color=SOFT, size=SMALL)
-        place: Look = {"transform": axes.get_yaxis_transform(), "va": "center"}
-        axes.text(1.01, y, _never(sample, "\n"), color=VERMILLION, size=SMALL, **place)
-    axes.update_datalim([(0, 0)])
-    axes.margins(x=0.08)
-    axes.autoscale_view()
+                labelled.append(value)
+        place: Look = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
+        axes.text(0.99, y, _never(sample, "\n"), color=VERMILLION, size=SMALL, **place)
+    room = 0.3 if any(map(_never, panel.samples)) else 0.08  # on the right, for the count of those runs
+    axes.set_xlim(low - 0.08 * width, low + (1 + room) * width)
     axes.xaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
@@ -153,7 +164,7 @@ def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None
     image = axes.imshow(cells, cmap=colours, vmin=low, vmax=high, aspect="auto", interpolation="none")
     if width <= 8 and len(cells) <= MAX_LABELS:
         for n, (median, p95) in enumerate(panel.estimates):
-            text = f"{_number(median[0])} [{_number(p95[0])}]"
+            text = _number(median[0]) + ("" if isnan(p95[0]) or median[0] == inf else f" [{_number(p95[0])}]")
             lines = [text.replace(" ", "\n") if width > 4 else text, _never(panel.samples[n])]
             look: Look = {"color": "white" if medians[n] - low > 0.55 * (high - low) else INK}
             look["size"] = NORMAL if width <= 4 and not lines[1] else SMALL

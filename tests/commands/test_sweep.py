@@ -174,6 +174,8 @@ def test_a_mistake_is_reported_before_the_first_run(
         ("1..3,10", ["1", "2", "3", "10"]),
         ("0.1..0.3:0.1", ["0.1", "0.2", "0.3"]),
         ("0%..25%:10%", ["0%", "10%", "20%"]),
+        ("0..10%:5%", ["0%", "5%", "10%"]),
+        ("0..1s:1s", ["0s", "1s"]),
         ("500ms..1s:250ms", ["500ms", "750ms", "1s"]),
         ("1ms..5ms,w1..w3", ["1ms..5ms", "w1..w3"]),
         ("[a,b],{c: [1,2]},'d,e'", ["[a,b]", "{c: [1,2]}", "'d,e'"]),
@@ -218,6 +220,16 @@ def test_the_form_of_the_figure_fits_the_axes(first: str, second: str, form: str
     assert form in figure.get_supxlabel()
     assert grid.rows["down"][0].worst == inf
     assert sum("recovered" in text.get_text() for text in figure.axes[0].texts) == len(grid.variants)
+
+
+@pytest.mark.slow
+def test_the_figure_shows_the_pass_rate_if_nothing_else_differs() -> None:
+    grid = run_grid("commit-new-only", {"without": ["none", "commit-new-only"]}, [1], jobs=1)
+
+    (axes,) = grid.plot().axes
+
+    assert axes.get_title("left").startswith("pass rate")
+    assert [line.get_xdata()[0] for line in axes.lines if line.get_marker() == "D"] == [0, 100]
 
 
 @pytest.mark.slow
