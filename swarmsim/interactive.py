@@ -28,8 +28,7 @@ from .faults.base import HostFault
 from .faults.crash import Crash
 from .files import replace_file
 from .report import raft_state, tables
-from .report.causes import causes
-from .report.why import full_name, why
+from .report.why import placement_or_causes
 from .runner.live import Simulation
 from .runner.run import Result, Scenario, load
 from .scenario.selectors import flat, nodes
@@ -353,12 +352,7 @@ class Cluster:
         For `leader`, a node, a service or a check: the chain of causes that `swarmsim why` prints.
         """
         result = self.result()
-        history = result.history
-        name = full_name(history, result.scenario.stack.name, str(task))
-        if name != "leader" and name not in history.nodes.by_name and name not in history.services.by_name:
-            if any(name == one.last.name or one.last.task.startswith(name) for one in history.tasks.by_id.values()):
-                return why(result.trace, name)
-        return "\n".join(causes(history, result.verdicts, name))
+        return placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, str(task))
 
     def settings(self) -> Mapping[str, Any]:
         cluster = self.simulation.cluster

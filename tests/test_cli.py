@@ -676,7 +676,18 @@ def test_why_takes_the_short_names_of_a_stack(folder: Path, capsys: pytest.Captu
 
 def test_why_of_a_task_that_there_is_not_is_an_error(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["run", "stack.yml", "--why", "nothing.7", "--quiet"]) == 2
-    assert "--why: there is no task `nothing.7` in this run; " in capsys.readouterr().err
+    assert "--why: `nothing.7` is not in this run; " in capsys.readouterr().err
+
+
+def test_run_explains_the_leader_and_refuses_an_empty_name(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert cli.main(["run", "small.yaml", "--why", "leader", "--why", "", "--quiet"]) == 2
+
+    assert capsys.readouterr().out.startswith("leader at ")
+
+
+@pytest.mark.parametrize("option", ["--seeds=²", "--managers=+-3"])
+def test_a_number_that_python_cannot_read_is_the_users_mistake(option: str) -> None:
+    assert cli.main(["test", "shop", "-j1", option]) == 2
 
 
 def test_run_explains_a_node_too(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:

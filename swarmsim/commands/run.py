@@ -43,7 +43,10 @@ def run(
     ] = False,
     why: Annotated[
         list[str] | None,
-        typer.Option(metavar="WHAT", help="Also explain a task's placement (web.3, or a task ID) or a node's state."),
+        typer.Option(
+            metavar="WHAT",
+            help="Also explain the placement of a task (web.3, or its ID), or the state of a node, service or leader.",
+        ),
     ] = None,
     pipeline: Annotated[
         list[str] | None,
@@ -81,24 +84,13 @@ def run(
 
 
 def _say_why(result: Result, subjects: list[str]) -> None:
-    from ..report.causes import causes
-    from ..report.why import full_name, why
+    from ..report.why import placement_or_causes
 
-    names = {life.last.name: None for life in result.history.tasks.by_id.values()}
-    for given in subjects:
-        if given in result.history.nodes.by_name:
-            say("\n".join((*causes(result.history, result.verdicts, given), "")))
-            continue
-        task = full_name(result.history, result.scenario.stack.name, given)
-        if task not in names and not any(id.startswith(task) for id in result.history.tasks.by_id):
-            from ..scenario.words import did_you_mean, listed
-
-            close = did_you_mean(task, names)
-            instead = (
-                f"did you mean `{close}`?" if close else f"the tasks are {listed(list(names))}" if names else "none ran"
-            )
-            raise SwarmsimError(f"--why: there is no task `{given}` in this run; {instead}")
-        say(f"{why(result.trace, task)}\n")
+    for subject in subjects:
+        try:
+            say(placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
+        except SwarmsimError as error:
+            raise SwarmsimError(f"--why: {error}") from None
 
 
 def _print_pipelines(result: Result, subjects: list[str]) -> None:

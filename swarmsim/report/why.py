@@ -6,10 +6,14 @@ first, and which filter refused which others. A name such as `web.3` tells of al
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
+from ..checks.verdict import Verdict
 from ..history import History
 from ..scenario.words import count_of
 from ..trace.events import TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded, Trace
+from .causes import causes
 
 Standing = tuple[int, int, int, int]  # failures that count, tasks of the service, all tasks, nodes
 
@@ -21,6 +25,12 @@ def why(trace: Trace, task: str) -> str:
     return "\n".join(said) if said else f"the scheduler has made no decision about {task}"
 
 
+def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: str, subject: str) -> str:
+    """The answer of `run --why` and `Cluster.why`: for a task its placement, for anything else the chain of causes."""
+    name = full_name(history, stack, subject)
+    return why(history.trace, name) if _is_task(history, name) else "\n".join(causes(history, verdicts, name))
+
+
 def full_name(history: History, stack: str, name: str) -> str:
     """Of a service or a task, where `name` leaves the stack's out: `web.1` of the stack shop is `shop_web.1`."""
     known = {*history.services.by_name, *(life.last.name for life in history.tasks.by_id.values())}
@@ -29,6 +39,13 @@ def full_name(history: History, stack: str, name: str) -> str:
         return name if name in known else longer
     of_others = [full for full in known if full.endswith(f"_{name}")]  # in another stack of the cluster
     return of_others[0] if len(of_others) == 1 and name not in history.nodes.by_name else name
+
+
+def _is_task(history: History, name: str) -> bool:
+    """Whether `why` can explain it. The names of nodes and services take precedence over the beginning of an id."""
+    if name in ("", "leader") or name in history.nodes.by_name or name in history.services.by_name:
+        return False
+    return any(name == one.last.name or one.last.task.startswith(name) for one in history.tasks.by_id.values())
 
 
 def _told(recorded: Recorded) -> str:
