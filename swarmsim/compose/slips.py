@@ -27,11 +27,12 @@ def explained(problem: Problem, text: str) -> Problem:
     if conflict:
         instead = "unresolved merge conflict; keep one side, and remove the lines with <<<<<<<, ======= and >>>>>>>"
         return _with(problem, instead, conflict)
-    before = lines[problem.line - 2] if problem.line > 1 else ""
+    above = next((n for n in range(problem.line - 1, 0, -1) if lines[n - 1].strip()), 0)
+    before = lines[above - 1] if above else ""
     if "mapping values" in problem.text and _GLUED.fullmatch(before):
-        return _with(problem, "a space is missing after the colon", problem.line - 1)
+        return _with(problem, "a space is missing after the colon", above)
     if "mapping values" in problem.text and _ODD.search(before):
-        return _with(problem, _of_line(before), problem.line - 1)
+        return _with(problem, _of_line(before), above)
     below = _DASH.match(lines[problem.line]) if problem.line < len(lines) else None
     instead = _of_line(lines[problem.line - 1]) or (_no_item(below[1]) if below else "")
     return _with(problem, instead, problem.line) if instead else problem

@@ -161,6 +161,8 @@ def _name_or_count(least: int, most: int, thing: str, letter: str) -> Any:
                     f"cannot have {value} {thing}; the allowed range is {least} to {most:,}".replace(",", " ")
                 )
             return tuple(f"{letter}{i}" for i in range(1, value + 1))
+        if isinstance(value, str) and value.isdecimal():
+            raise ValueError(f'"{value}" is a string; write {value} without quotes')
         if not isinstance(value, list | tuple):
             raise ValueError(
                 f"`{value}` is not a valid number of {thing}; write 3, or their names: [{letter}1, {letter}2]"

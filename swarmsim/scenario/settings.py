@@ -48,10 +48,11 @@ class Setting(NamedTuple):
     def value(self) -> Any:
         """The text read as YAML on one line. None removes the key."""
         value: Any = self.text
-        is_text = any(key in TEXT_MAPS for key in self.keys[:-1]) and self.text != "null"  # so TAG=1.10 stays 1.10
-        if self.text.startswith(("[", "{", '"', "'")) or (
-            self.text.replace(".", "").lstrip("+-").isalnum() and not is_text
-        ):
+        *above, last = self.keys
+        # TAG=1.10 stays 1.10. Compose wants `cpus` in quotes, which a shell would remove.
+        is_text = any(key in TEXT_MAPS for key in above) or (last == "cpus" and "resources" in above)
+        is_word = self.text.replace(".", "").lstrip("+-").isalnum()
+        if self.text.startswith(("[", "{", '"', "'")) or self.text == "null" or (is_word and not is_text):
             try:
                 value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
             except ScenarioError as error:

@@ -137,6 +137,15 @@ def test_a_value_is_a_number_a_boolean_or_the_text_as_written(text: str, value: 
     assert Setting("name", text).value == value
 
 
+def test_the_cpus_of_a_service_need_no_quotes() -> None:
+    assert cli.main(["validate", "shop", "--set", "services.web.deploy.resources.limits.cpus=0.5"]) == 0
+
+
+def test_a_quoted_number_of_nodes_is_explained(capsys: pytest.CaptureFixture[str]) -> None:
+    assert cli.main(["validate", "worker-crash", "--set", "cluster.managers='5'"]) == 2
+    assert "write 5 without quotes" in capsys.readouterr().err
+
+
 def test_labels_may_be_a_list_and_their_names_may_contain_dots() -> None:
     service = {"labels": ["a=1"]}
 

@@ -76,6 +76,7 @@ WEB = "services:\n  web:\n    image: nginx\n"
         ),
         (WEB.replace("image: ", "image:") + "    ports: [80]\n", 3, "a space is missing after the colon"),
         (WEB.replace(": nginx", ":\u00a0nginx") + "    ports: [80]\n", 3, "there is a no-break space in column 11"),
+        ('version:\u00a0"3.8"\n\n' + WEB, 1, "there is a no-break space in column 9"),
         (WEB.replace("nginx", "nginx:1\u200b"), 3, "there is a zero width space in column 19"),
         (WEB + "    ports:\n      \u2013 80\n", 4, "– does not start a list item, so replace it with -"),
         (WEB + "    environment:\n      - TZ: UTC\n", 5, "write TZ=UTC"),
