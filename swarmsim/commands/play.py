@@ -18,9 +18,11 @@ def play(
     changes: RunOptions,
     given: StackOptions,
     file: Annotated[str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file.")] = None,
-    raft: Annotated[bool, typer.Option("--raft", help="Start five Raft servers, slowed down to be watched.")] = False,
+    raft: Annotated[
+        bool, typer.Option("--raft", help="Start five Raft servers, slowed down so that you can follow them.")
+    ] = False,
     seed: Seed = None,
-    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0: any that is free.")] = 0,
+    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
     browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
 ) -> None:
     """Watch a live swarm in your browser: crash, partition, scale, rewind, and save it as a scenario."""
