@@ -9,7 +9,7 @@ from ..files import KINDS, encoding_of, output_kind
 
 #: How the reports of all releases begin. Traces and recordings are recognised by `output_kind`.
 _REPORTS = {
-    "HTML": r"<!(?i:doctype) html>.{0,1000}?<title>[^<]*(· swarmsim|swarmsim survive)</title>",
+    "HTML": r"<!(?i:doctype) html>.{0,20000}?<title>[^<]*(· swarmsim|swarmsim survive)</title>",
     "JUnit, of any tool": r"(<\?xml[^>]*>\s*)?<testsuites?\b",
     "SVG": r"<\?xml.{0,20000}?<dc:title>swarmsim</dc:title>",
     "PNG": r".PNG\r\n.{0,1000}?Software\0swarmsim",
