@@ -87,7 +87,7 @@ x-lesson:
         All three servers are about to restart. m3 has missed one entry, and m4 and m5 have missed two.
 
         For each follower, the leader remembers a **match index**, the last entry that it is known to have, and a
-        **next index**, the next entry to send. The dots and triangles in the table mark them.
+        **next index**, the next entry to send. The table marks them with ● and ▲.
       ask: How do the three get the entries that they missed?
       choices: [The client proposes them again, They copy them from each other, The leader sends them]
       answer: 3
@@ -95,7 +95,8 @@ x-lesson:
       until: 1100ms
       seconds: 10
       result: |
-        Entries only flow from the leader to the followers. The leader keeps trying until each follower's log matches its own.
+        Entries only flow from the leader to the followers. The leader moves a next index forward when it sends an entry,
+        and back when the follower reports a gap.
 
         Once a third server had confirmed `x=3`, the leader committed it. Now all five logs are identical.
       facts: [{entry: x=2, committed: 5}, {entry: x=3, committed: 5}, {event: BecameLeader, count: 0}]

@@ -52,7 +52,8 @@ x-lesson:
         The three have a quorum, so they elected m4 in term 3. m1 has heard nothing of this and still acts as the leader
         of term 2.
 
-        Raft promises at most one leader **in each term**. It does not promise one leader at a time.
+        Raft promises at most one leader **in each term**. It does not promise one leader at a time. (Docker adds a
+        rule: a leader that hears no quorum for a while steps down.)
       facts: [{event: BecameLeader, node: m4, term: 3}, {event: SteppedDown, count: 0}]
     - title: Two leaders
       text: |
@@ -96,7 +97,7 @@ x-lesson:
       result: |
         The quorum of four is three. m1 cannot commit, and m3 and m4 hold one election after another without a winner.
 
-        Four servers survive one failure, just as three do. That is why clusters have an odd number of servers.
+        Four servers survive one failure, just as three do. That is why clusters usually have an odd number of servers.
       facts: [{entry: x=4, committed: 0}, {event: BecameCandidate, count: 2..}, {event: BecameLeader, term: 3, count: 0}]
   challenge:
     title: Make an entry disappear

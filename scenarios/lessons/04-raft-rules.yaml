@@ -67,7 +67,7 @@ x-lesson:
         The second rule is less obvious, so we have disabled it. We have also disabled the empty entry that a new leader
         normally adds. This story is Figure 8 of the Raft paper.
 
-        s1 gets `x=1` to s2 only, and crashes. s5 is elected by s3 and s4, accepts `x=2`, and crashes before anyone hears of it.
+        s1 copies `x=1` only to s2, and crashes. s5 is elected by s3 and s4, accepts `x=2`, and crashes before anyone hears of it.
       start: 850ms
       until: 1950ms
       seconds: 14

@@ -54,7 +54,7 @@ x-lesson:
       until: 9s
       seconds: 4
       result: |
-        The token has two parts. A fingerprint of the certificate authority proves to w1 that this is the right swarm.
+        The token contains two things. A fingerprint of the certificate authority proves to w1 that this is the right swarm.
         A secret proves to m1 that w1 was invited.
 
         m1 signed a worker certificate, and w1 is now `Ready`.

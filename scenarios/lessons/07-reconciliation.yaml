@@ -66,7 +66,7 @@ x-lesson:
 
         A shorter timeout would repair faster, but it would also mistake more slow nodes for dead ones.
 
-        The manager counts eight running tasks for now, because w1's last report said that its two were running.
+        The manager still counts eight running tasks, because w1's last report said that its two were running.
       facts: [{node: w1, state: down}, {service: web, running: 6, within: 17s..22s, after: crash}, {service: web, tasks: 8, state: running}]
     - title: The node returns
       text: w1 is about to come back, empty. w2 and w3 run three tasks each.

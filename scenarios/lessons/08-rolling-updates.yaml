@@ -78,8 +78,8 @@ x-lesson:
     - title: Everything at once
       scenario:
         services: {web: {deploy: {update_config: {parallelism: 3}}}}
-        timeline: [{at: 5s, update: web, image: "web:3", x-sim: {fail: start}}]
-      text: A parallelism of 3 would make updates faster. We try the broken image again with that setting.
+        timeline: [{at: 5s, update: web, image: "web:2", x-sim: {fail: start}}]
+      text: A parallelism of 3 would make updates faster. We start again from `web:1` with that setting, and this time `web:2` is the broken image.
       ask: How many replicas do we lose this time?
       choices: [None, One, All three]
       answer: 3

@@ -43,10 +43,10 @@ x-lesson:
       ask: What happens to the requests?
       choices: [They are refused, w4 forwards them to w1 and w2, w4 asks the manager where to send them]
       answer: 2
-      until: 9s
+      until: 7500ms
       seconds: 5
       result: |
-        All requests were served. This is the **routing mesh**: every node accepts requests on a published port and forwards
+        All requests are served. This is the **routing mesh**: every node accepts requests on a published port and forwards
         them, in turn, to the containers that it has heard of through gossip.
       facts: [{service: web, lost: 0}, {node: w4, running: 0}, {event: ClientStarted}]
     - title: One broken link
@@ -66,7 +66,7 @@ x-lesson:
       facts: [{event: PeerSuspected, count: 0}, {event: PeerDeclaredDead, count: 0}, {message: IndirectPing}]
     - title: A node dies
       text: |
-        The link is repaired. Now w1 loses power while the client keeps sending requests to w4.
+        The link is repaired. Now w1 loses power while a client sends requests to w4.
 
         Two detectors are watching: gossip, and the manager's **dispatcher**, which waits about 15 s for a node's heartbeat.
       ask: Which one notices first?
@@ -79,7 +79,7 @@ x-lesson:
         w1 failed a probe and became a **suspect**. A live node would have objected. w1 did not, so after a few seconds it was
         declared dead, and the nodes stopped forwarding to it.
 
-        Until then, every second request was lost. The dispatcher still lists w1 as `Ready`.
+        Until then, w4 sent half of the requests to w1, and they were lost. The dispatcher still lists w1 as `Ready`.
       facts: [{event: PeerDeclaredDead, node: w4, peer: w1}, {node: w1, state: ready}, {service: web, lost: 15..40}]
     - title: Who repairs the service?
       text: Gossip knows that w1 is dead, and only one of the two replicas is running.

@@ -168,7 +168,7 @@ def static(name: str) -> str:
 def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str = "connect-src 'self'") -> Extension:
     """The lessons' part of the page. `start` is code that calls `openClassroom` with `LESSONS` and a transport."""
     texts = embedded([lesson.for_page() for lesson in lessons])
-    code = "\n".join([static("playground.js"), static("lessons.js"), f"const LESSONS = {texts};", start])
+    code = "\n".join([*map(static, ("typed.js", "playground.js", "lessons.js")), f"const LESSONS = {texts};", start])
     return Extension(code, static("lessons.css"), policy)
 
 

@@ -103,7 +103,8 @@ def pages(lessons: Sequence[Lesson]) -> Files:
 
 def _survive_page() -> str:
     example = embedded(read_text(str(FOLDER / "scenarios" / "shop.yml")))
-    code = script(("dom.js",), "\n".join([static("python.js"), static("survive.js"), f"openSurvive({example});"]))
+    modules = map(static, ("python.js", "typed.js", "survive.js"))
+    code = script(("dom.js",), "\n".join([*modules, f"openSurvive({example});"]))
     style = source("style.css") + static("survive.css")
     policy = f"default-src 'none'; script-src {hashed(code)}; style-src {hashed(style)}; worker-src 'self'; "
     policy += "base-uri 'none'; form-action 'none'"

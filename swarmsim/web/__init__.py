@@ -16,7 +16,7 @@ The browser's code is in `static/`: plain modules, joined into one scope when th
     inspector.js             the side panel
     lanes.js                 the time axis
     details.js               causes, timeline, search and comparison; docker.js and state.js have its tables
-    live.js, actions.js      the live page: requests, menus and forms
+    live.js, actions.js      the live page: requests, menus and forms; shortcuts.js has its keys
     dom.js                   builds and updates elements
 
 Users' text stays text: the code creates elements and sets their text, and the page allows no other code.

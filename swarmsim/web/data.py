@@ -64,6 +64,7 @@ _PICTURED: Mapping[type, tuple[str, ...]] = {
     ev.ContainerExited: ("task",),
     ev.EndpointLearned: ("task",),
     ev.EndpointDropped: ("task",),
+    ev.ClientStarted: ("nodes", "port", "host_mode", "until"),
 }
 
 
@@ -272,7 +273,7 @@ def act_data(act: Act, history: History) -> Plain:
     e = act.event
     plain = {"at": act.at, "until": act.over_at, "seq": act.seq, "error": act.error}
     if isinstance(e, StepSent):
-        return plain | {"step": 1, "text": asked(e), "nodes": list(e.nodes)}
+        return plain | {"step": 1, "kind": e.verb, "text": asked(e), "nodes": list(e.nodes)}
     if isinstance(e, HostCrashed):
         return plain | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
     text = f"{e.kind} {whom(e, history)}{f': {e.detail}' if e.detail else ''}"

@@ -36,7 +36,7 @@ SHARED = (
     "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js", "inspector.js", "details.js", "page.js",
 )  # fmt: skip
 MODULES = (*SHARED, "main.js")
-LIVE_MODULES = (*SHARED, "actions.js", "live.js")
+LIVE_MODULES = (*SHARED, "actions.js", "shortcuts.js", "live.js")
 #: Nodes with a column in the table of what happened.
 MAX_COLUMNS = 8
 #: As high as a notebook shows it, in pixels.

@@ -13,7 +13,8 @@ from statistics import median
 
 import swarmsim
 from swarmsim.play.session import Session, with_heartbeats
-from tests.web.driver import PAUSED, chromium, served, tab
+from tests.play.serving import served
+from tests.web.driver import PAUSED, chromium, tab
 
 SWARM = {
     "cluster": {"managers": 5, "workers": 10},

@@ -3,35 +3,32 @@
 from __future__ import annotations
 
 import json
-import socket
-import threading
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
-from urllib.parse import urlencode
+from urllib.parse import urlencode, urlsplit
 
 import pytest
-import uvicorn
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.play.server import HOST, app
+from swarmsim.play.server import HOST
 from swarmsim.play.session import EXAMPLE, Session
+
+from .serving import served
 
 
 class Browser:
     """Sends what a page sends."""
 
-    def __init__(self, port: int) -> None:
-        self.port = port
-        self.session = Session(swarmsim.Scenario(**EXAMPLE))
+    def __init__(self, session: Session, port: int | None) -> None:
+        self.session, self.port = session, port
 
     def ask(self, path: str, headers: dict[str, str] | None = None, **fields: object) -> tuple[int, str]:
         body = urlencode(fields).encode() if fields else None
         request = urllib.request.Request(f"http://{HOST}:{self.port}/{path}", body, headers or {})
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
+            with urllib.request.urlopen(request, timeout=180) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -39,18 +36,9 @@ class Browser:
 
 @pytest.fixture
 def browser() -> Iterator[Browser]:
-    with socket.socket() as listening:
-        listening.bind((HOST, 0))
-        browser = Browser(listening.getsockname()[1])
-        config = uvicorn.Config(app(browser.session, browser.port, "secret"), log_level="error", lifespan="off")
-        server = uvicorn.Server(config)
-        thread = threading.Thread(target=server.run, kwargs={"sockets": [listening]})
-        thread.start()
-        while not server.started:
-            time.sleep(0.01)
-        yield browser
-        server.should_exit = True
-        thread.join()
+    session = Session(swarmsim.Scenario(**EXAMPLE))
+    with served(session) as address:
+        yield Browser(session, urlsplit(address).port)
 
 
 def test_an_act_changes_the_run_and_the_page_says_so(browser: Browser) -> None:

@@ -13,6 +13,9 @@ import pytest
 
 from swarmsim.web import html
 
+#: Seconds after which a test gives up. Nothing takes nearly that long, even on a busy machine.
+PATIENCE = 400
+
 FLAGS = (
     "--headless",
     "--disable-gpu",
@@ -39,7 +42,7 @@ def opened(page: Path | str, folder: Path, hash_: str = "") -> str:
     profile = f"--user-data-dir={folder / 'profile'}"
     address = page if isinstance(page, str) else page.as_uri()
     command = [browser(), *FLAGS, *root, profile, "--dump-dom", address + hash_]
-    run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
+    run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=PATIENCE)
     return run.stdout
 
 

@@ -9,7 +9,8 @@ from tempfile import TemporaryDirectory
 import swarmsim
 from swarmsim.play.session import RAFT, Session
 
-from .driver import PAUSED, chromium, served, tab
+from ..play.serving import served
+from .driver import PAUSED, chromium, tab
 
 ROOT = Path(__file__).parents[2]
 

@@ -14,7 +14,8 @@ from playwright.sync_api import Browser, Page, expect
 from swarmsim.play.classroom import Classroom, extension
 from swarmsim.play.lessons import lesson_files, load_lesson
 
-from .driver import PHONE, chromium, served, tab
+from ..play.serving import served
+from .driver import PHONE, chromium, tab
 
 pytestmark = pytest.mark.slow
 
@@ -187,9 +188,9 @@ def test_the_story_does_not_go_on_before_a_prediction(started: Browser) -> None:
         expect(s.page.locator("#notice")).to_contain_text("Make a prediction first")
         assert s.page.evaluate("page.time") == 190_000
 
-        s.page.locator(".choice").first.click()
-        expect(s.page.locator(".question")).to_contain_text("You predict: ")
-        expect(s.page.locator(".question")).to_contain_text("✗ You predicted", timeout=30_000)
+        chosen = "(question) => { question.querySelector('.choice').click(); return question.textContent; }"
+        assert "You predict: " in s.page.eval_on_selector(".question", chosen)
+        expect(s.page.locator(".question")).to_contain_text("✗ You predicted")
         assert s.page.evaluate("[page.time, page.playing]") == [300_000, False]
 
 
@@ -212,7 +213,7 @@ def test_a_shared_link_repeats_the_run_and_a_truncated_one_is_reported(started: 
 
         with tab(started, link, reduced_motion="reduce") as other:
             other.get_by_role("button", name="Scenario…").click()
-            assert "crash: m2" in other.locator("textarea").input_value()
+            expect(other.locator("textarea")).to_have_value(re.compile("crash: m2"))
         with tab(started, link[:-8]) as other:
             expect(other.locator("#notice")).to_contain_text("This link is incomplete")
 
@@ -230,3 +231,24 @@ def test_a_refused_scenario_stays_in_the_editor(started: Browser) -> None:
         s.press("Close")
         s.press("Scenario…")
         expect(s.page.locator("textarea")).to_have_value("cluster: {managers: none}")
+
+
+def test_typed_scenarios_outlast_examples_links_and_reloads(started: Browser) -> None:
+    first, second = "cluster: {managers: 2}  # <b>mine</b>", "cluster: ["
+    with student(started, "07-reconciliation", "#play=swarm") as s:
+        editor = s.page.locator("#scenario")
+        for text in (first, second):
+            s.press("Scenario…")
+            expect(editor).to_have_value(re.compile("nginx"))
+            editor.fill(text)
+            s.page.get_by_role("button", name="A swarm").click()
+            expect(s.page.locator("#notice")).to_contain_text("What you typed is kept")
+
+        s.page.evaluate("location.hash = '#length=4&scenario=eDog'")
+        expect(editor).to_have_value("x: ")
+        s.page.reload()
+        expect(s.page.locator("dialog .error")).to_contain_text("cannot be run")
+
+        for text in (first, second):
+            s.page.get_by_role("button", name=text).click()
+            expect(editor).to_have_value(text)

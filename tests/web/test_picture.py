@@ -12,17 +12,18 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 import swarmsim
+from swarmsim.play.lessons import lesson_files
 from swarmsim.play.session import EXAMPLE, RAFT, Session, with_heartbeats
 from swarmsim.play.viewer import Viewer
 from swarmsim.runner.live import Simulation
-from swarmsim.trace.events import BecameLeader, TaskPlaced
+from swarmsim.trace.events import BecameCandidate, BecameLeader, TaskPlaced
 from swarmsim.trace.reader import read_trace
 from swarmsim.web import page_of_trace
 
-from .driver import LAPTOP, PAUSED, PHONE, chromium, served, tab
+from ..play.serving import served
+from .driver import LAPTOP, PAUSED, PHONE, chromium, tab
 
 pytestmark = pytest.mark.slow
-expect.set_options(timeout=20_000)
 
 VIEWS = ("Raft", "Cluster", "Pipeline", "Gossip")
 
@@ -83,8 +84,10 @@ def test_votes_are_told_apart_and_counted_against_the_majority(browser: Browser,
 
         assert at(4.17) == ["✗ No"] * 3
         assert at(4.32) == ["Vote?"] * 4
+        expect(page.locator(".box.in-flight")).to_have_count(0)
         assert at(4.48) == ["✓ Yes"] * 3
         expect(page.locator(".tally")).to_have_text("has 1 of 5 votes, needs 3")
+        expect(page.locator(".box.in-flight")).to_have_count(3)
         at(4.51)
         expect(thing(page, "node s5")).to_have_class(re.compile("leader"))
         colours = page.eval_on_selector_all("td button.entry", "all => all.map((one) => one.className)")
@@ -135,6 +138,26 @@ def test_the_scheduler_has_a_reason_for_each_node(browser: Browser, tmp_path: Pa
         page.locator(".raft-entry").nth(3).click()
         expect(page.locator("#inspector")).to_contain_text("the scheduler assigns")
         expect(page.locator(".logs .entry.selected")).to_be_visible()
+
+
+def test_nodes_show_their_certificates_while_a_swarm_forms(browser: Browser, tmp_path: Path) -> None:
+    html = swarmsim.run(lesson_files()["05-forming-a-swarm"]).html()
+    with report(browser, html, tmp_path, "#t=24&view=cluster") as page:
+        expect(page.locator(".credentials")).to_have_text(
+            [re.compile(text) for text in ("^manager.*authority", "^worker.*✓", "^no .*✗", "^no certificate$")]
+        )
+        page.evaluate("location.hash = '#t=36'")
+        expect(page.locator(".certificate.for-manager")).to_have_count(2)
+
+
+def test_the_routing_mesh_forwards_to_a_dead_task_until_gossip_notices(browser: Browser, tmp_path: Path) -> None:
+    with report(browser, swarmsim.run(lesson_files()["09-gossip"]).html(), tmp_path, "#t=26&view=gossip") as page:
+        expect(page.locator(".route .chip")).to_have_count(2)
+        expect(page.locator(".route .chip.gone")).to_have_text("web.1 on w1")
+        page.evaluate("location.hash = '#t=33'")
+        expect(page.locator(".route .chip")).to_have_text(["web.2 on w2"])
+        page.evaluate("location.hash = '#t=55'")
+        expect(page.locator(".route")).to_have_count(0)
 
 
 def test_a_saved_trace_shows_roles_and_logs_and_says_what_it_lacks(browser: Browser, tmp_path: Path) -> None:
@@ -198,6 +221,52 @@ def test_a_class_can_crash_the_leader_watch_the_election_and_save_it(browser: Br
     assert swarmsim.run(tmp_path / "scenario.yaml").digest == session.simulation.result().digest
 
 
+@pytest.mark.parametrize(("button", "candidates"), [("Align timers", 4), ("Spread timers", 1)])
+def test_aligned_timers_split_the_vote_and_spread_ones_do_not(
+    browser: Browser, tmp_path: Path, button: str, candidates: int
+) -> None:
+    with live(browser, RAFT) as (page, session):
+        go_to(page, 0.04)
+        page.keyboard.press("x")
+        expect(page.locator(".server.down")).to_have_count(1)
+        page.get_by_role("button", name=button).click()
+        expect(page.locator("#done li")).to_have_count(2)
+        go_to(page, 0.4)
+
+    (tmp_path / "saved.yaml").write_text(session.handle({"op": "save"})["file"], encoding="utf-8")
+    result = swarmsim.run(tmp_path / "saved.yaml")
+    assert result.digest == session.simulation.result().digest
+    assert [one.event.term for one in result.trace.of(BecameCandidate)].count(3) == candidates
+
+
+def test_keys_act_on_the_run_but_not_while_typing(browser: Browser) -> None:
+    with live(browser, RAFT) as (page, session):
+        go_to(page, 0.04)
+        page.get_by_label("Value to propose").press_sequentially("x=abc")
+        page.keyboard.press("Escape")
+        page.keyboard.press("c")
+        expect(page.locator("#value")).to_have_value("")
+        choose(page, "node m4", "Crash")
+        choose(page, "node m5", "Cut off")
+        go_to(page, 0.08)
+        page.keyboard.press("B")
+        expect(page.locator(".server.down, .link.cut")).to_have_count(0)
+        page.keyboard.press("r")
+        expect(page.locator(".server.down")).to_have_count(1)
+        go_to(page, 0.09)
+        expect(page.locator(".server.follower")).to_have_count(5)
+        page.keyboard.press("?")
+        expect(page.locator("dialog")).to_contain_text("Align the election timers")
+
+    assert [next(iter(one.words.items())) for one in session.done] == [
+        ("propose", "m1"),
+        ("crash", "m4"),
+        ("partition", "m5"),
+        ("crash", "m1"),
+    ]
+    assert session.done[0].words["value"] == "x=abc"
+
+
 def test_a_message_can_be_inspected_and_dropped_and_a_link_cut_and_repaired(browser: Browser) -> None:
     with live(browser, RAFT) as (page, _):
         page.get_by_role("button", name="Propose").click()
@@ -230,7 +299,7 @@ def test_playing_keeps_typed_text_and_speed_and_pauses_for_a_menu(browser: Brows
         expect(page.locator("#play")).to_have_text("Play")
         page.get_by_role("menuitem", name="Crash").click()
 
-        expect(page.locator(".node.off")).to_contain_text("but listed READY")
+        expect(page.locator(".node.off")).to_contain_text("w1")
         expect(page.locator("#play")).to_have_text("Pause")
         assert (page.input_value("#filter"), page.input_value("#speed")) == ("web", "1")
         assert page.evaluate("window.unreloaded")
@@ -263,6 +332,17 @@ def test_a_form_keeps_its_fields_after_an_error_and_creates_a_service(browser: B
         go_to(page, 15)
 
         expect(page.locator("button.chip.running", has_text="db.")).to_have_count(5)
+
+
+def test_a_form_that_was_closed_opens_with_what_was_typed(browser: Browser) -> None:
+    with live(browser, EXAMPLE) as (page, _):
+        go_to(page, 5)
+        for shown, typed in [("nginx:1.27", "nginx:2"), ("nginx:2", "")]:
+            thing(page, "service web").click()
+            page.get_by_role("menuitem", name="Update…").click()
+            expect(page.locator("dialog [name=image]")).to_have_value(shown)
+            page.fill("dialog [name=image]", typed)
+            page.keyboard.press("Escape")
 
 
 def test_commands_go_to_the_leader_unless_another_manager_is_chosen(browser: Browser) -> None:

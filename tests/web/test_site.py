@@ -19,8 +19,6 @@ from swarmsim.scenario.shipped import FOLDER
 
 from .driver import chromium, tab
 
-#: Milliseconds to wait for Python in the browser on a busy machine.
-PATIENCE = 180_000
 STACK = """\
 services:
   web: {image: "web:${TAG:?set the tag}"}
@@ -91,7 +89,6 @@ def started() -> Iterator[Browser]:
 def test_the_site_plays_a_lesson_and_has_the_digest_of_cpython(address: str, started: Browser, tmp_path: Path) -> None:
     requested: list[str] = []
     with tab(started, "about:blank", reduced_motion="reduce") as page:
-        page.set_default_timeout(PATIENCE)
         page.context.on("request", lambda request: requested.append(request.url))
         page.goto(f"{address}#lesson=07-reconciliation")
         page.locator(".choice").first.click()
@@ -142,10 +139,13 @@ def test_a_pasted_stack_gets_the_report_of_the_command(
     printed = capsys.readouterr().out
 
     with tab(started, f"{address}survive.html") as page:
-        page.set_default_timeout(PATIENCE)
         page.fill("#stack", STACK)
         page.click("#run")
         page.locator("#error", has_text=re.compile("stack.yml:2: .*set the tag")).wait_for()
+        expect(page.locator("#stack")).to_have_value(STACK)
+
+        page.get_by_role("button", name="Use an example").click()
+        page.reload()
         expect(page.locator("#stack")).to_have_value(STACK)
 
         page.get_by_text("Cluster size and variables").click()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from itertools import combinations
 from pathlib import Path
 from typing import Any
 
@@ -230,6 +231,25 @@ def test_the_words_of_each_step_stand_within_the_lanes(tmp_path: Path) -> None:
     assert re.fullmatch(r"update web: image registry\.example\.org/a.*…", said[1])
     assert said[2] == "scale web to 3 (refused)"
     assert all(text["from"] >= 0 and text["until"] <= width for text in texts)
+
+
+def test_the_words_of_steps_that_follow_closely_are_shortened_and_do_not_overlap(tmp_path: Path) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 6},
+        timeline=[{"at": f"{5 + 4 * i}s", "partition": f"w{i + 1}"} for i in range(6)],
+        duration="60s",
+    )
+    code = """
+texts.length = 0;
+lanes.kinds = ["node"];
+lanes.draw();
+say(JSON.stringify(texts.filter(({ y }) => y < lanes.groups[0].y)));
+"""
+
+    texts = json.loads(evaluated(LANES + code, SHARED, tmp_path, run_data(swarmsim.run(scenario).history)))
+
+    assert len(texts) == 6
+    assert all(one["until"] <= later["from"] for one, later in combinations(texts, 2) if one["y"] == later["y"])
 
 
 def test_the_lane_of_a_node_begins_when_the_node_is_there(tmp_path: Path) -> None:

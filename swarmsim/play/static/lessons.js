@@ -1,7 +1,7 @@
 // @ts-check
 // The lessons: a panel beside the picture that plays a story step by step, and ends with a challenge.
 
-import { find, h, patch, prefersReducedMotion } from "../../web/static/dom.js";
+import { find, h, inlineMarkup, patch, prefersReducedMotion } from "../../web/static/dom.js";
 import { openLive } from "../../web/static/live.js";
 import { Playground } from "./playground.js";
 
@@ -20,13 +20,6 @@ export async function openClassroom(lessons, transport, links = []) {
   window.addEventListener("hashchange", () => classroom.followAddress());
   classroom.followAddress();
   return classroom;
-}
-
-/** `**bold**` and `` `code` ``. Everything else stays text. */
-function inlineMarkup(text) {
-  const part = (piece, i) =>
-    i % 2 === 0 ? piece : piece[0] === "`" ? h("code", null, piece.slice(1, -1)) : h("b", null, piece.slice(2, -2));
-  return text.split(/(\*\*[^*]+\*\*|`[^`]+`)/).map(part);
 }
 
 function paragraphs(text) {
@@ -397,7 +390,7 @@ class Classroom {
     const passed = passedLessons();
     const item = (lesson, i) => {
       const onclick = () => {
-        find("dialog").close();
+        this.page.actions.leaveDialog();
         this.open(lesson, 0);
       };
       const mark = passed.has(lesson.name)
@@ -410,7 +403,7 @@ class Classroom {
         h("span", null, h("b", null, lesson.title), h("small", null, lesson.summary)),
       );
     };
-    this.playground.showList("Lessons", this.lessons.map(item));
+    this.page.actions.openList("Lessons", this.lessons.map(item));
   }
 
   terms() {
@@ -418,6 +411,6 @@ class Classroom {
       h("dt", null, term),
       h("dd", null, inlineMarkup(meaning)),
     ]);
-    this.playground.showList("Terms of this lesson", h("dl.glossary", null, rows));
+    this.page.actions.openList("Terms of this lesson", h("dl.glossary", null, rows));
   }
 }

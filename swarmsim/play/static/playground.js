@@ -2,7 +2,8 @@
 // Free play beside the lessons: a scenario editor, and links that carry a scenario.
 // A link holds the text of a scenario file. It is only ever sent to the session, which accepts data and no code.
 
-import { find, h, patch, prefersReducedMotion } from "../../web/static/dom.js";
+import { find, h, prefersReducedMotion } from "../../web/static/dom.js";
+import { keepTypedTexts, typedTexts } from "./typed.js";
 
 const PLAYGROUND_EXAMPLES = [
   { example: "raft", title: "Raft", text: "Five servers, slowed down so that you can follow every message." },
@@ -40,30 +41,57 @@ export class Playground {
     this.entered = entered;
     /** The text in the editor. It is kept when the dialog is closed or the text is refused. */
     this.draft = "";
+    /** Every text that was edited in this tab. An example or a link takes over the editor, but leaves these alone. */
+    this.typed = typedTexts("scenarios");
+    /** Which of them is in the editor; -1 if none is. */
+    this.editing = -1;
+  }
+
+  setDraft(text) {
+    this.draft = text;
+    this.editing = this.typed.indexOf(text);
+  }
+
+  type(text) {
+    if (this.editing < 0) this.editing = this.typed.length;
+    this.draft = this.typed[this.editing] = text;
+    keepTypedTexts("scenarios", this.typed);
   }
 
   /** Open what the address names: `#play=raft`, `#play=swarm` or a shared scenario. */
   async follow(asked) {
-    if (!asked.has("scenario")) return this.load({ example: asked.get("play") ?? "raft" });
+    this.page.actions.leaveDialog();
+    if (!asked.has("scenario")) return this.replace({ example: asked.get("play") ?? "raft" });
     const text = decodeScenario(asked.get("scenario"), asked.get("length"));
-    const answer = text === null ? null : await this.load({ text });
+    const answer = text === null ? null : await this.replace({ text });
     if (answer?.ok) return;
     const { hash } = window.location;
-    await this.load({ example: "raft" }, false);
+    await this.replace({ example: "raft" }, false);
     window.history.replaceState(null, "", hash);
     if (text === null)
       return this.page.notify("This link is incomplete or damaged. Copy all of it, or ask for it again.", true);
-    this.draft = text;
+    this.setDraft(text);
     this.edit();
     find("dialog").querySelector(".error").textContent = `The scenario in this link cannot be run.\n${answer.error}`;
   }
 
-  async load(request, plays = true) {
+  /** Play an example or the scenario of a link, and put it into the editor. */
+  async replace(request, plays = true) {
+    const answer = await this.run(request, plays);
+    const isOpen = document.querySelector("dialog[open] #scenario"); // Python may have taken a while to start
+    const wasTyped = this.editing >= 0;
+    if (!answer.ok || (isOpen && wasTyped)) return answer;
+    this.setDraft(answer.text);
+    if (isOpen) this.edit();
+    if (wasTyped && this.editing < 0) this.page.notify("What you typed is kept. You can find it under “Scenario…”.");
+    return answer;
+  }
+
+  async run(request, plays = true) {
     const { page } = this;
     page.stop();
     const answer = await page.request({ op: "playground", ...request });
     if (!answer.ok) return answer;
-    this.draft = answer.text;
     window.history.replaceState(null, "", request.example ? `#play=${request.example}` : scenarioHash(answer.text));
     this.entered();
     page.notify("");
@@ -74,47 +102,39 @@ export class Playground {
     return answer;
   }
 
-  /** A dialog without a form to submit. */
-  showList(title, body) {
-    const dialog = find("dialog");
-    const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
-    this.page.stop();
-    patch(
-      dialog,
-      h("form.list", { key: title }, h("h2", { id: "dialog-title" }, title), body, h("footer", null, close)),
+  /** Buttons for the examples, and for the typed texts other than the one with that index. */
+  choices(except = -1) {
+    const item = (title, text, onclick) =>
+      h("button.item", { type: "button", onclick }, h("span", null, h("b", null, title), h("small", null, text)));
+    const examples = PLAYGROUND_EXAMPLES.map(({ example, title, text }) =>
+      item(title, text, () => {
+        this.page.actions.leaveDialog();
+        this.replace({ example });
+      }),
     );
-    if (!dialog.open) dialog.showModal();
-  }
-
-  examples() {
-    const item = ({ example, title, text }) => {
-      const onclick = () => {
-        find("dialog").close();
-        this.load({ example });
-      };
-      return h(
-        "button.item",
-        { type: "button", onclick },
-        h("span", null, h("b", null, title), h("small", null, text)),
-      );
-    };
-    return PLAYGROUND_EXAMPLES.map(item);
+    const typed = this.typed.map((text, i) => {
+      if (i === except || !text.trim()) return null;
+      return item(`Your text ${i + 1}`, text.trim().slice(0, 70), () => {
+        this.setDraft(text);
+        this.edit();
+      });
+    });
+    return [...examples, ...typed];
   }
 
   choose() {
-    this.showList("Playground", this.examples());
+    this.page.actions.openList("Playground", this.choices());
   }
 
   edit() {
-    const oninput = (event) => {
-      this.draft = event.target.value;
-    };
+    const oninput = (event) => this.type(event.target.value);
+    const field = { id: "scenario", "aria-label": "Scenario", rows: 14, spellcheck: "false", autofocus: true, oninput };
     const body = [
-      h("div.examples", null, this.examples()),
+      h("div.examples", null, this.choices(this.editing)),
       h("p.hint", null, "Or edit the scenario. Add a line such as “seed: 7” for other random choices."),
-      h("textarea", { "aria-label": "Scenario", rows: 14, spellcheck: "false", oninput }, this.draft),
+      h("textarea", field, this.draft),
     ];
-    this.page.actions.openDialog("Scenario", body, "Run", () => this.load({ text: this.draft }));
+    this.page.actions.openDialog("Scenario", body, "Run", () => this.run({ text: this.draft }));
   }
 
   async share() {

@@ -3,6 +3,7 @@
 
 import { find, h, patch } from "../../web/static/dom.js";
 import { NEEDS_SERVER, PythonWorker } from "./python.js";
+import { keepTypedTexts, typedTexts } from "./typed.js";
 
 const FIELDS = ["stack", "variables", "managers", "workers"];
 
@@ -11,6 +12,9 @@ export function openSurvive(example) {
     find("run").disabled = true;
     return patch(find("error"), NEEDS_SERVER);
   }
+  const values = () => FIELDS.map((name) => find(name).value);
+  for (const [i, text] of typedTexts("stack").entries()) find(FIELDS[i]).value = text;
+  find("form").oninput = () => keepTypedTexts("stack", values());
   let python = new PythonWorker();
   const show = (status, error = "") => {
     patch(find("status"), status);
@@ -31,7 +35,7 @@ export function openSurvive(example) {
     patch(find("report"), null);
     show("Starting the simulator…");
     try {
-      const answer = await python.call("survive", ...FIELDS.map((name) => find(name).value));
+      const answer = await python.call("survive", ...values());
       show("", answer.error);
       if (answer.error) return;
       const href = URL.createObjectURL(new Blob([answer.html], { type: "text/html" }));

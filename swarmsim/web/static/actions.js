@@ -1,11 +1,15 @@
 // @ts-check
 // The controls that change a live run: menus in the picture, forms, and the lists of actions and branches.
 
-import { find, h, patch } from "./dom.js";
+import { find, h, inlineMarkup, patch } from "./dom.js";
 import { clock } from "./model.js";
 import { concerns } from "./ring.js";
 
-const TARGET_LABELS = { nodes: "nodes", host: "host", service: "service", tasks: "tasks" };
+const NAMED_TARGETS = ["nodes", "host", "service", "tasks"];
+const FORM_HELP = {
+  create: "Create a service, as `docker service create` does.",
+  update: "Change a service, as `docker service update` does. Empty fields stay as they are.",
+};
 
 export class Actions {
   /** @param {import("./live.js").LivePage} page */
@@ -20,14 +24,22 @@ export class Actions {
     this.dialogs = 0;
     /** The text of each form's fields, kept until its action succeeds. */
     this.drafts = new Map();
+    /** The verb whose form “More…” opens, if the page offers it. */
+    this.lastVerb = "";
     const on = (id, heard, type = "click") => find(id).addEventListener(type, heard);
-    on("more", () => this.openForm(page.setup.verbs.find(({ verb }) => page.can(verb)).verb));
+    on("more", () =>
+      this.openForm([this.lastVerb, ...page.setup.verbs.map(({ verb }) => verb)].find((verb) => page.can(verb))),
+    );
     on("create", () => this.openForm("create"));
     on("rules", () => this.openRules());
     on("save", () => this.save());
     on("reset", () => page.change({ op: "reset" }));
-    on("propose", (event) => this.submitProposal(event), "submit");
-    on("dialog", () => this.closeMenu(true), "close");
+    find("propose").onsubmit = (event) => {
+      event.preventDefault();
+      this.proposeToLeader();
+    };
+    // This event comes a frame late, when a menu or another dialog may be open already.
+    on("dialog", () => find("menu").hidden && !find("dialog").open && this.closeMenu(true), "close");
     on("menu", (event) => this.moveFocus(event), "keydown");
     on("picture", () => !find("menu").hidden && !this.isOpening && page.dismiss());
     this.isOpening = false;
@@ -38,7 +50,14 @@ export class Actions {
   /** Show the tools that this simulation offers. */
   start() {
     const { page } = this;
-    const needs = { create: "create", propose: "propose", rules: "configure", save: "save", reset: "reset" };
+    const needs = {
+      create: "create",
+      propose: "propose",
+      rules: "configure",
+      save: "save",
+      reset: "reset",
+      timers: "set_timer",
+    };
     for (const [id, verb] of Object.entries(needs)) find(id).hidden = !page.can(verb);
     find("more").hidden = !page.setup.verbs.some(({ verb }) => page.can(verb));
     find("asked").hidden = !page.setup.verbs.some(({ verb, via }) => via && page.can(verb));
@@ -80,9 +99,7 @@ export class Actions {
     const action = (label, words) => [Object.keys(words)[0], label, () => page.act(words)];
     const command = (label, words) => action(label, { ...words, ...this.via() });
     const form = (verb, label, texts) => [verb, label, () => this.openForm(verb, texts)];
-    const active = model.acts.filter(
-      (act) => !act.step && !act.once && act.at <= time && (act.until ?? Infinity) > time,
-    );
+    const active = model.faults(time);
     const end = (label) => (act) => ["end", label(act), () => page.change({ op: "end", entry: act.entry })];
     const { kind, name, a, b, id } = selection;
     if (kind === "link") {
@@ -195,60 +212,78 @@ export class Actions {
 
   // ---- proposing ----
 
-  propose(server) {
+  async propose(server) {
     const input = find("value");
-    const value = input.value.trim() || input.placeholder;
-    if (!input.value.trim()) input.placeholder = `x=${++this.proposals + 1}`;
-    return this.page.act({ propose: server, value });
+    const typed = input.value;
+    const value = typed.trim() || input.placeholder;
+    if (!typed.trim()) input.placeholder = `x=${++this.proposals + 1}`;
+    const { ok } = await this.page.act({ propose: server, value });
+    if (ok && input.value === typed) input.value = "";
   }
 
-  async submitProposal(event) {
-    event.preventDefault();
+  proposeToLeader() {
     const { page } = this;
     const leader = page.model.leader.at(page.time);
     page.notify(leader ? "" : "Only a leader accepts values, and there is none right now.");
-    if (leader && (await this.propose(leader)).ok) find("value").value = "";
+    if (leader) this.propose(leader);
   }
 
   // ---- dialogs ----
 
   /** `submit` gets the form and returns the session's answer. After an error the dialog stays as it was filled in. */
   openDialog(title, body, label, submit) {
-    const dialog = find("dialog");
-    this.resumes ||= this.page.playing;
-    this.page.stop();
     const onsubmit = async (event) => {
       event.preventDefault();
-      const answer = await submit(event.target);
-      if (answer.ok) dialog.close();
-      else dialog.querySelector(".error").textContent = answer.error;
+      const form = event.target;
+      const button = form.querySelector(".primary");
+      button.disabled = true; // a slow answer must not invite a second submission
+      const answer = await submit(form);
+      button.disabled = false;
+      if (!answer.ok) form.querySelector(".error").textContent = answer.error;
+      else if (form.isConnected) find("dialog").close();
     };
-    const cancel = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
-    const buttons = h("footer", null, cancel, h("button.primary", null, label));
-    patch(
-      dialog,
-      h(
-        "form",
-        { key: ++this.dialogs, onsubmit },
-        h("h2", { id: "dialog-title" }, title),
-        body,
-        h("p.error", { role: "alert" }),
-        buttons,
-      ),
-    );
+    this.showDialog({ onsubmit }, title, [body, h("p.error", { role: "alert" })], h("button.primary", null, label));
+  }
+
+  /** A dialog with nothing to submit. */
+  openList(title, body) {
+    this.showDialog({ class: "list" }, title, body, null);
+  }
+
+  /** The page pauses until the dialog is closed. */
+  showDialog(attributes, title, body, button) {
+    const dialog = find("dialog");
+    this.resumes ||= this.page.playing && this.page.goal === Infinity;
+    this.page.stop();
+    const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
+    const parts = [h("h2", { id: "dialog-title" }, title), body, h("footer", null, close, button)];
+    patch(dialog, h("form", { key: ++this.dialogs, ...attributes }, ...parts));
     if (!dialog.open) dialog.showModal();
   }
 
-  /** A form with a field for each setting of a verb. */
+  /** Close the dialog without playing on, because another simulation is about to be shown. */
+  leaveDialog() {
+    this.resumes = false;
+    find("dialog").close();
+  }
+
+  /** A form with a field for each setting of a verb. `given` fills it in, unless something was typed there before. */
   openForm(verb, given = {}) {
     const { page } = this;
     const offered = page.setup.verbs.filter((one) => page.can(one.verb));
     const { help, target, fields, via } = offered.find((one) => one.verb === verb);
-    const texts = { ...this.drafts.get(verb), ...given };
+    const draft = JSON.stringify([verb, given]);
+    const texts = this.drafts.get(draft) ?? given;
     const textsOf = (form) => Object.fromEntries(new FormData(form));
-    const oninput = (event) => this.drafts.set(verb, textsOf(event.target.form));
+    const oninput = (event) => this.drafts.set(draft, textsOf(event.target.form));
     const field = ({ name, label = name, required, choices = [], example = "", list = undefined }) => {
-      const options = ["", ...choices].map((choice) => h("option", { selected: choice === texts[name] }, choice));
+      const options = ["", ...choices].map((choice) =>
+        h(
+          "option",
+          { value: choice, selected: choice === texts[name] },
+          choice || (required ? "" : verb === "update" ? "(unchanged)" : "(default)"),
+        ),
+      );
       const control = choices.length
         ? h("select", { name, required, oninput }, options)
         : h("input", {
@@ -271,7 +306,8 @@ export class Actions {
           .map((one) => h("option", { selected: one.verb === verb }, one.verb)),
       );
     const onchange = (event) => {
-      this.openForm(event.target.value);
+      this.lastVerb = event.target.value;
+      this.openForm(this.lastVerb);
       find("verb").focus();
     };
     const names = (/^(service|tasks)$/.test(target) ? page.model.services : page.model.nodes).map(({ name }) => name);
@@ -283,18 +319,10 @@ export class Actions {
         h("span", null, "action"),
         h("select", { id: "verb", onchange }, group("Faults", true), group("Commands", false)),
       ),
-      h(
-        "p.hint",
-        null,
-        isNew
-          ? "Create a service, as docker service create does."
-          : verb === "update"
-            ? "Change a service, as docker service update does. Empty fields stay as they are."
-            : help,
-      ),
+      h("p.hint", null, inlineMarkup(FORM_HELP[verb] ?? help)),
       field({
         name: verb,
-        label: isNew ? "name" : (TARGET_LABELS[target] ?? "target"),
+        label: isNew ? "name" : NAMED_TARGETS.includes(target) ? target : "target",
         required: true,
         example: isNew ? "db" : target === "cluster" ? "cluster" : names[0],
         list: isNew ? undefined : /** @type {any} */ ("names"),
@@ -306,12 +334,12 @@ export class Actions {
       ),
       fields.map((one) => field({ ...one, required: one.required || (isNew && one.name === "image") })),
     ];
-    this.openDialog(`At ${clock(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
+    this.openDialog(`Act at ${clock(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
       const answer = await page.change(
         { op: "act", verb, texts: { ...textsOf(form), ...(via ? this.via() : {}) } },
         false,
       );
-      if (answer.ok) this.drafts.delete(verb);
+      if (answer.ok) this.drafts.delete(draft);
       return answer;
     });
   }

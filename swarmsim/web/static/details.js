@@ -13,6 +13,16 @@ const MAX_EVENT_ROWS = 60;
 /** The least time between two updates of the tables while time passes, in milliseconds. */
 const TABLES_PAUSE = 200;
 
+/** The run in the text of a report's data element; null if the text is something else, or is cut off. */
+function reportDataIn(text) {
+  try {
+    const data = JSON.parse(text);
+    return data.events ? data : null;
+  } catch {
+    return null;
+  }
+}
+
 export class Details {
   /** @param {import("./page.js").Page} page */
   constructor(page) {
@@ -212,7 +222,8 @@ export class Details {
     const report = new DOMParser().parseFromString(await file.text(), "text/html");
     const text = (selector) => report.querySelector(selector)?.textContent ?? "";
     find("other").hidden = false;
-    if (!text("#data")) {
+    const data = reportDataIn(text("#data"));
+    if (!data) {
       find("other-title").textContent =
         `${file.name} is not a swarmsim HTML report; create one with swarmsim run --html`;
       return;
@@ -222,7 +233,6 @@ export class Details {
       find("other-remarks"),
       [...report.querySelectorAll(".remark")].map((one) => h("p.hint", null, one.textContent)),
     );
-    const data = JSON.parse(text("#data"));
     const recording = new Recording(new Model(data));
     recording.extend(data.picture?.recording);
     const canvas = document.createElement("canvas");

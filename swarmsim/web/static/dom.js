@@ -101,7 +101,8 @@ function updateNode(node, child) {
     const value = child.attributes[name];
     if (value === old[name] || name === "key") continue;
     if (name.startsWith("on")) node[name] = value ?? null;
-    else if (name === "style") for (const key in { ...old.style, ...value }) node.style.setProperty(key, value?.[key]);
+    else if (name === "style")
+      for (const key in { ...old.style, ...value }) node.style.setProperty(key, value?.[key] ?? "");
     else if (value === undefined || value === null || value === false) node.removeAttribute(name);
     else node.setAttribute(name, value === true ? "" : value);
   }
@@ -115,6 +116,21 @@ function updateNode(node, child) {
  */
 export function find(id) {
   return document.getElementById(id);
+}
+
+/** `**bold**` and `` `code` ``. Everything else stays text, and a number stays on one line with its unit. */
+export function inlineMarkup(text) {
+  const part = (piece, i) => {
+    if (i % 2 === 0) return piece.replace(/(\d)\s(m?s|[MG]iB)\b/g, "$1\u00a0$2");
+    if (piece[0] !== "`") return h("b", null, piece.slice(2, -2));
+    const words = piece.slice(1, -1).split(/(\s+)/); // an option must not break at its hyphens
+    return h(
+      "code",
+      null,
+      words.map((word, place) => (place % 2 ? word : h("span.word", null, word))),
+    );
+  };
+  return text.split(/(\*\*[^*]+\*\*|`[^`]+`)/).map(part);
 }
 
 export function prefersReducedMotion() {

@@ -28,6 +28,7 @@ const MESSAGE_PURPOSES = {
   IndirectPing: "A direct probe got no ack, so another node is asked to try.",
   Ack: "The target of a probe is alive.",
   Nack: "This helper got no ack from the target either.",
+  PushPull: "Two nodes exchange all that they know, in case gossip has missed something.",
   Packet: "News that the sender passes on to a few random nodes.",
 };
 

@@ -10,6 +10,7 @@ const [MAX_ACT_ROWS, FEW_ACT_ROWS] = [8, 2];
 const MAX_LANES = 20; // of one kind
 const MAX_ARROWS = 300;
 const LEAST_WAY = 25; // pixels that most messages take, for them to be drawn
+const LEAST_WORDS = 30; // pixels that the words of a fault or command need, for them to be drawn
 const MAX_SPANS = 1500; // of a lane that are drawn one by one
 
 export class Lanes {
@@ -106,9 +107,9 @@ export class Lanes {
     return Math.round(time);
   }
 
-  /** Each entry in the first row in which nothing is in its way, its words included. */
+  /** Each entry in the first row in which nothing is in its way. If all are taken, it shortens the words before it. */
   packActs() {
-    const ends = [];
+    const latest = []; // the last entry of each row
     this.placed = [];
     const most = this.kinds ? FEW_ACT_ROWS : MAX_ACT_ROWS;
     for (const act of this.model.acts) {
@@ -118,18 +119,24 @@ export class Lanes {
       const end = Math.min(this.width - RIGHT, this.x(until));
       const said = act.text + (act.error && act.until <= this.limit ? " (refused)" : "");
       const [behind, ahead] = [this.width - RIGHT - start, start - this.left];
-      const before = this.context.measureText(said).width + 20 > behind && ahead > behind; // its words stand before it
-      const text = this.fit(said, (before ? ahead : behind) - 20, false);
-      const words = this.context.measureText(text).width + 20;
-      const left = before ? start - words : start;
-      const right = Math.max(end, left + words);
-      let row = ends.findIndex((taken) => taken <= left);
-      if (row < 0) row = ends.length;
-      const hidden = row >= most;
-      if (!hidden) ends[row] = right + 6;
-      this.placed.push({ act, text, start, end, before, left, right, row: Math.min(row, most - 1), hidden });
+      const words = this.context.measureText(said).width + 20;
+      let before = words > behind && ahead > behind; // its words stand before it
+      let row = latest.findIndex((one) => one.right + 6 <= (before ? Math.max(this.left, start - words) : start));
+      if (row < 0) row = latest.length;
+      if (row === most) {
+        row = latest.indexOf(latest.reduce((a, b) => (b.left < a.left ? b : a)));
+        const other = latest[row];
+        other.right = Math.min(other.right, start);
+        if (!other.before) other.room = start - other.start - 14;
+        before = false;
+      }
+      const room = (before ? ahead : behind) - 20;
+      const width = Math.min(words, room + 20);
+      const left = before ? start - width : start;
+      latest[row] = { act, said, room, start, end, before, left, right: Math.max(end, left + width), row };
+      this.placed.push(latest[row]);
     }
-    this.actRows = Math.min(most, Math.max(this.actRows ?? 0, ends.length, 1));
+    this.actRows = Math.min(most, Math.max(this.actRows ?? 0, latest.length, 1));
   }
 
   // ---- drawing ----
@@ -148,8 +155,7 @@ export class Lanes {
     c.font = FONT;
     c.textBaseline = "middle";
     this.axis();
-    for (const place of this.placed) if (place.hidden) this.act(place);
-    for (const place of this.placed) if (!place.hidden) this.act(place);
+    for (const place of this.placed) this.act(place);
     for (const group of this.groups) {
       for (const lane of group.lanes) {
         this.text(this.fit(lane.thing.name, this.left - 8), 4, lane.y + lane.height / 2, this.ink.text);
@@ -220,11 +226,11 @@ export class Lanes {
     for (const time of this.matches) if (time >= this.from && time <= this.until) c.fillRect(this.x(time) - 1, HEAD - 6, 2, 7);
   }
 
-  act({ act, text, start, end, before, left, row, hidden }) {
+  act({ act, said, room, start, end, before, left, row }) {
     const c = this.context;
     const y = this.actsAt + row * ROW;
     const colour = act.step ? this.ink.step : this.ink.fault;
-    if (!act.step && !act.once && !hidden) {
+    if (!act.step && !act.once) {
       c.fillStyle = this.ink.faultSoft;
       c.fillRect(start, y + 1, Math.max(2, end - start), ROW - 3);
     }
@@ -236,7 +242,7 @@ export class Lanes {
       c.lineTo(start, y + ROW - 3);
       c.fill();
     } else c.fillRect(start, y + 1, 3, ROW - 3);
-    if (!hidden) this.text(text, left + (before ? 6 : 11), y + ROW / 2, this.ink.text);
+    if (room > LEAST_WORDS) this.text(this.fit(said, room, false), left + (before ? 6 : 11), y + ROW / 2, this.ink.text);
   }
 
   /** The stretches in which none of the values changes, as (from, until, values), of what is there since `since`; where

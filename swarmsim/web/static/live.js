@@ -7,6 +7,7 @@ import { Model, after, clock } from "./model.js";
 import { Page } from "./page.js";
 import { VIEWS } from "./picture.js";
 import { Recording } from "./recording.js";
+import { addShortcuts } from "./shortcuts.js";
 
 /** @typedef {{ request: (request: Record<string, any>) => Promise<any> }} Transport */
 
@@ -72,6 +73,7 @@ export class LivePage extends Page {
     this.detailsCost = 0;
     this.details.isLazy = true;
     this.actions = new Actions(this);
+    addShortcuts(this);
     setInterval(() => this.refreshDetails(), 300);
   }
 

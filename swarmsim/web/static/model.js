@@ -292,9 +292,14 @@ export class Model {
     );
   }
 
-  /** The faults of links that are active. */
+  /** The lasting faults that are active. */
+  faults(time) {
+    return this.acts.filter((act) => !act.step && !act.once && act.at <= time && time < (act.until ?? Infinity));
+  }
+
+  /** Those of them that affect links. */
   linkFaults(time) {
-    return this.acts.filter((act) => act.peers && act.at <= time && (act.until === null || time < act.until));
+    return this.faults(time).filter((act) => act.peers);
   }
 
   node(node, time) {

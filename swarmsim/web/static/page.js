@@ -53,7 +53,8 @@ export class Page extends EventTarget {
     this.lanes.recording = this.recording;
     this.details = new Details(this);
     this.controls();
-    this.keys();
+    /** What each key does. A live page adds its own. */
+    this.keyBindings = this.bindKeys();
     new ResizeObserver(() => this.redraw()).observe(find("picture"));
     window.matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.redraw());
     window.addEventListener("hashchange", () => this.follow(window.location.hash));
@@ -343,8 +344,9 @@ export class Page extends EventTarget {
     this.show();
   }
 
-  keys() {
+  bindKeys() {
     const seek = (time) => this.pointed(time, {});
+    /** @type {Record<string, (event: KeyboardEvent) => void>} */
     const keys = {
       " ": () => this.toggle(),
       ArrowLeft: (event) => (event.shiftKey ? this.leap(-1) : this.step(-1)),
@@ -370,6 +372,7 @@ export class Page extends EventTarget {
       event.preventDefault();
       keys[event.key](event);
     });
+    return keys;
   }
 
   // ---- showing ----

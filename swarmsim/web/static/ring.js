@@ -78,6 +78,14 @@ export function concerns(fault, a, b) {
 }
 
 /**
+ * When the picture shows a message as lost: halfway, unless it was dropped by hand. Infinity if it arrives.
+ * @param {import("./recording.js").Message} message
+ */
+export function lostAt({ discarded, lost, sent, due }) {
+  return discarded ?? (lost ? (sent + due) / 2 : Infinity);
+}
+
+/**
  * `look` gives a message its [label, CSS classes]. Of the quick ones, only the latest `labels` are labelled.
  * @param {Scene} scene
  * @param {Ring} ring
@@ -95,9 +103,9 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
     const [from, to] = [ring.places.get(src), ring.places.get(dst)];
     const isQuick = due - sent < QUICK * speed * 1e6;
     if (!from || !to || from === to || (isQuick && ways.has(`${src} ${dst}`))) continue;
-    const lostAt = message.discarded ?? (!message.lost ? Infinity : isQuick ? sent : (sent + due) / 2);
-    const isLost = time >= lostAt;
-    const over = Math.min(due, lostAt);
+    const lost = message.lost && isQuick ? sent : lostAt(message);
+    const isLost = time >= lost;
+    const over = Math.min(due, lost);
     const fade = Math.max(0, time - over) / (isQuick ? linger : linger / 2);
     if (fade > 1 || (fade > 0 && !isQuick && !isLost)) continue;
     const way = lane(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);

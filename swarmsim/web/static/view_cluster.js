@@ -15,6 +15,14 @@ const CHIP_STATES = {
   stopping: "still running, but no longer wanted",
   gone: "dead, but the managers believe it runs",
 };
+const UPDATE_STATES = {
+  UPDATING: "updating",
+  PAUSED: "update paused",
+  COMPLETED: "update completed",
+  ROLLBACK_STARTED: "rolling back",
+  ROLLBACK_PAUSED: "rollback paused",
+  ROLLBACK_COMPLETED: "rolled back",
+};
 
 export function serviceClass(model, name) {
   return `service-${model.services.findIndex((service) => service.name === name) % 7}`;
@@ -72,6 +80,7 @@ function serviceCard(scene, service, tasks) {
     h("dd", { class: count === wanted ? "" : "bad" }, count),
     h("dd.meter", { class: kind, style: { "--share": count / most, "--pips": most <= MAX_PIPS ? most : 1 } }),
   ];
+  const update = service.held.at(time)[7];
   const versions = model.versions(name, time);
   const used = new Set(own.map(({ task }) => model.version(task)));
   const images = versions.map(({ image }, i) => {
@@ -86,6 +95,7 @@ function serviceCard(scene, service, tasks) {
       "header",
       null,
       h("button.title", scene.pick({ kind: "service", name }, `service ${name}`), name),
+      update && h("span.update", { class: update.endsWith("PAUSED") ? "bad" : "" }, UPDATE_STATES[update]),
       scaleButtons(scene, service),
     ),
     h("p.images", null, images),
@@ -96,6 +106,44 @@ function serviceCard(scene, service, tasks) {
       meter("believed to run", believed, ""),
       meter("really running", running, ""),
     ),
+  );
+}
+
+/** The role in a node's certificate; "" if it has none. The trace does not mention those of the first nodes. */
+function certificateOf(model, name, time) {
+  const own = (kind) => model.ofKind(kind, time).findLast((seq) => model.host(seq) === name) ?? 0;
+  const [taken, left] = [own("RoleTaken"), own("NodeLeft")];
+  if (taken || left) return taken > left ? model.field(taken, "role").toLowerCase() : "";
+  const { times, values } = model.members;
+  if (values.some((names, i) => times[i] <= time && names.includes(name))) return "manager";
+  return model.byName.get(name).state.at(time) ? "worker" : "";
+}
+
+/** Until there are services, the view is about forming the swarm, and nodes show their certificates. */
+function isForming({ model, time }) {
+  const isDeploying = model.acts.some((act) => /^(create|deploy)$/.test(act.kind) && act.at <= time);
+  return !isDeploying && !model.ofKind("ServiceChanged", time).length;
+}
+
+/**
+ * A node's certificate, and how its latest attempt to join went. The leader signs all certificates.
+ * @param {Scene} scene
+ */
+function credentials({ model, time }, name, isLeader) {
+  const role = certificateOf(model, name, time);
+  const join = model.acts.findLast((act) => act.kind === "join" && act.at <= time && act.nodes.includes(name));
+  const [state, outcome] =
+    time < (join?.until ?? Infinity)
+      ? ["", "… shows a join token"]
+      : join.error
+        ? ["bad", "✗ could not join"]
+        : ["good", "✓ joined with a token"];
+  return h(
+    "ul.credentials",
+    null,
+    h(`li.certificate.for-${role || "none"}`, null, `${role || "no"} certificate`),
+    isLeader && h("li.certificate.authority", null, "certificate authority"),
+    join && !(role && join.error) && h("li", { class: state }, outcome),
   );
 }
 
@@ -125,7 +173,9 @@ function nodeCard(scene, node, tasks) {
         state ? `${isMistaken ? "but " : ""}listed ${belief}` : belief,
       ),
     ),
-    h("div.chips", null, chips),
+    scene.still("forming", () => isForming(scene))
+      ? credentials(scene, name, title === "leader")
+      : h("div.chips", null, chips),
   );
 }
 
@@ -158,7 +208,17 @@ function clusterBoard(scene) {
   const shown = byName(present.slice(0, MAX_CARDS));
   const sides = sidesOf(model, shown, time);
   const members = model.members.at(time);
-  const columns = scene.narrow ? 2 : shown.length <= 6 ? 3 : shown.length <= 8 ? 4 : shown.length <= 15 ? 5 : 6;
+  const columns = scene.narrow
+    ? 2
+    : shown.length === 4
+      ? 4
+      : shown.length <= 6
+        ? 3
+        : shown.length <= 8
+          ? 4
+          : shown.length <= 15
+            ? 5
+            : 6;
   const rows = Math.ceil(shown.length / columns);
   const side = (nodes, i) => {
     const managers = nodes.filter(({ name, on }) => members.includes(name) && on.at(time)).length;
@@ -215,10 +275,12 @@ function clusterBoard(scene) {
       faults,
       model.network.at(time).map((text) => h("span.bad", null, text)),
       present.length > shown.length && h("span", null, `${present.length - shown.length} more nodes are not shown`),
-      sample("running", "running"),
-      sample("starting", "starting"),
-      sample("stopping", "no longer wanted"),
-      sample("gone", "dead, but believed to run"),
+      all.length > 0 && [
+        sample("running", "running"),
+        sample("starting", "starting"),
+        sample("stopping", "no longer wanted"),
+        sample("gone", "dead, but believed to run"),
+      ],
     ),
   );
 }

@@ -5,6 +5,7 @@ import { managerStatus, natural } from "./docker.js";
 import { h } from "./dom.js";
 import { seconds } from "./model.js";
 import { RING_BOX, missingMessages, placeAt, ringLinks, ringMessages, ringOf, shortName } from "./ring.js";
+import { limited, taskChip } from "./view_cluster.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
@@ -23,6 +24,7 @@ const MESSAGE_LEGEND = [
   ["probe", "ping and ack"],
   ["vote", "ping through others"],
   ["news", "news"],
+  ["beat", "full sync"],
 ];
 
 /** @param {import("./recording.js").Message} message */
@@ -158,6 +160,40 @@ function beliefRow(scene, node, { present, opinions }) {
   );
 }
 
+/**
+ * Where the routing mesh sends the requests of the latest client, according to what the node that it asks has heard.
+ * @param {Scene} scene
+ */
+function meshRoute(scene) {
+  const { model, time } = scene;
+  const client = model
+    .ofKind("ClientStarted", time)
+    .map((seq) => model.fields(seq))
+    .findLast(({ nodes, host_mode, until }) => nodes && host_mode === "False" && time < Number(until || Infinity));
+  const node = client && model.byName.get(client.nodes.split(", ")[0]);
+  if (!node?.on.at(time)) return null;
+  const known = new Map();
+  for (const seq of eventsOfKinds(model, ["EndpointLearned", "EndpointDropped", "HostCrashed", "NodeLeft"], time)) {
+    if (model.host(seq) !== node.name) continue;
+    const task = model.tasksById.get(model.field(seq, "task"));
+    if (!task) known.clear();
+    else if (model.kindOf(seq) === "EndpointDropped") known.delete(task);
+    else if (task.service === client.service) known.set(task, model.field(seq, "name"));
+  }
+  const chip = ([task, name]) => {
+    const label = `${name} on ${model.held(task, time)?.node}`;
+    return task.container.at(time)
+      ? taskChip(scene, task, label, "running")
+      : taskChip(scene, task, label, "gone", "dead, so these requests are lost");
+  };
+  return h(
+    "div.rumour.route",
+    null,
+    h("p", null, "A client asks ", h("b", null, `${node.name}:${client.port}`), ", which forwards to:"),
+    h("div.chips", null, known.size ? limited([...known], 6, chip) : h("span.bad", null, "no container")),
+  );
+}
+
 /** @type {import("./picture.js").View} */
 export const gossipView = {
   title: "Gossip",
@@ -240,6 +276,7 @@ export const gossipView = {
             }),
             h("p.hint", null, `${informed} of ${audience.length} nodes have heard it. They are filled in the ring.`),
           ),
+        scene.still("route", () => meshRoute(scene), Math.floor(scene.time / 250_000)),
         scene.still("beliefs", beliefs, Math.floor(scene.time / 250_000)),
         h(
           "p.legend",

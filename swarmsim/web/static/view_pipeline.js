@@ -19,7 +19,6 @@ const PIPELINE = [
 const MAX_REASONS = 20;
 const ENDED = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
 const FILTER_REASONS = {
-  ready: "is not available",
   resources: "lacks the resources",
   plugins: "lacks a plugin",
   constraints: "fails the constraints",
@@ -117,6 +116,10 @@ function stepCard(scene, steps, stage, name) {
   );
 }
 
+function whyUnavailable({ state, availability }) {
+  return { DRAIN: "is drained", PAUSE: "is paused" }[availability] ?? `is listed as ${state}`;
+}
+
 /** For each node, why the scheduler chose it or did not, at the task's latest decision. */
 export function schedulerReasons(model, steps) {
   const seq = steps.findLast((one) => /^Task(Not)?Placed$/.test(model.kindOf(one)));
@@ -136,12 +139,14 @@ export function schedulerReasons(model, steps) {
   const byNode = new Map(nodes.map(({ name }) => [name, []]));
   for (const task of active) byNode.get(task.node)?.push(task);
   if (nodes.length > MAX_REASONS) nodes.sort((a, b) => Number(b.name === chosen) - Number(a.name === chosen));
-  return nodes.map(({ name }) => {
+  return nodes.map((node) => {
+    const { name } = node;
     const here = byNode.get(name);
     const load = `had ${here.filter((task) => task.service === service).length} of ${service}, ${here.length} in all`;
     const filter = refused.find(([, , names]) => names.includes(name))?.[0];
     if (name === chosen)
       return { name, verdict: "chosen", text: load, why: tied > 1 ? `${why} (${tied} nodes tied)` : why };
+    if (filter === "ready") return { name, verdict: "refused", text: whyUnavailable(model.node(node, time)) };
     if (filter) return { name, verdict: "refused", text: FILTER_REASONS[filter] ?? filter };
     if (why === "bound to this node") return { name, verdict: "refused", text: "is not the task's node" };
     return { name, verdict: "passed", text: unnamed ? `${load}; may be filtered out` : load };

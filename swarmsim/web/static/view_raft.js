@@ -3,9 +3,21 @@
 
 import { natural } from "./docker.js";
 import { h } from "./dom.js";
-import { RING_BOX, isUpperHalf, missingMessages, placeAt, ringLinks, ringMessages, ringOf, shortName } from "./ring.js";
+import {
+  RING_BOX,
+  isUpperHalf,
+  lostAt,
+  missingMessages,
+  placeAt,
+  ringLinks,
+  ringMessages,
+  ringOf,
+  shortName,
+} from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
+
+const BALLOT_MARKS = { granted: "✓", "in-flight": "●", refused: "✗", open: "" };
 
 export function termClass(term) {
   return `term-${term % 6}`;
@@ -102,25 +114,41 @@ function serverGlyph(scene, ring, { name, state, known }) {
       "g.caption",
       { transform: `translate(0 ${side * (radius + 24)})` },
       role.endsWith("candidate")
-        ? ballot(state, side)
+        ? ballot(state, votesInFlight(scene, name, state), side)
         : [h("rect", { x: -width / 2, y: -11, width, height: 22, rx: 11 }), h("text", null, caption)],
     ),
   );
 }
 
-/** A box for each voter, granted votes first, and a line where the majority is reached. */
-function ballot(state, side) {
+/**
+ * How many granted votes are on their way to a candidate. One that will be lost counts until the picture shows that.
+ * @param {Scene} scene
+ */
+function votesInFlight({ recording, time }, name, state) {
+  const wanted = state.role === "candidate" ? "RequestVoteResponse" : "PreVoteResponse";
+  const term = state.role === "candidate" ? state.term : state.term + 1;
+  const voters = recording
+    .around("raft", time, 0)
+    .filter((one) => one.kind === wanted && one.dst === name && one.fields.term === term && one.fields.vote_granted)
+    .filter((one) => time < lostAt(one) && !(one.src in state.votes))
+    .map((one) => one.src);
+  return new Set(voters).size;
+}
+
+/** A box for each voter, granted votes first and then those in flight, and a line where the majority is reached. */
+function ballot(state, inFlight, side) {
   const [granted, total] = [grantedVotes(state), state.voters.length];
   const refused = Object.keys(state.votes).length - granted;
   const left = -total * 10;
   const boxes = state.voters.map((_, i) => {
-    const [kind, mark] = i < granted ? ["granted", "✓"] : i >= total - refused ? ["refused", "✗"] : ["open", ""];
+    const kind =
+      i < granted ? "granted" : i < granted + inFlight ? "in-flight" : i >= total - refused ? "refused" : "open";
     const x = left + 20 * i + 10;
     return h(
       `g.box.${kind}`,
       null,
       h("rect", { x: x - 8, y: -8, width: 16, height: 16, rx: 3 }),
-      h("text", { x }, mark),
+      h("text", { x }, BALLOT_MARKS[kind]),
     );
   });
   const line = left + 20 * majorityOf(total);
@@ -180,6 +208,7 @@ function logTable(scene, servers) {
       h("span", null, h("i.match", null, "●"), "match index"),
       h("span", null, h("i.next", null, "▲"), "next index"),
       h("span", null, h("i.clock"), "election timer"),
+      h("span", null, h("i.vote-box", null, "●"), "vote on its way"),
     ),
   );
 }
@@ -265,7 +294,7 @@ export const raftView = {
         "div.beside",
         null,
         scene.still("logs", () => logTable(scene, servers)),
-        scene.model.network.at(scene.time).map((text) => h("p.hint.bad", null, text)),
+        scene.model.network.at(scene.time).map((text) => h("p.hint.network", null, text)),
         note && h("p.hint", null, note),
       ),
     );

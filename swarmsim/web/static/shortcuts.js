@@ -1,0 +1,87 @@
+// @ts-check
+// The keys that act on a live run, the buttons for election timers, and the list of all keys.
+
+import { find, h } from "./dom.js";
+
+/** @typedef {import("./live.js").LivePage} LivePage */
+
+const VIEWING_KEYS = [
+  ["Space", "Play or pause"],
+  ["← →", "Step; with Shift, go to the previous or next important event"],
+  ["[ ]", "Slower, faster"],
+  ["1 to 4", "Choose a view"],
+  ["+ − 0", "Zoom the lanes in, out, or to the whole run"],
+  ["Home End", "Go to the start or the end"],
+  ["Tab Enter Esc", "Reach something in the picture, select it, close it"],
+];
+
+/**
+ * The key, the verb that the page must offer, a description, and what the key does.
+ * @type {[string, string, string, (page: LivePage) => any][]}
+ */
+const ACTION_KEYS = [
+  ["C", "propose", "Propose a value to the leader, as a client", (page) => page.actions.proposeToLeader()],
+  ["X", "crash", "Crash the leader", (page) => crashLeader(page, {})],
+  ["R", "crash", "Crash the leader and restart it at once", (page) => crashLeader(page, { for: "1ms" })],
+  ["B", "end", "Bring everything back: restart all nodes and repair all links", endAllFaults],
+  ["A", "set_timer", "Align the election timers, to provoke a split vote", (page) => setTimers(page, false)],
+  ["T", "set_timer", "Spread the election timers, to avoid a split vote", (page) => setTimers(page, true)],
+];
+
+/** @param {LivePage} page */
+export function addShortcuts(page) {
+  for (const [key, verb, , act] of ACTION_KEYS) {
+    const pressed = (event) => {
+      if (event.repeat || !page.can(verb)) return;
+      page.notify("");
+      act(page);
+    };
+    page.keyBindings[key] = page.keyBindings[key.toLowerCase()] = pressed;
+  }
+  page.keyBindings["?"] = find("keys").onclick = () => listKeys(page);
+  find("align").onclick = page.keyBindings.A;
+  find("spread").onclick = page.keyBindings.T;
+}
+
+/** @param {LivePage} page */
+function listKeys(page) {
+  const acting = ACTION_KEYS.filter(([, verb]) => page.can(verb)).map(([key, , text]) => [key, text]);
+  const rows = [...acting, ...VIEWING_KEYS].map(([key, text]) => [h("dt", null, key), h("dd", null, text)]);
+  page.actions.openList("Keys", h("dl.keys", null, rows));
+}
+
+/** @param {LivePage} page */
+function crashLeader(page, settings) {
+  const leader = page.model.leader.at(page.time);
+  if (leader) page.act({ crash: leader, ...settings });
+  else page.notify("There is no leader right now.");
+}
+
+/** @param {LivePage} page */
+async function endAllFaults(page) {
+  const faults = page.model.faults(page.time);
+  if (!faults.length) page.notify("No node is down, and no link is broken.");
+  for (const { entry } of faults) await page.change({ op: "end", entry });
+}
+
+/**
+ * The first timer runs out when the earliest would have. Spread timers follow a quarter of a timeout apart.
+ * @param {LivePage} page
+ */
+async function setTimers(page, spreads) {
+  const { model, recording, time } = page;
+  const timers = model.nodes.flatMap(({ name }) => {
+    const timer = recording.timer(name, time);
+    return timer ? [{ name, ...timer }] : [];
+  });
+  if (timers.length < 2) return page.notify("Fewer than two election timers are running.");
+  const shortest = (key) => Math.min(...timers.map((timer) => timer[key]));
+  const milliseconds = (us) => `${Math.max(1, Math.round(us / 1000))}ms`;
+  const leader = model.leader.at(time);
+  const { ok } = await page.act({
+    set_timer: timers.map(({ name }) => name),
+    left: milliseconds(shortest("left")),
+    ...(spreads ? { apart: milliseconds(shortest("length") / 4) } : {}),
+  });
+  if (ok && leader) page.notify(`Heartbeats from ${leader} restart the timers. For an election, crash it first.`);
+}
