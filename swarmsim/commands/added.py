@@ -1,4 +1,4 @@
-"""What options add to a file: crashes, clients that send requests, images that are missing, rules off, components."""
+"""What options add to a file: crashes, clients that send requests, disabled rules and components."""
 
 from __future__ import annotations
 
@@ -27,11 +27,10 @@ Component = Annotated[list[str] | None, COMPONENT]
 
 
 class Added(NamedTuple):
-    """What options add: entries of the timeline, and images that are missing."""
+    """The timeline entries that options add."""
 
     crashes: list[str]
     requests: list[str]
-    missing: list[str]
 
     def entries(self) -> list[dict[str, Any]]:
         return [crash_entry(text) for text in self.crashes] + [request_entry(text) for text in self.requests]
@@ -39,7 +38,7 @@ class Added(NamedTuple):
     def options(self) -> list[str]:
         crashes = [f"--crash {shlex.quote(text)}" for text in self.crashes]
         requests = [f"--request {shlex.quote(text)}" for text in self.requests]
-        return crashes + requests + [f"--missing {shlex.quote(text)}" for text in self.missing]
+        return crashes + requests
 
 
 def using(scenario: Scenario, components: Sequence[str] | None) -> Scenario:

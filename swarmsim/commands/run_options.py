@@ -42,7 +42,7 @@ class RunOptions:
         from ..scenario.shipped import found
 
         called, file = file, found(file, stack=bool(given.for_stacks()) or self.failure is not None)
-        more = Added(list(self.crash), list(self.request), [])
+        more = Added(list(self.crash), list(self.request))
         again = more.options()
         if is_stack(file):
             scenario = given.load(file, more.entries())

@@ -128,14 +128,14 @@ def _scenario(file: str | None, hosts: str | None, changes: RunOptions, given: S
         raise SwarmsimError(f"{option} is for a stack file, but no file is named")
     from ..scenario.loader import Scenario
     from ..scenario.settings import naming, with_settings
-    from .added import Added, using
+    from .added import crash_entry, using
 
     sizes = {"managers": given.managers, "workers": given.workers, "hosts": hosts}
     scenario = empty_swarm(*(count_or_names(option, text) for option, text in sizes.items()))
     if given.set:
         with naming(given.settings()):
             scenario = Scenario.of_words(with_settings(scenario.words, given.settings()), scenario.file)
-    scenario = scenario.then(Added(list(changes.crash), [], []).entries()) if changes.crash else scenario
+    scenario = scenario.then([crash_entry(text) for text in changes.crash]) if changes.crash else scenario
     if changes.missing:
         scenario = scenario.but(cluster={"images": dict.fromkeys(changes.missing, "missing")})
     scenario.switch(changes.without, changes.with_)

@@ -92,7 +92,7 @@ def survive(
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
     if fix is not None and not is_stack(file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
-    more = Added([], request or [], [])
+    more = Added([], request or [])
     scenario = _load(given, file, more.entries())
     chosen(scenario, failure or [])
     if fix is not None:
