@@ -15,7 +15,7 @@ def shared_data(container: ContainerSpec) -> tuple[str, ...]:
     """The writable volumes and host paths that are the same on every node: NFS, volume plugins, `x-sim: {shared}`."""
     found = []
     for mount in container.mounts:
-        if mount.read_only or not mount.source:
+        if mount.read_only or not mount.source or mount.is_in_memory:
             continue
         if mount.local_data and container.behaviour.shares(mount.source):
             found.append(mount.local_data)

@@ -201,17 +201,33 @@ class Mount:
     @property
     def local_data(self) -> str:
         """What a container may write here and only this node has: `volume data`, `/srv/db`; "" if nothing."""
-        if self.read_only or not self.source:
+        if self.read_only or not self.source or self.is_in_memory:
             return ""
         if self.type == "bind":
-            return "" if self.source.startswith(_OF_THE_HOST) else self.source
-        remote = dict(self.options.get("driver_opts") or {}).get("type", "") in _REMOTE
+            return "" if _is_of_the_host(self.source) else self.source
+        remote = self._file_system in _REMOTE or self._file_system.startswith("fuse.")
         return f"volume {self.source}" if self.type == "volume" and self.volume_driver in _LOCAL and not remote else ""
 
+    @property
+    def is_in_memory(self) -> bool:
+        """Is it a tmpfs, or a volume that is one?"""
+        return "tmpfs" in (self.type, self._file_system)
 
-#: Paths that belong to the host itself: sockets, devices, its settings.
-_OF_THE_HOST = ("/var/run/", "/run/", "/dev", "/proc", "/sys", "/etc/", "/usr/", "/lib/")
-_LOCAL = ("", "local")
+    @property
+    def _file_system(self) -> str:
+        return str(dict(self.options.get("driver_opts") or {}).get("type", ""))
+
+
+def _is_of_the_host(path: str) -> bool:
+    path = path.rstrip("/") + "/"
+    return path in _WHOLE_HOST or path.startswith(_OF_THE_HOST) or path.endswith(".sock/")
+
+
+#: Paths that belong to the host itself, with all that is below them: sockets, devices, its settings and logs.
+_OF_THE_HOST = ("/var/run/", "/run/", "/dev/", "/proc/", "/sys/", "/etc/", "/usr/", "/lib/", "/var/log/")
+#: Folders that agents mount to watch the host. A folder below one of them can hold an application's data.
+_WHOLE_HOST = ("/", "/tmp/", "/var/lib/docker/", "/var/lib/docker/volumes/", "/var/lib/docker/containers/")
+_LOCAL = ("", "local", "local-persist")
 #: File systems that the local driver mounts over the network.
 _REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs")
 

@@ -91,9 +91,8 @@ class Naming:
 
 
 def external_warning(kind: str, name: str) -> str:
-    return f"{kind} {name} is external and is assumed to exist" + ", an attachable overlay network" * (
-        kind == "network"
-    )
+    text = f"{kind} {name} is external and is assumed to exist"
+    return f"{text}, an attachable overlay network" if kind == "network" else text
 
 
 @dataclass

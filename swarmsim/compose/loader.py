@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import copy
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -132,6 +132,14 @@ class Stack:
         rest = copy.copy(self)
         rest.services = tuple(spec for spec in self.services if spec.name not in left_out)
         return rest
+
+    def with_specs(self, change: Callable[[ServiceSpec], ServiceSpec]) -> Stack:
+        """The same stacks, with `change` applied to the spec of every service."""
+        changed = copy.copy(self)
+        changed.services = tuple(map(change, self.services))
+        changed.others = tuple(other.with_specs(change) for other in self.others)
+        changed._alone = self._alone and self._alone.with_specs(change)
+        return changed
 
     def short(self, name: str) -> str:
         """What the file calls a service. Services of the `others` keep their full names."""

@@ -135,7 +135,7 @@ def _off(scenario: Scenario) -> Iterator[Failure]:
 def _gone(scenario: Scenario) -> Iterator[Failure]:
     at = start(scenario)
     for node in scenario.nodes:
-        yield Failure(f"gone:{node}", f"{node} gone for good", ({"at": at, "crash": node},))
+        yield Failure(f"gone:{node}", f"{node} lost permanently", ({"at": at, "crash": node},))
 
 
 def _zone(scenario: Scenario) -> Iterator[Failure]:
@@ -247,7 +247,7 @@ def _majority(scenario: Scenario) -> Iterator[Failure]:
 
 def _cut(scenario: Scenario) -> Iterator[Failure]:
     if len(scenario.managers) > 1:
-        said = f"the leader cut off for {FOR_SAID}"
+        said = f"the leader partitioned for {FOR_SAID}"
         yield Failure("cut", said, ({"at": start(scenario), "partition": "leader", "for": FOR},))
 
 
@@ -293,13 +293,13 @@ def _again(scenario: Scenario) -> Iterator[Failure]:
 
 
 KINDS: tuple[Kind, ...] = (
-    Kind("off", "a node loses its power for a while", _off, Group.NODE),
-    Kind("gone", "a node loses its power and never comes back", _gone, Group.NODE),
-    Kind("zone", "all nodes of a zone or rack lose their power for a while", _zone, Group.NODE),
-    Kind("leader", "the managers' leader loses its power for a while", _leader, Group.NODE),
-    Kind("majority", "a majority of the managers loses its power for a while", _majority),
-    Kind("cut", "the managers' leader is cut off from the network for a while", _cut, Group.NODE),
-    Kind("reboots", "every node is rebooted in good order, one after the other", _reboots, Group.MAINTENANCE),
+    Kind("off", "a node loses power for a while", _off, Group.NODE),
+    Kind("gone", "a node loses power and never comes back", _gone, Group.NODE),
+    Kind("zone", "all nodes of a zone or rack lose power for a while", _zone, Group.NODE),
+    Kind("leader", "the leader loses power for a while", _leader, Group.NODE),
+    Kind("majority", "a majority of the managers loses power for a while", _majority),
+    Kind("cut", "the leader is partitioned from the other nodes for a while", _cut, Group.NODE),
+    Kind("reboots", "every node is rebooted gracefully, one after the other", _reboots, Group.MAINTENANCE),
     Kind("update", "every service gets a new image", _update, Group.UPDATE),
     Kind("missing-image", "every service gets an image that does not exist", _missing_image, Group.RELEASE),
     Kind("broken-image", "every service gets an image whose containers exit at once", _broken_image, Group.RELEASE),
@@ -307,12 +307,12 @@ KINDS: tuple[Kind, ...] = (
     Kind("late-crash", "every service gets an image that crashes after a while", _late_crash, Group.RELEASE, False),
     Kind("drain", "a node is drained, and activated again", _drain, Group.MAINTENANCE, False),
     Kind("isolate", "a node is partitioned from all others while its containers run on", _isolate, Group.NODE, False),
-    Kind("registry", "a node loses its power while the registry is down", _registry, decides=False),
+    Kind("registry", "a node loses power while the registry is down", _registry, decides=False),
     Kind("credentials", "the same while the registry refuses the nodes' credentials", _credentials, decides=False),
     Kind("memory", "a node runs out of memory for a while", _memory, decides=False),
     Kind("oom", "one container of every service runs out of memory", _oom, decides=False),
     Kind("unhealthy", "one container of every service hangs", _unhealthy, decides=False),
-    Kind("power", "all nodes lose their power for a while", _power, decides=False),
+    Kind("power", "all nodes lose power for a while", _power, decides=False),
 )
 #: The kinds that have one failure for each node: those that are tried on any node, those that need tasks on it, and
 #: those that resemble one of the others so much that one node is enough.

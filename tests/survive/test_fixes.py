@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
-from tests.survive.conftest import Survive, hits_of, on
+from tests.survive.conftest import Survive, hits_of, on, write_stack
 
 ROOT = Path(__file__).parents[2]
 STACKS = [
@@ -136,4 +136,84 @@ def test_one_reason_for_not_starting_does_not_hide_the_next(survive: Survive) ->
 
     found = survive({"app": app}, networks={"default": {"ipam": {"config": [{"subnet": "10.9.0.0/28"}]}}})
 
-    assert "/22], start_period: 30s: afterwards: it starts" in found.text
+    assert "/22], start_period: 30s: afterwards it starts" in found.text
+
+
+@pytest.mark.slow
+def test_a_fix_is_kept_although_it_brings_another_finding_to_light(survive: Survive) -> None:
+    """Once its updates get through, a late crash can reach the proxy."""
+    deploy = {"mode": "global", "update_config": {"order": "start-first"}}
+    proxy = {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": deploy}
+
+    found = survive({"proxy": proxy}, "--workers 0 --fix fix.yml")
+
+    (fix,) = found.hits["update-stuck", "proxy"]["fixes"]
+    assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: stop-first", True)
+
+
+def test_a_dependency_gets_the_fix_of_the_service_that_is_needed(survive: Survive) -> None:
+    web = {"x-sim": {"needs": "auth"}, "deploy": {"replicas": 2}}
+
+    found = survive({"auth": {}, "web": web}, "--managers 1 --workers 1 --failure update")
+
+    fix = found.hits["dependency", "web"]["fixes"][0]
+    assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: start-first for auth", True)
+
+
+@pytest.mark.slow
+def test_a_dependency_on_a_pinned_service_gets_its_manual_fix(survive: Survive) -> None:
+    found = survive({"db": on("node.hostname == w1"), "web": {"x-sim": {"needs": "db"}}}, "--failure gone:w1")
+
+    fix = found.hits["dependency", "web"]["fixes"][-1]
+    assert fix["changes"][0]["change"].endswith("node.hostname == w1 for db")
+    assert fix["before"] == "down forever"
+    assert fix["after"].endswith(" s")
+
+
+@pytest.mark.parametrize(
+    ("db", "failure", "cause"), [(on("node.hostname == w1"), "gone:w1", "one-node"), ({}, "update", "stop-first")]
+)
+def test_a_fix_for_another_stack_is_tested_but_not_written(
+    db: dict[str, Any], failure: str, cause: str, survive: Survive
+) -> None:
+    Path(write_stack({"db": db})).rename("data.yml")
+
+    found = survive({"web": {"deploy": {"replicas": 2}}}, f"--with-stack data.yml --managers 1 --failure {failure}")
+
+    fix = found.hits[cause, "data_db"]["fixes"][0]
+    assert (fix["written"], fix["removes"], fix["changes"][0]["file"]) == (False, True, "data.yml")
+
+
+def test_the_loss_of_the_only_manager_does_not_hide_the_effect_of_a_fix(survive: Survive) -> None:
+    options = "--managers 1 --workers 2 --node w2:availability=drain --failure gone:w1"
+
+    fix = survive({"web": on("node.role == worker", replicas=4)}, options).hits["one-node", "web"]["fixes"][0]
+
+    assert fix["changes"][0]["change"] == "make w2 available, or add a worker like w1"
+    assert fix["after"].endswith(" s")
+
+
+@pytest.mark.slow
+def test_a_service_that_needs_a_manager_keeps_its_constraint_and_gets_three_managers(survive: Survive) -> None:
+    found = survive({"proxy": on("node.role == manager")}, "--managers 1 --failure drain:m1")
+
+    assert "run 3 managers instead of 1" in found.hits["one-node", "proxy"]["fixes"][0]["changes"][0]["change"]
+
+
+@pytest.mark.slow
+def test_a_failure_ratio_that_prevents_the_rollback_gets_a_tested_fix(survive: Survive) -> None:
+    app = {"deploy": {"replicas": 2, "update_config": {"failure_action": "rollback", "max_failure_ratio": 1}}}
+
+    fix = survive({"app": app}, "--failure broken-image").hits["no-rollback", "app"]["fixes"][0]
+
+    assert (fix["changes"][0]["change"], fix["removes"]) == ("remove max_failure_ratio", True)
+
+
+@pytest.mark.slow
+def test_a_late_crash_during_a_slow_update_is_blamed_on_monitor(survive: Survive) -> None:
+    app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback", "delay": "10m"}}}
+
+    found = survive({"app": app, "other": {"deploy": {"replicas": 4}}}, "--failure late-crash")
+
+    assert [cause for cause, service in found.hits if service == "app"] == ["short-monitor"]
+    assert found.hits["short-monitor", "app"]["fixes"][0]["removes"]

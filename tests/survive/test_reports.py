@@ -141,3 +141,26 @@ def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
 
     gc.unfreeze()
     assert digest == run_scenario(failing, 4).digest
+
+
+def test_jobs_and_services_without_replicas_are_not_reported_as_ok(survive: Survive) -> None:
+    stack = {"backup": {"deploy": {"mode": "replicated-job"}}, "cron": {"deploy": {"replicas": 0}}}
+
+    found = survive(stack, "--managers 1 --workers 0 --failure deploy")
+
+    assert "(1 job not judged)" in found.lines[-1]
+    assert "backup job not judged cron ×0 no replicas jobs must complete when the stack is deployed" in found.text
+
+
+def test_a_job_that_never_completes_fails_and_the_last_line_says_why(survive: Survive) -> None:
+    found = survive({"backup": {"deploy": {"mode": "replicated-job"}, "x-sim": {"run": "2s", "exit": 1}}})
+
+    assert found.code == 1
+    assert "(the stack does not come up)" in found.lines[-1]
+
+
+def test_the_run_that_is_offered_is_one_that_fails(survive: Survive) -> None:
+    found = survive({"app": {}}, "--managers 1 --workers 0 --failure update --failure missing-image")
+
+    assert found.lines[2].startswith("warn ")
+    assert "--failure missing-image" in found.lines[-2]

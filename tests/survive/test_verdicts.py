@@ -189,7 +189,7 @@ def test_every_service_that_does_not_come_back_is_named(survive: Survive) -> Non
     found = survive({"setup": once, "db": on("node.hostname == w2")}, "--failure gone:w2")
 
     assert set(found.hits) == {("restart-policy", "setup"), ("one-node", "db")}
-    assert "if it is a one-off task, declare x-sim: {run: 10s}" in found.text
+    assert "never restarted: setup; declare a one-off task with x-sim: {run: 10s}" in found.text
 
 
 def test_a_one_off_task_that_has_finished_is_not_missed(survive: Survive) -> None:
@@ -202,7 +202,7 @@ def test_a_health_check_that_kills_a_slow_start_is_explained(survive: Survive, r
     found = survive({"app": {"healthcheck": {**CHECK, "retries": 2}, "x-sim": {"listen": "40s"}}})
 
     assert (found.code, found.data["comes_up"]) == (1, False)
-    assert "start_period: 60s: afterwards: it starts" in found.text
+    assert "start_period: 60s: afterwards it starts" in found.text
     assert "raise healthcheck.start_period" in run("site.yml")
 
 

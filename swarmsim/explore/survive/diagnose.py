@@ -19,7 +19,7 @@ from ...report.summary import writers_said
 from ...runner.run import Result
 from ...sim.engine import KILLED, STOP_GRACE
 from ...trace.events import ContainerExited, ContainerFailing, RestartRefused
-from ..failures import Group, kind_of
+from ..failures import LATE_CRASH, Group, kind_of
 from .facts import Facts
 from .impact import LONG_DELAY, Impact, wanted_tasks
 from .trial import Problem
@@ -110,11 +110,12 @@ class _Diagnosis:
         if impact.stuck:
             return Cause.UPDATE_STUCK
         if self.kind.group is Group.RELEASE:
-            if service.update.now is UpdateState.COMPLETED and self.kind.word == "late-crash":
+            unnoticed = service.update.now in (UpdateState.COMPLETED, UpdateState.UPDATING)
+            if unnoticed and self.kind.word == "late-crash" and not facts.watches_for(LATE_CRASH * 1_000_000):
                 return Cause.SHORT_MONITOR
             if facts.update.failure_action is not FailureAction.ROLLBACK:
                 return Cause.NO_ROLLBACK
-            if service.update.now is UpdateState.COMPLETED:
+            if unnoticed:
                 return Cause.SHORT_MONITOR if not facts.update.max_failure_ratio else Cause.NO_ROLLBACK
             return Cause.ROLLBACK_FAILS
         if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
@@ -154,12 +155,16 @@ class _Diagnosis:
     @staticmethod
     def _confinement(facts: Facts) -> Cause | None:
         if facts.is_confined:
-            return Cause.PINNED if facts.local_data else Cause.ONE_NODE
+            return Cause.PINNED if facts.depends_on_its_node else Cause.ONE_NODE
         return Cause.NO_ROOM if len(facts.eligible) == 1 else None
 
     def _subject(self, cause: Cause, name: str) -> str:
         if cause is Cause.DEPENDENCY:
             return self._missed_service(name)
+        if cause is Cause.ONE_WRITER:
+            return "update" if self.kind.group is Group.UPDATE else ""
+        if cause is Cause.ROLLBACK_FAILS:
+            return "paused" if self.impacts[name].paused else ""
         if cause is Cause.NOT_SPREAD:
             return self.zone_label if self.kind.word == "zone" else ""
         if cause is Cause.SLOW_RECOVERY:
@@ -198,6 +203,10 @@ class _Diagnosis:
                 detail = f"{left.name} moves from {left.old} to {left.node}, without {both(left.sources)}"
                 by_update = self.kind.group is Group.UPDATE  # the worst case, because it needs no failure at all
                 yield Problem(Cause.EMPTY_VOLUME, service_of(left.name), effect, (by_update,), detail=detail)
+        for name in self.scenario.services:
+            facts = Facts(self.scenario, name)
+            yield from self._anonymous_volumes(facts)
+            yield from self._apart_from_its_data(facts)
         for overlap in two_writers(self.history, self.scenario.services):
             if overlap.service not in self.scenario.services:
                 continue
@@ -205,11 +214,31 @@ class _Diagnosis:
             starts_first = by_update and Facts(self.scenario, overlap.service).starts_first
             replicas = len(set(overlap.names)) > 1
             cause = Cause.TWO_WRITERS if replicas or starts_first else Cause.STALE_WRITER
-            effect, weight = (
-                f"has two writers for {seconds(overlap.length)}",
-                (self.kind.group is Group.UPDATE, overlap.length),
-            )
-            yield Problem(cause, overlap.service, effect, weight, False, writers_said(overlap), "replicas" * replicas)
+            effect = f"has two writers for {seconds(overlap.length)}"
+            weight = self.kind.group is Group.UPDATE, overlap.length
+            subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
+            yield Problem(cause, overlap.service, effect, weight, False, writers_said(overlap), subject)
+
+    def _anonymous_volumes(self, facts: Facts) -> Iterator[Problem]:
+        service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
+        if facts.anonymous_volumes and service and acts and any(at > acts[0].at for at in service.started):
+            detail = f"every new task gets a new anonymous volume at {both(facts.anonymous_volumes)}"
+            yield Problem(Cause.EMPTY_VOLUME, facts.name, "loses its data", (), detail=detail, subject="anonymous")
+
+    def _apart_from_its_data(self, facts: Facts) -> Iterator[Problem]:
+        """At the end, a task is on another node than the local data that another service writes for it."""
+        service = self.history.services.by_name.get(facts.name)
+        if service is None or not facts.neighbours or facts.is_confined:
+            return
+        own = {e.node for e in wanted_tasks(self.history, service) if e.node}
+        places = self.history.data.places.items()
+        for other in facts.neighbours:
+            for source in (source for source in other.local_data if source in facts.local_storage):
+                has = {node for (task, what), node in places if what == source and service_of(task) == other.name}
+                if has and own - has:
+                    effect = f"does not see the data of {self.scenario.stack.short(other.name)}"
+                    detail = f"it runs on {min(own - has)}, and {source} is on {both(sorted(has))}"
+                    yield Problem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
 
     # -- managers --
     def quorum(self) -> Iterator[Problem]:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, fields, replace
 from itertools import count
 from typing import Any
 
 from ...api.specs import ServiceSpec
+from ...scenario.deploys import stack_items
 from ...scenario.loader import Scenario
 from ...scenario.schema import HostWords
 from .override import Setting, as_mapping
@@ -17,6 +17,7 @@ from .override import Setting, as_mapping
 @dataclass(frozen=True)
 class Experiment:
     settings: tuple[Setting, ...] = ()  # Compose keys, of any file version
+    elsewhere: tuple[tuple[str, Setting], ...] = ()  # the same for the other stacks, each with the stack's name
     unconstrained: tuple[str, ...] = ()  # services that lose their constraints
     shared: tuple[str, ...] = ()  # services whose local data moves to shared storage
     more_nodes: tuple[tuple[str, str], ...] = ()  # the node that a new one is like, and its role
@@ -26,35 +27,41 @@ class Experiment:
     @classmethod
     def of_all(cls, experiments: Iterable[Experiment]) -> Experiment:
         """All of them at once; equal ones count once."""
-        whole, seen = cls(), []
+        distinct: list[Experiment] = []
         for one in experiments:
-            if one not in seen:
-                seen.append(one)
-                whole = cls(
-                    whole.settings + one.settings,
-                    whole.unconstrained + one.unconstrained,
-                    whole.shared + one.shared,
-                    whole.more_nodes + one.more_nodes,
-                    whole.labels + one.labels,
-                    whole.heartbeat or one.heartbeat,
-                )
-        return whole
+            if one not in distinct:
+                distinct.append(one)
+        lists: dict[str, Any] = {
+            field.name: tuple(item for one in distinct for item in getattr(one, field.name))
+            for field in fields(cls)
+            if field.name != "heartbeat"
+        }
+        return cls(**lists, heartbeat=next((one.heartbeat for one in distinct if one.heartbeat), ""))
 
     def apply(self, scenario: Scenario) -> Scenario:
-        changed = scenario.but(cluster=self._cluster(scenario), **as_mapping(self.settings))
+        stacks = {"stacks": list(self._other_stacks(scenario))} if self.elsewhere else {}
+        changed = scenario.but(cluster=self._cluster(scenario), **stacks, **as_mapping(self.settings))
         if not self.unconstrained and not self.shared:
             return changed
-        changed.stack = copy.copy(changed.stack)
-        changed.stack.services = tuple(map(self._service, changed.stack.services))
+        changed.stack = changed.stack.with_specs(self._service)
         return changed.then([])
+
+    def _other_stacks(self, scenario: Scenario) -> Iterator[dict[str, Any]]:
+        items = stack_items(scenario.words, scenario.stack)
+        for other in scenario.stack.others:
+            settings = (setting for name, setting in self.elsewhere if name == other.name)
+            yield as_mapping(settings, over=items[other.name])
 
     def _service(self, spec: ServiceSpec) -> ServiceSpec:
         task = spec.task
         if spec.name in self.unconstrained and task.placement is not None:
             task = replace(task, placement=replace(task.placement, constraints=()))
         if spec.name in self.shared:
-            behaviour = replace(task.container.behaviour, shared=tuple(m.source for m in task.container.mounts))
-            task = replace(task, container=replace(task.container, behaviour=behaviour))
+            mounts = tuple(
+                replace(m, source=m.source or "named") if m.type == "volume" else m for m in task.container.mounts
+            )
+            behaviour = replace(task.container.behaviour, shared=tuple(m.source for m in mounts if m.source))
+            task = replace(task, container=replace(task.container, mounts=mounts, behaviour=behaviour))
         return replace(spec, task=task)
 
     def _cluster(self, scenario: Scenario) -> dict[str, Any]:

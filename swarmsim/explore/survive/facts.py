@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import cached_property
 
 from ...api.constraints import ConstraintError, matches, parse_constraints
 from ...api.health import Health, first_verdict, health_check
 from ...api.mounts import local_data, shared_data
 from ...api.specs import (
+    DEFAULT_MONITOR,
     GlobalJob,
     Placement,
     PublishMode,
@@ -21,6 +23,14 @@ from ...api.values import Micros
 from ...scenario.loader import Scenario
 from ...scenario.placeable import subject_of
 from ...scenario.schema import HostWords
+from ...sim.registry import repository
+
+#: Images of databases and queues, whose instances do not share their data unless they are configured to.
+_DATA_STORES = (
+    "cassandra", "clickhouse-server", "couchdb", "elasticsearch", "etcd", "influxdb", "kafka", "mariadb", "minio",
+    "mongo", "mongodb", "mysql", "neo4j", "opensearch", "postgis", "postgres", "postgresql", "prometheus", "rabbitmq",
+    "redis", "timescaledb", "valkey", "zookeeper",
+)  # fmt: skip
 
 
 class Facts:
@@ -43,12 +53,62 @@ class Facts:
     @property
     def is_single_writer(self) -> bool:
         """Would a second container of a slot endanger its data? Then it gets no more replicas and no start-first."""
-        return bool(self.local_data) or (self.replicas == 1 and bool(shared_data(self.container)))
+        on_its_node = bool(self.local_data or self.anonymous_volumes)
+        return on_its_node or (self.replicas == 1 and bool(shared_data(self.container)))
+
+    @property
+    def is_data_store(self) -> bool:
+        return repository(self.container.image).rpartition("/")[2] in _DATA_STORES
+
+    @property
+    def anonymous_volumes(self) -> list[str]:
+        """Where it mounts volumes without a name. Every task gets new ones."""
+        return [m.target for m in self.container.mounts if m.type == "volume" and not m.source and not m.read_only]
+
+    @cached_property
+    def local_storage(self) -> set[str]:
+        """The local volumes and host paths that it mounts, also those that it only reads."""
+        mounts = tuple(replace(m, read_only=False) for m in self.container.mounts if "{{" not in m.source)
+        return set(local_data(replace(self.container, mounts=mounts)))
+
+    @cached_property
+    def neighbours(self) -> list[Facts]:
+        """The other services that must run on its node, because one of the two writes local data that both mount.
+
+        Services whose constraints keep them apart are meant to have separate copies, and so are global ones.
+        """
+        if not self.replicas or not self.local_storage:
+            return []
+        others = (Facts(self.scenario, name) for name in self.scenario.services if name != self.name)
+        return [
+            other
+            for other in others
+            if other.replicas
+            and self.local_storage & other.local_storage & {*self.local_data, *other.local_data}
+            and any(host in self.eligible for host in other.eligible)
+        ]
+
+    @property
+    def data_group(self) -> list[Facts]:
+        """The service, its neighbours and theirs, sorted by name."""
+        group = [self]
+        for member in group:
+            group += [other for other in member.neighbours if all(other.name != one.name for one in group)]
+        return sorted(group, key=lambda member: member.name)
+
+    @property
+    def depends_on_its_node(self) -> bool:
+        """Does it write or read data that other nodes do not have?"""
+        return bool(self.local_data or self.neighbours)
 
     @property
     def starts_first(self) -> bool:
         """Does an update or a rollback start the new container before it stops the old one?"""
         return UpdateOrder.START_FIRST in (self.update.order, self.rollback.order)
+
+    def watches_for(self, time: Micros) -> bool:
+        """Does an update notice a task that fails so long after its start?"""
+        return (self.update.monitor or DEFAULT_MONITOR) > time
 
     @property
     def startup(self) -> Micros:
@@ -68,14 +128,18 @@ class Facts:
         return any(port.publish_mode is PublishMode.HOST and port.published_port for port in ports)
 
     @cached_property
-    def eligible(self) -> list[HostWords]:
-        """The active nodes that satisfy its constraints."""
+    def matching(self) -> list[HostWords]:
+        """The nodes that satisfy its constraints."""
         try:
             constraints = parse_constraints(self.placement.constraints)
         except ConstraintError:
             return []
-        active = (host for host in self.scenario.hosts if host.availability == "active")
-        return [host for host in active if matches(constraints, subject_of(host))]
+        return [host for host in self.scenario.hosts if matches(constraints, subject_of(host))]
+
+    @cached_property
+    def eligible(self) -> list[HostWords]:
+        """Those of them that are active."""
+        return [host for host in self.matching if host.availability == "active"]
 
     @property
     def is_confined(self) -> bool:

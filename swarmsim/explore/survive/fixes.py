@@ -16,7 +16,7 @@ from typing import Any
 from ...api.specs import FailureAction, NetworkSpec, RestartCondition, UpdateOrder
 from ...api.values import Micros
 from ...compose import origin
-from ...compose.findings import Cause
+from ...compose.findings import Category, Cause
 from ...compose.source import KeyPath
 from ...report.phrases import both
 from ...scenario.loader import Scenario
@@ -55,6 +55,10 @@ class Fix:
     def is_written(self) -> bool:
         return bool(self.settings) and self.experiment is None
 
+    @property
+    def pins(self) -> bool:
+        return any(path[-1] == "constraints" for path, _ in self.settings)
+
 
 def proposals(problem: Problem, original: Scenario, current: Scenario) -> Iterator[Fix]:
     """The fixes for a problem of `current`, which is the `original` stack with the fixes that were applied so far."""
@@ -63,16 +67,28 @@ def proposals(problem: Problem, original: Scenario, current: Scenario) -> Iterat
     else:
         found = _OF_A_SERVICE[problem.cause](_Service(problem, original, current))
     for fix in found:
-        needed = origin.required_version(original.stack, as_mapping(fix.settings)) if fix.is_written else ""
-        if problem.service and original.stack.of(problem.service).name != original.stack.name:
-            # The override is for the first stack only.
-            change = f"{fix.change} (in another stack, so not tested)" if fix.settings else fix.change
-            experiment = fix.experiment if fix.experiment is not None and not fix.experiment.settings else None
-            fix = replace(fix, change=change, settings=(), experiment=experiment)
-        elif needed:
-            change = f'{fix.change}, which needs version: "{needed}"'
-            fix = replace(fix, change=change, experiment=Experiment(settings=fix.settings))
+        stack = original.stack.of(problem.service)
+        needed = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written else ""
+        if needed:
+            fix = _manual(replace(fix, change=f'{fix.change}, which needs version: "{needed}"'))
+        if stack.name != original.stack.name:
+            fix = _in_another_stack(fix, stack.name)
         yield replace(fix, cause=problem.cause, service=problem.service)
+
+
+def _manual(fix: Fix) -> Fix:
+    """The same change, tested but left to the user."""
+    labels = () if fix.label is None else ((*fix.label, "true"),)
+    return replace(fix, experiment=Experiment(settings=fix.settings, labels=labels))
+
+
+def _in_another_stack(fix: Fix, stack: str) -> Fix:
+    """The override is for the first stack only. In the others, only the keys of services can be tested."""
+    experiment = _manual(fix).experiment if fix.is_written else fix.experiment
+    if experiment is None or any(path[0] != "services" for path, _ in experiment.settings):
+        return replace(fix, settings=(), experiment=None)
+    elsewhere = tuple((stack, setting) for setting in experiment.settings)
+    return replace(fix, experiment=replace(experiment, settings=(), elsewhere=elsewhere))
 
 
 class _Service:
@@ -91,7 +107,8 @@ class _Service:
 
     def _set(self, key: str, value: Any, trade_off: str = "", introduces: tuple[Cause, ...] = ()) -> Fix:
         *_, parent, leaf = ("", *key.split("."))
-        change = f"{parent}.{leaf}: {value}" if leaf in ("order", "delay", "interval") else f"{leaf}: {value}"
+        is_ambiguous = leaf in ("order", "delay", "interval") or parent == "rollback_config"
+        change = f"{parent}.{leaf}: {value}" if is_ambiguous else f"{leaf}: {value}"
         return Fix(change, self._at(key), (((*self.path, *key.split(".")), value),), None, trade_off, introduces)
 
     def _advice(self, text: str, key: str = "image") -> Fix:
@@ -107,16 +124,18 @@ class _Service:
     def _replicas(self, count: int) -> Iterator[Fix]:
         now = self.now
         fits = len(now.eligible) > 1 and (now.capacity is None or now.capacity >= count)
-        if now.replicas is not None and now.replicas < count and fits:
-            if not now.is_single_writer and not self._may_be_one_off:
-                trade_off = "the application must work with several instances"
-                introduces = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
-                if now.capacity is not None and len(now.eligible) <= count:
-                    yield self._set(
-                        "deploy.replicas", count, f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
-                    )
-                else:
-                    yield self._set("deploy.replicas", count, trade_off, introduces)
+        if now.replicas is None or now.replicas >= count or not fits:
+            return
+        if now.is_single_writer or now.depends_on_its_node or self._may_be_one_off:
+            return
+        trade_off = "the application must work with several instances"
+        if now.is_data_store:
+            trade_off = "each instance has its own data unless you set up replication"
+        introduces: tuple[Cause, ...] = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
+        if now.capacity is not None and len(now.eligible) <= count:
+            trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
+        fix = self._set("deploy.replicas", count, trade_off, introduces)
+        yield _manual(fix) if now.is_data_store else fix
 
     def _start_first(self) -> Iterator[Fix]:
         now = self.now
@@ -143,6 +162,52 @@ class _Service:
             trade_off = "a replica stays pending when no node is free"
             yield self._set("deploy.placement.max_replicas_per_node", 1, trade_off, () if spare else (Cause.NO_ROOM,))
 
+    def _probe_sooner(self) -> Iterator[Fix]:
+        """During `start_period`, the probes come every 5 s instead of once per `interval`."""
+        check = self.now.container.healthcheck
+        if check is not None and self.now.has_healthcheck and not check.start_period:
+            if (check.interval or 30 * S) >= 10 * S:
+                period = f"{max(30, self._start_period)}s"
+                yield self._set("healthcheck.start_period", period, "it has this effect from Docker Engine 25 on")
+
+    def _restart_sooner(self) -> Iterator[Fix]:
+        """Not with `max_attempts`, which would be used up sooner."""
+        policy = self.now.restart
+        if (
+            (5 * S if policy.delay is None else policy.delay) > S
+            and not policy.max_attempts
+            and not self._may_be_one_off
+        ):
+            yield self._restart_policy("delay", "1s", "a crashing container is restarted more often")
+
+    @property
+    def _start_period(self) -> int:
+        """Half as much again as the start takes, in seconds, rounded up to a multiple of ten."""
+        return math.ceil(1.5 * self.now.startup / (10 * S)) * 10
+
+    def _pin(self, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Fix]:
+        """Tie the service to one node, together with the services that use the same local data."""
+        group = self.now.data_group
+        nodes = [host for host in self.now.eligible if all(host in member.eligible for member in group)]
+        if self.now.is_confined or not nodes or any(member.replicas != 1 for member in group):
+            return
+        label = None
+        pinned = next((member for member in self.written.data_group if member.is_confined), None)
+        if pinned is not None:
+            constraints = [one for one in pinned.placement.constraints if one not in self.now.placement.constraints]
+        else:
+            sources = (source for member in group for source in member.local_data if source.startswith("volume "))
+            name = next(sources, group[0].name).removeprefix("volume ")
+            node = min(nodes, key=lambda host: (host.role == "manager", len(host.labels))).name
+            label = node, "data." + re.sub(r"[^\w.-]+", "-", name, flags=re.ASCII)
+            constraints = [f"node.labels.{label[1]} == true"]
+        fix = self._set("deploy.placement.constraints", constraints, trade_off, introduces)
+        fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label)
+        # On one node, start-first would put two writers on the volume.
+        for order in self._stop_first() if self.now.is_single_writer else ():
+            fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
+        yield fix
+
     def healthcheck(self) -> Iterator[Fix]:
         given = self.now.container.healthcheck
         if given is not None and given.test[:1] == ("NONE",):  # another file cannot undo that
@@ -156,9 +221,17 @@ class _Service:
     # -- outages --
     def one_replica(self) -> Iterator[Fix]:
         yield from self._replicas(2)
+        if self.now.depends_on_its_node:
+            yield self._advice("move its data to shared storage, then run a second replica", "volumes")
         yield self._advice("run a second replica if the application allows it", "deploy.replicas")
 
     def one_writer(self) -> Iterator[Fix]:
+        """The stack file can only shorten this outage. That is beside the point while the data can still be lost."""
+        accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(origin.accepted(self.stack, self.name))
+        if not self.now.local_data or accepts_loss:
+            yield from self._probe_sooner()
+            if self.problem.subject != "update" and (self.problem.severe or self.now.local_data):
+                yield from self._restart_sooner()  # on shared storage, this also lets a second writer start sooner
         yield self._advice("let the application replicate to a standby service with its own volume", "volumes")
 
     def not_spread(self) -> Iterator[Fix]:
@@ -184,15 +257,16 @@ class _Service:
         if self.problem.subject == "update":
             yield from self._start_first()
         elif self.problem.subject in ("health check", "startup"):
+            yield from self._probe_sooner()
             interval = self.now.container.healthcheck.interval if self.now.container.healthcheck else None
             if self.now.has_healthcheck and (interval or 30 * S) > 5 * S and not self.behaviour.listen[1]:
-                yield self._set("healthcheck.interval", "5s", "more frequent probes")
+                yield self._set("healthcheck.interval", "5s", "the health check also gives up sooner")
         elif self.problem.subject == "detection":
             experiment = Experiment(heartbeat="2s")
             trade_off = "a short network hiccup moves tasks"
             yield Fix("docker swarm update --dispatcher-heartbeat 2s", None, (), experiment, trade_off)
-        elif (self.now.restart.delay or 5 * S) > S and not self._may_be_one_off:
-            yield self._restart_policy("delay", "1s", "a crashing container is restarted more often")
+        else:
+            yield from self._restart_sooner()
         yield self._advice("shorten the start of the application, or raise --within")
 
     def _restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Fix:
@@ -206,8 +280,7 @@ class _Service:
     def restart_policy(self) -> Iterator[Fix]:
         policy = self.now.restart
         if policy.condition is RestartCondition.NONE:
-            trade_off = "it is retried when it fails; if it is a one-off task, declare x-sim: {run: 10s} instead"
-            yield self._restart_policy("condition", "on-failure", trade_off, _UNCOVERED)
+            yield self._restart_policy("condition", "on-failure", "it is retried when it fails", _UNCOVERED)
         if policy.max_attempts:
             yield self._restart_policy("max_attempts", 0, "it is retried without limit", _UNCOVERED)
         if policy.condition is RestartCondition.ON_FAILURE and not self._may_be_one_off:
@@ -219,11 +292,10 @@ class _Service:
     def restart_delay(self) -> Iterator[Fix]:
         """Not written: a long delay is often what schedules a periodic task."""
         fix = self._restart_policy("delay", "5s", "if the delay schedules a periodic task, declare x-sim: {run: 10s}")
-        yield replace(fix, experiment=Experiment(settings=fix.settings))
+        yield _manual(fix)
 
     def start_period(self) -> Iterator[Fix]:
-        """Half as much again as the start takes, in whole tens of seconds."""
-        yield self._set("healthcheck.start_period", f"{math.ceil(1.5 * self.now.startup / (10 * S)) * 10}s")
+        yield self._set("healthcheck.start_period", f"{self._start_period}s")
 
     def killed(self) -> Iterator[Fix]:
         grace = f"{-(-self.behaviour.stop[1] // S) + 5}s"
@@ -236,16 +308,28 @@ class _Service:
         yield Fix(change, self._at("deploy.placement.constraints"), (), experiment, trade_off)
 
     def one_node(self) -> Iterator[Fix]:
-        change = f"allow a second node instead of only {both(self.now.placement.constraints)}"
+        now = self.now
+        unavailable = [host.name for host in now.matching if host not in now.eligible]
+        if unavailable:
+            yield from (
+                replace(fix, change=f"make {unavailable[0]} available, or {fix.change}") for fix in self.no_room()
+            )
+        if all(text.strip().lower().startswith("node.role") for text in now.placement.constraints):
+            yield from self.no_room()
+        change = f"allow a second node instead of only {both(now.placement.constraints)}"
         yield Fix(change, self._at("deploy.placement.constraints"), (), Experiment(unconstrained=(self.name,)))
 
     def no_room(self) -> Iterator[Fix]:
-        workers = [host for host in self.now.eligible if host.role == "worker"]
-        like = next(iter(workers or self.now.eligible), None)
-        if like is not None:
-            role = like.role if self.now.placement.constraints else "worker"
-            experiment = Experiment(more_nodes=((like.name, role),))
-            yield Fix(f"add a {role} like {like.name}", self._at("deploy.placement"), (), experiment)
+        now = self.now
+        like = min(now.eligible, key=lambda host: host.role == "manager", default=None)
+        if like is None:
+            return
+        where = self._at("deploy.placement")
+        if like.role == "manager" and now.placement.constraints:
+            fix = next(_more_managers(self.problem, now.scenario, like.name))
+            yield replace(fix, where=where)
+        else:
+            yield Fix(f"add a worker like {like.name}", where, (), Experiment(more_nodes=((like.name, "worker"),)))
 
     def no_address(self) -> Iterator[Fix]:
         scenario = self.now.scenario
@@ -275,21 +359,17 @@ class _Service:
 
     # -- data --
     def empty_volume(self) -> Iterator[Fix]:
-        now = self.now
-        if now.replicas == 1:
-            volumes = [source.removeprefix("volume ") for source in now.local_data if source.startswith("volume ")]
-            label = "data." + re.sub(r"[^\w.-]+", "-", volumes[0] if volumes else self.name, flags=re.ASCII)
-            constraint = f"node.labels.{label} == true"
-            trade_off = "its node becomes a single point of failure; a partition can leave a stale writer"
-            introduces = (*_GAPS, Cause.NO_ROOM, Cause.STALE_WRITER)
-            fix = self._set("deploy.placement.constraints", [constraint], trade_off, introduces)
-            node = min(now.eligible, key=lambda host: (host.role == "manager", len(host.labels))).name
-            fix = replace(fix, change=f"constraints: [{constraint}]", label=(node, label))
-            for order in self._stop_first():  # on one node, start-first would put two writers on the volume
-                fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
-            yield fix
-        change = "use shared storage"
-        yield Fix(change, self._at("volumes"), (), Experiment(shared=(self.name,)))
+        experiment = Experiment(shared=tuple(member.name for member in self.now.data_group))
+        if self.problem.subject == "anonymous":
+            yield Fix("name the volume and put it on shared storage", self._at("volumes"), (), experiment)
+            return
+        trade_off = "its node becomes a single point of failure"
+        if self.now.local_data:
+            trade_off += "; a partition can leave a stale writer"
+        yield from self._pin(trade_off, (*_GAPS, Cause.NO_ROOM, Cause.STALE_WRITER))
+        several = bool(self.now.local_data) and self.now.replicas != 1
+        trade_off = "replicas that cannot share a folder need one each, or a pinned service each" if several else ""
+        yield Fix("use shared storage", self._at("volumes"), (), experiment, trade_off)
 
     def two_writers(self) -> Iterator[Fix]:
         yield from self._stop_first()
@@ -298,14 +378,23 @@ class _Service:
         yield self._advice("give each replica a volume or a node of its own", "volumes")
 
     def stale_writer(self) -> Iterator[Fix]:
+        """Pinning is not written: it gives up the failover that the shared storage is there for."""
+        if self.problem.subject == "nodes":
+            yield from map(_manual, self._pin("its node becomes a single point of failure"))
         yield self._advice("let the application lock its data, then add x-sim: {accept: stale-writer}", "volumes")
 
     # -- releases --
     def no_rollback(self) -> Iterator[Fix]:
         if self.now.update.failure_action is not FailureAction.ROLLBACK:
-            introduces = (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS)
-            yield self._set("deploy.update_config.failure_action", "rollback", introduces=introduces)
-        yield self._advice("remove max_failure_ratio", "deploy.update_config.max_failure_ratio")
+            trade_off, introduces = "", (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS)
+            if self.now.local_data and self.now.replicas != 1:
+                trade_off = "a rollback can start a container while the old one is still stopping"
+            overlaps = (Cause.STALE_WRITER,) if trade_off else ()
+            yield self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces + overlaps)
+        if self.now.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
+            fix = _manual(self._set("deploy.update_config.max_failure_ratio", 1e-6))
+            yield replace(fix, change="remove max_failure_ratio")
+        yield from self.see_the_run()
 
     def short_monitor(self) -> Iterator[Fix]:
         monitor = max(LATE_CRASH, self.behaviour.listen[1] // S) + 30
@@ -333,11 +422,16 @@ class _Service:
 
     def update_stuck(self) -> Iterator[Fix]:
         yield from self._stop_first()
-        yield from self.no_room()
+        if self.now.replicas is not None:  # a global task must wait on its own node
+            yield from self.no_room()
+        yield from self.see_the_run()
 
     def rollback_fails(self) -> Iterator[Fix]:
         if self.now.restart.max_attempts or self.now.restart.condition is RestartCondition.NONE:
             yield from self.restart_policy()
+        if self.problem.subject == "paused" and self.now.rollback.failure_action is FailureAction.PAUSE:
+            trade_off = "a rollback goes on although its tasks fail"
+            yield self._set("deploy.rollback_config.failure_action", "continue", trade_off, (Cause.SLOW_ROLLBACK,))
         yield from self.see_the_run()
 
 
@@ -368,8 +462,9 @@ def _free_subnet(scenario: Scenario, network: NetworkSpec) -> str:
     return f"{free.network_address}/{prefix}"
 
 
-def _more_managers(problem: Problem, scenario: Scenario) -> Iterator[Fix]:
-    like = scenario.managers[-1]
+def _more_managers(problem: Problem, scenario: Scenario, like: str = "") -> Iterator[Fix]:
+    """The next odd number: an even one tolerates no more failures than the odd one below it."""
+    like = like or scenario.managers[-1]
     count = max(3, len(scenario.managers) + 1 | 1)
     experiment = Experiment(more_nodes=((like, "manager"),) * (count - len(scenario.managers)))
     yield Fix(f"run {count} managers instead of {len(scenario.managers)}", None, (), experiment)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import copy
 import io
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ruamel.yaml import YAML
@@ -17,9 +18,9 @@ Setting = tuple[KeyPath, Any]
 FIRST_LINE = "# Written by `swarmsim survive --fix`."
 
 
-def as_mapping(settings: Iterable[Setting]) -> dict[str, Any]:
+def as_mapping(settings: Iterable[Setting], over: Mapping[str, Any] | None = None) -> dict[str, Any]:
     """A later setting replaces an earlier one with the same path."""
-    data: dict[Any, Any] = {}
+    data: dict[Any, Any] = copy.deepcopy(dict(over or {}))
     for path, value in settings:
         part = data
         for key in path[:-1]:

@@ -34,7 +34,10 @@ QUICK_ROUNDS, MANY_SERVICES = 2, 20
 LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
 
 #: Causes that lie in a service's own settings. A fix can bring them to light by moving tasks, but cannot create them.
-_LATENT = (Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.EMPTY_VOLUME, Cause.NO_ROLLBACK)
+_LATENT = (
+    Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.NO_HEALTHCHECK, Cause.EMPTY_VOLUME,
+    Cause.NO_ROLLBACK, Cause.SHORT_MONITOR,
+)  # fmt: skip
 
 _OF_THE_START = (Cause.NO_ADDRESS, Cause.START_PERIOD)
 
@@ -71,6 +74,7 @@ class Repair:
     written: list[Fix] = field(default_factory=list)
     after: Survey | None = None
     unexpected: list[Hit] = field(default_factory=list)  # findings of `after` that are new and no trade-off
+    uncovered: set[Key] = field(default_factory=set)  # those of them that other findings had only hidden
     runs: int = 0
     error: str = ""  # why the fixes could not be tested
 
@@ -122,8 +126,9 @@ class _Search:
             self._improve(THOROUGH_ROUNDS, everything=True)
         remedies = {key: self._written(hit) for key, hit in self.before.hits.items()}
         self._add_manual(remedies)
-        after = self.latest if thorough else None
-        return Repair(remedies, self.applied, after, self._unexpected() if thorough else [], self.runs)
+        if not thorough:
+            return Repair(remedies, self.applied, runs=self.runs)
+        return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, self.runs)
 
     # -- the fixes of the override --
     def _improve(self, rounds: int, everything: bool) -> None:
@@ -152,7 +157,9 @@ class _Search:
         for hit in (hit for key, hit in self.latest.hits.items() if key in wanted):
             for fix in proposals(hit.problem, self.before.scenario, self.latest.scenario):
                 if not fix.is_written:
-                    break
+                    if hit.key in self.known:  # the user is offered this one
+                        break
+                    continue
                 identity = (fix.service, fix.change)
                 if identity not in self.tried:
                     self.applied.append(fix)
@@ -161,6 +168,8 @@ class _Search:
                 if identity in new:
                     kinds.add(hit.kind)
                     break
+        if kinds:  # a fix for one service also helps those that need it
+            kinds |= {hit.kind for (cause, _), hit in self.latest.hits.items() if cause is Cause.DEPENDENCY}
         return kinds
 
     @property
@@ -209,6 +218,24 @@ class _Search:
         return survey
 
     def _written(self, hit: Hit) -> list[Remedy]:
+        fixes = [self._named(fix, hit) for root in self._roots(hit) for fix in self._applied_for(root)]
+        return [_measured(tuple(fixes), hit, self.latest)] if fixes else []
+
+    def _roots(self, hit: Hit) -> list[Hit]:
+        """For a dependency, the findings that take the needed service down in the same failure; otherwise itself."""
+        if hit.problem.cause is not Cause.DEPENDENCY:
+            return [hit]
+        needed = (other for (_, service), other in self.before.hits.items() if service == hit.problem.subject)
+        outages = (other for other in needed if other.problem.cause.category is Category.OUTAGE)
+        return [root for other in outages if hit.trial.failure in other.failures for root in self._roots(other)]
+
+    def _named(self, fix: Fix, hit: Hit) -> Fix:
+        """A fix for another service than that of the finding says so."""
+        if fix.service in ("", hit.problem.service):
+            return fix
+        return replace(fix, change=f"{fix.change} for {self.before.scenario.stack.short(fix.service)}")
+
+    def _applied_for(self, hit: Hit) -> list[Fix]:
         """The fixes for this finding, and for those that they introduced in turn."""
         cause, service = hit.key
         own = [fix for fix in self.applied if fix.service == service]
@@ -222,8 +249,7 @@ class _Search:
             }
         fixes = direct + [fix for fix in own if fix.cause in introduced and fix not in direct]
         # `replicas: 3` replaces `replicas: 2`.
-        final = {tuple(path for path, _ in fix.settings): fix for fix in fixes}
-        return [_measured(tuple(final.values()), hit, self.latest)] if fixes else []
+        return list({tuple(path for path, _ in fix.settings): fix for fix in fixes}.values())
 
     # -- the fixes that are left to the user --
     def _add_manual(self, remedies: dict[Key, list[Remedy]]) -> None:
@@ -235,6 +261,12 @@ class _Search:
             fix = next((fix for fix in found if not fix.is_written), None)
             if fix is not None and (fix.experiment is not None or not removed):
                 manual[key] = fix
+        for key, hit in self.before.hits.items():
+            tested = (
+                manual[root.key] for root in self._roots(hit) if root.key in manual and manual[root.key].experiment
+            )
+            if key in manual and (fix := next(tested, None)):
+                manual[key] = self._named(fix, hit)
         experiments = {key: fix.experiment for key, fix in manual.items() if fix.experiment is not None}
         kinds = {self.before.hits[key].kind for key in experiments}
         survey = self._survey(kinds, Experiment.of_all(experiments.values())) if experiments else self.latest
@@ -270,15 +302,19 @@ def _measured(fixes: tuple[Fix, ...], hit: Hit, survey: Survey) -> Remedy:
     """What has become of a problem in a survey that ran the kind of its worst failure again."""
     before, (cause, service) = hit.problem.effect, hit.key
     if hit.key in survey.hits:
-        return Remedy(fixes, before, survey.hits[hit.key].problem.effect, False, cause not in _GONE)
+        after = survey.hits[hit.key].problem.effect
+        is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
+        return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _GONE)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not hit.trial.failure:
         return Remedy(fixes, before, _GONE.get(cause, "it starts"), True)
-    rows = [row for row in survey.rows if kind_of(row.failure.name).word == hit.kind]
-    if not rows or not all(trial.is_judged for row in rows for trial in row.trials):
+    trials = [trial for trial in survey.trials if kind_of(trial.failure).word == hit.kind]
+    if not trials or not all(trial.is_judged for trial in trials):
         return Remedy(fixes, before)
-    worst = max((row.worst_for(service)[0] for row in rows), key=lambda impact: impact.rank, default=Impact())
+    # Losing the only manager is a finding of its own, and would hide what this fix does.
+    trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
+    worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
     return Remedy(fixes, before, _GONE.get(cause, str(worst)), True, cause not in _GONE and bool(hit.problem.weight))
 
 

@@ -6,8 +6,10 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from ...api.specs import RestartCondition
 from ...checks.verdict import seconds
 from ...compose import origin
+from ...compose.findings import Cause
 from ...report.phrases import both
 from ...scenario.words import count_of
 from .. import suite
@@ -60,7 +62,14 @@ class Report:
         notes = [f"{failing} failing"] * bool(failing) + [count_of(warnings, "warning")] * bool(warnings)
         notes += [f"{len(self.survey.accepted)} accepted"] * bool(self.survey.accepted)
         notes += [f"{count_of(len(self.not_judged), 'run')} not judged"] * bool(self.not_judged)
+        notes += [f"{count_of(len(self.jobs), 'job')} not judged"] * bool(self.jobs and self.survey.rows)
+        if self.survey.ready_after is None and not self.survey.findings:
+            notes.insert(0, "the stack does not come up")
         return f"{state}: {counts(self.survey)} ({', '.join(notes) or 'no findings'})"
+
+    @property
+    def jobs(self) -> list[str]:
+        return list(filter(self.is_job, self.services))
 
     @property
     def not_judged(self) -> list[Trial]:
@@ -111,6 +120,8 @@ class Report:
         worst = self.worst(service, group)
         if self.is_job(service):
             return "not judged"
+        if Facts(self.survey.scenario, service).replicas == 0:
+            return "no replicas"
         if worst is None or not worst[0]:
             return "ok"
         return f"{worst[0]} ({kind_of(worst[1].failure).word})" if name_kind and group is Group.OTHER else str(worst[0])
@@ -127,10 +138,23 @@ class Report:
         lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossy is not None and lossy.lost:
             notes.append(f"most {requests(lossy)} ({lossy.failure})")
+        if self.jobs and self.survey.rows:
+            notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
+        if one_off := self._never_restarted():
+            notes.append(f"never restarted: {both(one_off, 3)}; declare a one-off task with x-sim: {{run: 10s}}")
         if self.survey.accepted:
             said = (f"{finding.cause} ({self.names(finding)})" for finding in self.survey.accepted)
             notes.append(f"accepted in x-sim: {', '.join(said)}")
         return notes
+
+    def _never_restarted(self) -> list[str]:
+        """The services that are reported as lost, but may be one-off tasks which have finished long ago."""
+        lost = (Facts(self.survey.scenario, name) for cause, name in self.survey.hits if cause is Cause.RESTART_POLICY)
+        return [
+            self.short(one.name)
+            for one in lost
+            if one.restart.condition is RestartCondition.NONE and one.container.behaviour.run is None
+        ]
 
     # -- the override --
     def override_text(self, files: Sequence[str], path: str) -> str:
@@ -155,6 +179,8 @@ class Report:
         """Of a finding that the stack has with the override."""
         if hit.key in self.survey.hits:
             return "remains"
+        if hit.key in self.repair.uncovered:
+            return "now visible"
         if hit in self.repair.unexpected:
             return "new"
         return "trade-off" if self.survey.ready_after is not None else "now visible"
@@ -196,7 +222,7 @@ def effect(remedy: Remedy) -> str:
         return "not tested"
     if remedy.after == remedy.before:
         return f"still {remedy.after}"
-    return f"{remedy.before} becomes {remedy.after}" if remedy.compares else f"afterwards: {remedy.after}"
+    return f"{remedy.before} becomes {remedy.after}" if remedy.compares else f"afterwards {remedy.after}"
 
 
 def trade_off(remedy: Remedy) -> str:

@@ -28,7 +28,8 @@ def lines(report: Report, took: float, *, everything: bool = False, table: bool 
     """`everything`: every service of every finding, and the table of failures. `table`: only the latter."""
     head = _head(report, everything)
     tail = [*_services(report), *_not_judged(report)]
-    worst = report.survey.findings[0].hits[0].trial if report.survey.findings else report.survey.start
+    first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
+    worst = report.survey.start if first is None else first.hits[0].trial
     again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {took:.1f} s · exit {report.exit_code}"
@@ -108,7 +109,7 @@ def _finding(report: Report, finding: Finding, level: int) -> list[str]:
         out += wrap(worst.problem.detail, WIDTH, "  why: ", "    ")
     for remedy in report.remedies(worst)[: {FULL: None, BRIEF: 1, HEADLINE: 0}[level]]:
         # Pinning data gives up availability, which must be said wherever that fix is.
-        out += _remedy(remedy, "  ", with_trade_off=level == FULL or any(fix.label for fix in remedy.fixes))
+        out += _remedy(remedy, "  ", with_trade_off=level == FULL or any(fix.pins for fix in remedy.fixes))
     return out
 
 
@@ -199,11 +200,13 @@ def _after(report: Report) -> list[str]:
     after = report.repair.after
     if after is None:
         return []
+    if not report.repair.written:
+        return ["", f"wrote {report.override}, which changes nothing: there is no fix that an override can make"]
     fixes = count_of(len(report.repair.written), "change")
     out = ["", f"wrote {report.override} with {fixes}, and ran {count_of(len(after.rows), 'failure case')} with it"]
     for label, survey in (("before", report.survey), ("after ", after)):
         failing = sum(finding.fails for finding in survey.findings)
-        out.append(f"  {label}  {counts(survey)}; {failing} failing; {len(survey.hits)} counted per service")
+        out.append(f"  {label}  {counts(survey)}; {failing} failing; {len(survey.hits)} if counted for each service")
     for finding in after.findings:
         by_status: dict[str, list[Hit]] = {}
         for hit in finding.hits:
