@@ -11,10 +11,15 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
-settings.register_profile("repeatable", deadline=None, derandomize=True)
+settings.register_profile("repeatable", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("repeatable")
+# Hypothesis also generates constants that it finds in the modules imported so far. That would make the examples of a
+# test depend on which tests ran before it, and there is no setting to turn it off.
+NO_CONSTANTS = providers._local_constants
+providers._get_local_constants = lambda: NO_CONSTANTS
 
 # Else each of the many processes that tests start compiles all of swarmsim anew: a quarter of its time.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
