@@ -6,7 +6,8 @@ one by one, until nothing more can be left out. What is left need not be the sma
 
 Then what is left is made plain: times are rounded, settings dropped.
 
-"In the same way" is: the verdict that failed first fails again, with a violation of the same kind. An entry
+"In the same way" is: the verdict that failed first fails again, with a violation of the same kind, and
+the run has the same outcome, so that a violation does not turn into a service that cannot be satisfied. An entry
 without a `name` draws by its verb and ordinal (docs/scenarios.md#time), so the draws of those after one that is left
 out may move; whether it fails is seen from the run and never assumed.
 """
@@ -66,7 +67,7 @@ def shrink(
     from ..scenario.loader import Scenario
 
     result = replace(run(scenario, seed), strict=strict)
-    wanted = failure(result)
+    wanted, outcome = failure(result), result.outcome
     if wanted is None:
         return None
 
@@ -76,7 +77,7 @@ def shrink(
             again = replace(run(Scenario.of_words(words, scenario.file), seed), strict=strict)
         except SwarmsimError:  # what was left out is referred to
             return False
-        if failure(again) == wanted:
+        if failure(again) == wanted and again.outcome is outcome:
             result = again
         return result is again
 

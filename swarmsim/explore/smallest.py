@@ -11,8 +11,8 @@ from contextlib import suppress
 from itertools import islice
 
 from ..api.values import format_duration
-from ..checks.outcome import Finding, Judgement
 from ..invariants import PROBE
+from ..runner.run import run
 from ..scenario.loader import Scenario
 from ..trace.events import FaultStarted, StepSent
 from .begin import Words
@@ -96,10 +96,8 @@ def _without_probe(words: Words, file: str, find: Find) -> tuple[Find, Words]:
         with suppress(Exception), limited():  # another entry names the probe, or the find is a crash
             ended_at = observed(Scenario.of_words(words, file), words["seed"]).ended_at
             for tried in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
-                result = observed(Scenario.of_words(tried, file), words["seed"])
-                failed = (problem for v in result.standard_verdicts if v.state == "FAIL" for problem in v.violations)
-                standard = Judgement.of(map(Finding.violation, failed))
-                for judgement, written in ((result.judgement, _judged_alike(tried)), (standard, tried)):
+                for written in (_judged_alike(tried), tried):  # the standard checks may be sure sooner
+                    judgement = run(Scenario.of_words(written, file), words["seed"]).judgement
                     if judgement.signature == find.cause:
                         return Find.of(find.seed, judgement), written
     again = judged(words, file)

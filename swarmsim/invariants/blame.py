@@ -62,6 +62,8 @@ def _denied(finding: Finding) -> Finding:
 
 def _blamed(problem: Violation, own: Sequence[type], result: Result) -> Violation:
     """The component with the latest decision about the problem's slot or node; all of them if none has made one."""
+    if problem.decision:  # a node was changed, which only an orchestrator can do
+        return replace(problem, component=", ".join(name_of(kind) for kind in own if issubclass(kind, Orchestrator)))
     decisions = [(recorded.seq, text, kind) for kind in own for recorded, text in _last_decision(kind, problem, result)]
     if not decisions:
         return replace(problem, component=", ".join(map(name_of, own)))

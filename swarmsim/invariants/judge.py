@@ -134,7 +134,8 @@ def _explained(problem: Violation, now: Snapshot, doubt: Doubt | None) -> Findin
         problem = replace(problem, template=template, facts=facts)
     elif withheld := withheld_node(problem, now):
         template = problem.template + "; it would fit {free} if the component had not changed that node"
-        problem = replace(problem, template=template, facts={**problem.facts, "free": withheld[0]})
+        decision = f"at {withheld[1] / 1e6:.3f} s it changed {withheld[0]}"
+        problem = replace(problem, template=template, facts={**problem.facts, "free": withheld[0]}, decision=decision)
     return Finding.violation(problem)
 
 

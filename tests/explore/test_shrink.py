@@ -10,6 +10,7 @@ import pytest
 
 import swarmsim
 from swarmsim import cli
+from swarmsim.components import Placement
 from swarmsim.errors import ScenarioError
 from swarmsim.explore.shrink import cuts, failure, left, shrink
 from swarmsim.scenario.loader import load
@@ -40,6 +41,23 @@ def test_what_the_failure_does_not_need_is_left_out() -> None:
     assert found.words["expect"] == [WORDS["expect"][0]]
     assert list(found.words["services"]) == ["web"]
     assert found.words["cluster"] == {"managers": 1, "workers": 1}
+
+
+def test_a_violation_is_not_reduced_to_a_service_that_cannot_be_satisfied() -> None:
+    """Without the node's label the task would be PENDING, too, but through no fault of the placement."""
+
+    class RefusesConstraints(Placement):
+        def choose(self, task: Any, nodes: Any) -> Any:
+            return None if task.spec.placement and task.spec.placement.constraints else nodes[0]
+
+    web = {"image": "nginx", "deploy": {"placement": {"constraints": ["node.labels.disk == ssd"]}}}
+    cluster = {"managers": 1, "nodes": {"m1": {"labels": {"disk": "ssd"}}}}
+    scenario = swarmsim.Scenario(cluster=cluster, services={"web": web}, components=[RefusesConstraints])
+
+    found = shrink(scenario, 1)
+
+    assert found is not None
+    assert found.result.outcome == "violation"
 
 
 def test_it_fails_in_the_same_way_and_nothing_more_can_be_left_out() -> None:

@@ -169,6 +169,8 @@ def test_a_node_that_an_orchestrator_has_closed_does_not_make_a_service_unsatisf
     assert found.kind == "task-not-running"
     assert "if the component had not changed that node" in found.text
     assert found.component.endswith(":DrainsAllNodes")
+    assert found.decision.startswith("at 20.0")
+    assert found.decision.endswith("it changed m1")
 
 
 def test_an_orchestrator_has_six_minutes_to_open_a_node_again() -> None:
