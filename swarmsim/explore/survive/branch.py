@@ -26,25 +26,27 @@ T = TypeVar("T")
 
 
 class Deployment:
-    """A stack, and its simulation up to `steady` under the seed that was used last."""
+    """A stack, and its simulation up to `steady` under the seed that was used last.
 
-    def __init__(self, scenario: Scenario) -> None:
+    `shared`: is more than one failure tried with a seed? Otherwise a fork would only cost time.
+    """
+
+    def __init__(self, scenario: Scenario, shared: bool = True) -> None:
         self.scenario = scenario
+        self._shared = shared
         self._seed = -1
         self._simulation: Simulation | None = None
 
     def branch(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
         """What `judge` returns for a run of `failing`, which is the stack with a failure; None if it cannot branch."""
-        if not _can_fork() or not self._begins_alike(failing):
+        if not (self._shared and _can_fork() and self._begins_alike(failing)):
             return None
         if seed != self._seed:
             self._seed, self._simulation = seed, None
-            gc.unfreeze()
-            gc.collect()
+            gc.collect(1)  # the previous deployment; a full collection would take longer than a small run
             with collecting_seldom():
                 simulation = Simulation(self.scenario, seed, live=False, gossip=False)
                 self._simulation = simulation if simulation.run_until_steady() else None
-            gc.freeze()  # or the collector of each copy would write to, and so copy, all memory
         deployed = self._simulation
         if deployed is None:
             return None
@@ -79,6 +81,7 @@ def _in_a_copy(work: Callable[[], T]) -> T | None:
         if not child:
             code = 1
             try:
+                gc.freeze()  # or the collector would write to, and so copy, all memory
                 answers.close()
                 answer.write(pickle.dumps(work()))
                 answer.flush()

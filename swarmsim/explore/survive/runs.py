@@ -111,7 +111,7 @@ def try_all(
     # Seed by seed, because a worker keeps the deployment of one seed.
     runs = [(one, seed) for i, seed in enumerate(seeds) for one in failures if not i or one.name not in once]
     rows = {failure.name: Row(failure) for failure in failures}
-    prepare = partial(_prepare, load)
+    prepare = partial(_prepare, load, len(failures) > 1)
     tried = InOrder(partial(_tried, within), runs, partial(_died, load), jobs, prepare=prepare, loads=[load])
     for done, trial in enumerate(tried, 1):
         trial.command = command(trial.failure, trial.seed)
@@ -120,8 +120,8 @@ def try_all(
     yield from rows.values()
 
 
-def _prepare(load: Callable[[], Scenario]) -> None:
-    _loaded[:] = [Deployment(load())]
+def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
+    _loaded[:] = [Deployment(load(), shared)]
 
 
 def _tried(within: Policy | Micros | None, one: tuple[Failure, int]) -> Trial:
