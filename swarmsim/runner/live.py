@@ -244,8 +244,8 @@ class Simulation:
 
     def active(self) -> list[Fate]:
         """The faults that are in force and have no duration."""
-        lives = [life for life in self.timeline.lives.values() if life.entry.is_fault and life.entry.lasts is None]
-        return [life for life in lives if life.begun_at is not None and life.ended_at is None]
+        lives = [life for life in self.timeline.lives.values() if life.ended_at is None and life.begun_at is not None]
+        return [life for life in lives if life.entry.is_fault and life.entry.lasts is None]
 
     def end(self, faults: Sequence[Fate]) -> simpy.Event:
         """End some of the `active` faults; returns the event to wait for. In the export they get a `for`."""

@@ -8,6 +8,7 @@ All of this is read from the trace, starting when the first container with a nee
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -48,8 +49,15 @@ class _Partition:
     nodes: frozenset[str]
     peers: frozenset[str]
 
-    def separates(self, a: str, b: str) -> bool:
-        return (a in self.nodes and b in self.peers) or (b in self.nodes and a in self.peers)
+
+#: Where a node is in each partition: among its nodes, and among its peers. Nodes on one side reach the same others.
+_Side = tuple[tuple[bool, bool], ...]
+
+
+def _reaches(a: _Side, b: _Side) -> bool:
+    return not any(
+        (a_node and b_peer) or (b_node and a_peer) for (a_node, a_peer), (b_node, b_peer) in zip(a, b, strict=True)
+    )
 
 
 class Dependencies:
@@ -62,6 +70,7 @@ class Dependencies:
         self._providers: dict[str, _Provider] = {}  # by task
         self._obstacles: dict[str, set[str]] = {}  # task -> why it does not serve
         self._serving: dict[str, dict[str, str]] = {}  # service -> task -> node
+        self._sides: dict[str, Counter[_Side]] = {}  # service -> how many of those tasks are on each side
         self._services: dict[str, ServiceChanged] = {}
         self._finished: set[str] = set()
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
@@ -99,17 +108,15 @@ class Dependencies:
         return self._reasons.get(service, 0)
 
     def _check(self, program: Program, service: str, cause: int) -> None:
-        node = program.container.node
-        met = service in self._finished or any(
-            self._reaches(node, to) for to in self._serving.get(service, {}).values()
-        )
+        side = self._side(program.container.node)
+        met = service in self._finished or any(_reaches(side, other) for other in self._sides.get(service, ()))
         if met and program.has_problem(service):
             program.recover(service, service, cause)
         elif not met and not program.has_problem(service):
             program.fail(service, service, dict(program.behaviour.needs)[service], cause)
 
-    def _reaches(self, a: str, b: str) -> bool:
-        return not any(partition.separates(a, b) for partition in self._partitions.values())
+    def _side(self, node: str) -> _Side:
+        return tuple((node in partition.nodes, node in partition.peers) for partition in self._partitions.values())
 
     def _look_again(self, service: str, cause: int) -> None:
         """Later in this microsecond, because a listener of the trace must not record events."""
@@ -181,14 +188,18 @@ class Dependencies:
         service = self._services.get(provider.service)
         serves = not self._obstacles.get(task) and not (service is not None and service.mode.endswith("job"))
         serving = self._serving.setdefault(provider.service, {})
-        before = bool(serving)
+        sides, side = self._sides.setdefault(provider.service, Counter()), self._side(provider.node)
+        before = len(sides)
+        sides[side] += serves - (task in serving)
+        if not sides[side]:
+            del sides[side]
         if serves:
             serving[task] = provider.node
         else:
             serving.pop(task, None)
         if not (before and serving):
             self._reasons[provider.service] = seq
-        if before != bool(serving) or self._partitions:
+        if before != len(sides):
             self._look_again(provider.service, seq)
 
     def _fault(self, recorded: Recorded) -> None:
@@ -200,11 +211,16 @@ class Dependencies:
     def _port(self, recorded: Recorded) -> None:
         if recorded.event.port.partition("/")[0] != VXLAN:
             self._partitions.pop(recorded.event.entry, None)
+            self._count_sides()
 
     def _fault_ended(self, recorded: Recorded) -> None:
         if self._partitions.pop(recorded.event.entry, None) is not None:
             self._links_changed(recorded.seq)
 
+    def _count_sides(self) -> None:
+        self._sides = {service: Counter(map(self._side, tasks.values())) for service, tasks in self._serving.items()}
+
     def _links_changed(self, cause: int) -> None:
+        self._count_sides()
         for service in self._dependents:
             self._look_again(service, cause)

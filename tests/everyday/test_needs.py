@@ -10,6 +10,7 @@ import pytest
 import swarmsim
 from swarmsim.errors import ScenarioError
 from swarmsim.report.causes import causes
+from swarmsim.sim.dependencies import Dependencies
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerHealthChanged, ContainerStarted
 
 from .world import SECOND, on, page, run, service, serving, times, verdict
@@ -89,6 +90,35 @@ def test_a_partition_hides_a_service_only_if_it_blocks_data(port: dict[str, Any]
     result = run({"db": service(on("w1")), "app": service(on("w2"), needs={"db": "fail"})}, partition)
 
     assert [serving(result, "app", at) for at in (9, 12, 16)] == [1, not lost, 1]
+
+
+def test_a_need_is_met_by_a_replica_on_the_same_side_of_every_partition() -> None:
+    db = service({"mode": "global", "placement": {"constraints": ["node.role == worker"]}})
+    result = run(
+        {"db": db, "app": service(on("m1"), needs={"db": "fail"})},
+        {"at": "10s", "partition": "w1", "peers": "m1", "port": 4789, "for": "50s"},
+        {"at": "20s", "partition": "m1", "peers": "w2", "port": 4789, "for": "10s"},
+        {"at": "40s", "crash": "w2"},
+    )
+
+    assert [serving(result, "app", at) for at in (15, 25, 35, 45, 65)] == [1, 0, 1, 0, 1]
+
+
+def test_replicas_that_restart_behind_a_partition_do_not_each_cause_a_check(monkeypatch: pytest.MonkeyPatch) -> None:
+    checks, check = [], Dependencies._check
+    monkeypatch.setattr(Dependencies, "_check", lambda *arguments: checks.append(1) or check(*arguments))
+    services = {
+        "db": service(on("w1", replicas=20), start="100ms..5s"),
+        "app": service(on("w2", replicas=20), needs={"db": "fail"}),
+    }
+
+    run(
+        services,
+        {"at": "10s", "partition": "w1", "peers": "w2", "port": 4789, "for": "30s"},
+        {"at": "15s", "kill": "db"},
+    )
+
+    assert 20 <= len(checks) <= 6 * 20
 
 
 @pytest.mark.parametrize(("share", "lost"), [("100%", True), ("10%", False)])

@@ -55,7 +55,7 @@ class EventLoop(Machine):
             self.restarts.follow(change, out)
         # An updater and the loop race for the store. A task that has just failed is restarted before its failure pauses
         # or rolls back the update, but an updater that still has an earlier failure to judge acts before the loop.
-        ahead = self.updates.with_unjudged_failures()
+        ahead = self.updates.with_unjudged_failures(map(_service_of, message.changes)) if self.updates.updates else ()
         for change in message.changes if ahead else ():
             if _service_of(change) in ahead:
                 self.updates.follow(change, out)

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import struct
 from collections import deque
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterable
 from typing import Any
 
 from ...api import task_state
@@ -77,9 +77,9 @@ class UpdateSupervisor:
             del self.updates[updater.service.id]
         updater.done.fire(out)
 
-    def with_unjudged_failures(self) -> set[str]:
-        """The services whose updater has seen a failure while it was waiting for its workers, and not judged it yet."""
-        return {service_id for service_id, updater in self.updates.items() if updater.has_unjudged_failures}
+    def with_unjudged_failures(self, service_ids: Iterable[str]) -> set[str]:
+        """Those services whose updater has seen a failure while it was waiting for its workers, and not judged it."""
+        return {id for id in service_ids if id in self.updates and self.updates[id].has_unjudged_failures}
 
     def follow(self, change: Change, out: Outbox) -> None:
         if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= task_state.RUNNING:
