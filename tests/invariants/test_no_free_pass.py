@@ -12,6 +12,7 @@ from swarmsim.api.states import Availability
 from swarmsim.checks.outcome import Outcome
 from swarmsim.components import Dispatcher, Node, Orchestrator, Placement, RestartSupervisor, TaskState, Updater
 from swarmsim.errors import ComponentError
+from swarmsim.explore.search import look
 from swarmsim.report.page import lines
 from swarmsim.trace.events import ContainerStarted, HeartbeatExpired
 
@@ -50,9 +51,11 @@ class AtOnce(RestartSupervisor):
 
 
 class Restless(Orchestrator):
+    pause = 20 * SECOND
+
     def begin(self, out: Any) -> Any:
         while True:
-            yield out.sleep(20 * SECOND)
+            yield out.sleep(self.pause)
             running = [
                 task for task in self.store.tasks.values() if task.state is task.desired_state is TaskState.RUNNING
             ]
@@ -151,6 +154,17 @@ def test_a_move_just_before_the_last_command_is_not_taken_for_a_stuck_task() -> 
             yield from self.move(next(iter(self.store.tasks.values())), out)
 
     assert run([MovesLate], {"at": "120s", "scale": "web", "replicas": 4}).outcome is Outcome.RECOVERED
+
+
+class SlowlyRestless(Restless):
+    pause = 120 * SECOND
+
+
+def test_explore_waits_long_enough_to_find_an_orchestrator_that_moves_a_task_every_few_minutes() -> None:
+    words = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}}
+    base = swarmsim.Scenario(**words, components=[SlowlyRestless])
+
+    assert look(base.words, base.file, 2).judgement.name == "never-rests"
 
 
 class DrainsAllNodes(Idle):
