@@ -500,7 +500,6 @@ class VolumeSpec:
     accessibility: TopologyRequirement | None = None
     capacity_range: CapacityRange | None = None
     availability: Availability = Availability.ACTIVE
-    unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)

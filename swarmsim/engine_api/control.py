@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 import json
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from starlette.requests import Request
+from starlette.requests import ClientDisconnect, Request
 from starlette.types import Receive, Scope, Send
 
 from ..api.values import Micros, format_duration, parse_duration
@@ -40,11 +39,16 @@ class Control:
         try:
             if name not in COMMANDS or scope["method"] != "POST":
                 raise SwarmsimError("this socket is for `swarmsim inject`; `swarmsim env` shows those of the hosts")
-            arguments = json.loads(await read_body(Request(scope, receive)))
-            inspect.signature(getattr(self, name)).bind(**arguments)
-            response = json_response(await getattr(self, name)(**arguments))
-        except (SwarmsimError, ApiError, ValueError, TypeError) as error:
+            body = await read_body(Request(scope, receive))
+            try:
+                running = getattr(self, name)(**json.loads(body))  # a coroutine, so this only checks the arguments
+            except (TypeError, ValueError) as error:
+                raise SwarmsimError(str(error)) from None
+            response = json_response(await running)
+        except (SwarmsimError, ApiError, ClientDisconnect) as error:
             response = error_response(400, str(error))
+        except Exception as error:
+            response = error_response(500, self.server.report_bug(error, f"swarmsim inject {name}"))
         await response(scope, receive, send)
 
     async def endpoint(self, host: str | None = None) -> str:

@@ -16,7 +16,6 @@ from starlette.types import Message, Receive, Scope, Send
 
 from ..api.objects import DOCKER_VERSION
 from ..api.values import Micros
-from ..bugs import bug_said
 from ..errors import ApiError, EngineError, SwarmsimError
 from ..loopback import is_own
 from ..workload.api_filters import invalid
@@ -134,10 +133,8 @@ class EngineApi:
             except ClientDisconnect:
                 return error_response(400, "unexpected EOF")
             except Exception as error:
-                self.server.bugs.append(error)
-                text = f"a bug in swarmsim, in {request.method} {request.scope['path']}: {bug_said(error)}"
-                self.server.warn(text)
-                return error_response(500, text)
+                where = f"{request.method} {request.scope['path']}"
+                return error_response(500, self.server.report_bug(error, where))
 
         return endpoint
 

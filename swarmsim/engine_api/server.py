@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from starlette.routing import Router
 
+from ..bugs import bug_said
 from ..errors import SwarmsimError
 from ..loopback import HOST
 from ..runner.live import Simulation
@@ -99,6 +100,13 @@ class Server:
                 for task in (pacing, work):
                     task.cancel()
                 await asyncio.wait([pacing, work])
+
+    def report_bug(self, error: Exception, where: str) -> str:
+        """A request raised an unexpected error. The server goes on; returns the message for the client."""
+        text = f"a bug in swarmsim, in {where}: {bug_said(error)}"
+        self.bugs.append(error)
+        self.warn(text)
+        return text
 
     async def _started(self, meanwhile: Callable[[], Awaitable[T]]) -> T:
         """The scenario's own services exist before anybody is told that the server is ready."""

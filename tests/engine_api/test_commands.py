@@ -173,13 +173,19 @@ def test_serve_fails_if_the_command_or_a_check_does(sh: Shell, options: str, scr
 
 @pytest.mark.slow
 @needs_cli
-def test_stack_rm_ends_at_any_speed(sh: Shell) -> None:
+def test_stack_rm_ends_when_it_has_counted_the_tasks(sh: Shell) -> None:
     if "--detach" not in sh("docker stack rm --help")[1]:
         pytest.skip("this docker CLI cannot wait for a stack's removal")
     (sh.folder / "shop.yml").write_text("services: {web: {image: nginx, deploy: {replicas: 30}}}")
-    script = "docker stack deploy -c shop.yml shop; swarmsim inject step 1m; timeout 120 docker stack rm -d=false shop"
+    script = [
+        "docker stack deploy -c shop.yml shop",
+        "swarmsim inject step 1m",
+        "swarmsim inject kill web.1",
+        "swarmsim inject step 1m",
+        f"timeout {PATIENCE} docker stack rm -d=false shop",
+    ]
 
-    code, output = sh(f"swarmsim serve --speed 20 --x-sim 'nginx=stop: 5s' -- sh -c '{script}'")
+    code, output = sh(f"swarmsim serve --paused -- sh -c '{' && '.join(script)}'")
 
     assert code == 0, output
 
@@ -202,13 +208,12 @@ def test_inspect_finds_secrets_and_stats_says_that_it_is_not_simulated(sh: Shell
         "docker inspect --format found:{{.Spec.Name}} key",
         "docker service create -d --mode global nginx",
         "swarmsim inject step 10s",
-        "! docker stats --no-stream",
         "! docker stats",
     ]
 
     code, output = sh(f"swarmsim serve --paused -- sh -c '{' && '.join(script)}'")
 
-    assert (code, "found:key" in output, output.count("is not simulated")) == (0, True, 2), output
+    assert (code, "found:key" in output, "is not simulated" in output) == (0, True, True), output
 
 
 def pattern(shown: str) -> str:

@@ -16,6 +16,7 @@ from urllib.parse import quote
 import pytest
 
 import swarmsim
+from swarmsim.engine_api.discovery import SOCKET_DIR, call
 from swarmsim.engine_api.protocol import MAX_BODY
 from swarmsim.engine_api.testing import ServedSwarm
 from swarmsim.errors import SwarmsimError
@@ -263,6 +264,33 @@ def test_stack_rm_sees_finished_tasks_until_it_has_counted_them(swarm: ServedSwa
         swarm.step("1m")
 
         assert [states("Docker-Client/28.2.2") for _ in range(4)] == [first, first, first, []]
+
+
+def test_the_requests_of_docker_stats_are_refused(swarm: ServedSwarm) -> None:
+    def status(path: str) -> int:
+        connection.request("GET", path, headers={"User-Agent": "Docker-Client/28.2.2"})
+        with connection.getresponse() as response:
+            response.read()
+            return response.status
+
+    with closing(client(swarm)) as connection:
+        events = "/events?filters=" + quote('{"type":{"container":true}}')
+        paths = (f"{events}&until=1", "/containers/json", events, "/containers/json")
+
+        assert [status(path) for path in paths] == [200, 200, 501, 501]
+
+
+def test_a_bug_in_a_control_command_is_reported_as_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    swarm = ServedSwarm(managers=1, workers=0, paused=True)
+    folder = Path(swarm.environ()[SOCKET_DIR])
+    monkeypatch.setattr("swarmsim.engine_api.control.report_lines", lambda _: int("x"))
+
+    with pytest.raises(SwarmsimError, match="unexpected keyword argument"):
+        call(folder, "status", colour="red")
+    with pytest.warns(UserWarning, match="a bug"), pytest.raises(SwarmsimError, match="a bug in swarmsim"):
+        call(folder, "report")
+    with pytest.raises(ValueError, match="invalid literal"):
+        swarm.close()
 
 
 def test_networks_in_the_deprecated_place_are_attached_and_stay_there(swarm: ServedSwarm) -> None:
