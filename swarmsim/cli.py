@@ -25,7 +25,7 @@ from .commands.examples import examples
 from .commands.experiment import experiment
 from .commands.explore import explore
 from .commands.import_ import import_
-from .commands.inject import ANY_OPTIONS, env, inject
+from .commands.inject import ANY_OPTIONS, Evaluated, env, inject
 from .commands.learn import learn
 from .commands.list import list_
 from .commands.output import say, write_new
@@ -85,7 +85,7 @@ app.command(short_help="Break a swarm by hand, in a browser.")(play)
 app.command(short_help="Learn Raft and Docker Swarm in a browser.")(learn)
 app.command(short_help="Build the lessons and the playground as a static website.")(site)
 app.command(cls=WithCommand, short_help="Run a swarm that the docker CLI can talk to.")(serve)
-app.command(short_help="Point Docker's clients at a served swarm.")(env)
+app.command(cls=Evaluated, short_help="Point Docker's clients at a served swarm.")(env)
 app.command(context_settings=ANY_OPTIONS, short_help="Break a served swarm, or control its clock.")(inject)
 app.command(short_help="Minimize a failing scenario.")(shrink)
 app.command(short_help="Reproduce a published experiment with Raft or gossip.")(experiment)

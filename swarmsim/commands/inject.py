@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import os
 import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Annotated, Any
 
 import typer
+from typer.core import TyperCommand
 
 from ..errors import SwarmsimError
 from .output import room_for_new, say, write_new
@@ -29,6 +32,27 @@ CONTROLS = {
 }
 
 
+class Evaluated(TyperCommand):
+    """`eval` ignores the exit code, so after any error the next `docker` command would reach the user's real daemon."""
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        with self._failing_safely():
+            return super().parse_args(ctx, args)
+
+    def invoke(self, ctx: Any) -> Any:
+        with self._failing_safely():
+            return super().invoke(ctx)
+
+    @contextmanager
+    def _failing_safely(self) -> Iterator[None]:
+        try:
+            yield
+        except Exception as error:
+            if getattr(error, "exit_code", 1):  # --help ends with an exception too
+                print("export DOCKER_HOST=unix:///swarmsim-env-failed; false")
+            raise
+
+
 def env(
     host: Annotated[str | None, typer.Argument(metavar="[HOST]", help="Default: the first host.")] = None,
     socket_dir: SocketDir = None,
@@ -36,12 +60,7 @@ def env(
     """Print shell commands that point Docker's clients at a served host: eval "$(swarmsim env m1)"."""
     from ..engine_api.discovery import CONFLICTING, call, find_server
 
-    try:
-        url = call(find_server(socket_dir), "endpoint", host=host)
-    except SwarmsimError:
-        # `eval` ignores the exit code. Without this, the next `docker` command would reach the user's real daemon.
-        print("export DOCKER_HOST=unix:///swarmsim-env-failed; false")
-        raise
+    url = call(find_server(socket_dir), "endpoint", host=host)
     print(f"export DOCKER_HOST={shlex.quote(url)}")
     print(f"unset {' '.join(CONFLICTING)}")
     return 0

@@ -93,6 +93,14 @@ def test_mistakes_are_explained(arguments: str, message: str, capsys: pytest.Cap
     assert message in capsys.readouterr().err
 
 
+@pytest.mark.parametrize(("arguments", "fails"), [("m1", True), ("m1 m2", True), ("--socket", True), ("--help", False)])
+def test_env_points_to_no_daemon_after_any_mistake(
+    arguments: str, fails: bool, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["env", *arguments.split()]) == 2 * fails
+    assert ("swarmsim-env-failed" in capsys.readouterr().out) == fails
+
+
 def test_a_file_in_the_place_of_a_socket_is_kept(capsys: pytest.CaptureFixture[str]) -> None:
     folder = Path(os.environ["XDG_RUNTIME_DIR"]) / "sockets"
     folder.mkdir()
