@@ -15,15 +15,12 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from copy import copy
 from functools import partial
-from types import ModuleType
 from typing import Any
 
 from ..api.values import Micros
 from ..checks import judge
 from ..checks.verdict import Counts, counts_said, in_counts
 from ..errors import said
-from ..gossip import messages as gossip_messages
-from ..raft import messages as raft_messages
 from ..runner.result import Result
 from ..scenario import expectations
 from ..scenario.loader import Scenario
@@ -35,6 +32,13 @@ from ..web.recording import Recording, Server
 
 #: What can be counted about a proposed value, and how a failure names it.
 ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
+#: The Raft and gossip messages that are recorded. A count of any other type would always be 0.
+MESSAGES = (
+    "RequestVote", "RequestVoteResponse", "PreVote", "PreVoteResponse", "AppendEntries", "AppendEntriesResponse",
+    "Heartbeat", "HeartbeatResponse", "InstallSnapshot", "TimeoutNow", "ReadIndex", "ReadIndexResponse",
+    "Ping", "IndirectPing", "Ack", "Nack", "StreamPing", "StreamAck", "Packet", "PushPull",
+    "BulkSyncRequest", "BulkSync",
+)  # fmt: skip
 
 
 class Evidence:
@@ -48,7 +52,7 @@ class Evidence:
         self.running: dict[str, Server] = {}
         self.messages: Counter[str] = Counter()
         for kind, at, node, *values in recording.rows:
-            if kind == "message" and at >= since:
+            if kind == "message" and at >= since and values[1] != "agent":
                 self.messages[values[2]] += 1
             elif kind == "log":
                 first, entries = values
@@ -117,12 +121,6 @@ def _expected(expectation: Expectation, seen: Evidence) -> str:
     return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
 
 
-def _tuples_in(module: ModuleType) -> list[str]:
-    return [
-        name for name, kind in vars(module).items() if hasattr(kind, "_fields") and kind.__module__ == module.__name__
-    ]
-
-
 def read_condition(words: Mapping[str, Any], scenario: Scenario, path: Path, problems: Problems) -> Condition | None:
     """None, with the problems noted, if the condition is not valid."""
 
@@ -145,9 +143,9 @@ def read_condition(words: Mapping[str, Any], scenario: Scenario, path: Path, pro
         return partial(_entry, str(words["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in words})
     if "message" in words:
         allow("message", "count")
-        kinds = [name for module in (raft_messages, gossip_messages) for name in _tuples_in(module)]
-        if words["message"] not in kinds:
-            problems.add((*path, "message"), f"unknown message {said(words['message'])}; there are {listed(kinds, 40)}")
+        if words["message"] not in MESSAGES:
+            text = f"unknown message {said(words['message'])}; there are {listed(MESSAGES, len(MESSAGES))}"
+            problems.add((*path, "message"), text)
         return partial(_messages, words["message"], counts("count", "1.."))
     if "members" in words:
         allow("members")

@@ -40,7 +40,7 @@ def _time(value: Any) -> Micros:
 
 Time = Annotated[int, BeforeValidator(_time)]
 Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
-Choice = Annotated[Text, BeforeValidator(lambda value: str(value) if type(value) in (int, float) else value)]
+Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
 View = Literal["raft", "cluster", "pipeline", "gossip"]
 Words = dict[str, Any]
 

@@ -150,6 +150,7 @@ def test_check_finds_a_lesson_that_does_not_work(
         ("{leader: m1}", "{event: BecameLeder}", 17, "did you mean `BecameLeader`?"),
         ("{leader: m1}", "{event: BecameLeader, count: many}", 17, "`count`"),
         ("{leader: m1}", "{message: Hello, count: 0}", 17, "unknown message `Hello`"),
+        ("{leader: m1}", "{message: Suspect, count: 0}", 17, "unknown message `Suspect`"),
         ("{leader: m1}", "{entry: x=1}", 17, "say how many servers"),
         ("{leader: m1}", "{entry: x=1, comitted: 1}", 17, "did you mean `committed`?"),
         ("{leader: m1}", "{convergence: waived}", 17, "cannot be a condition"),

@@ -122,7 +122,8 @@ function certificateOf(model, name, time) {
 /** Until there are services, the view is about forming the swarm, and nodes show their certificates. */
 function isForming({ model, time }) {
   const isDeploying = model.acts.some((act) => /^(create|deploy)$/.test(act.kind) && act.at <= time);
-  return !isDeploying && !model.ofKind("ServiceChanged", time).length;
+  const isAboutToDeploy = time === 0 && model.members.at(time).length > 0;
+  return !isDeploying && !isAboutToDeploy && !model.ofKind("ServiceChanged", time).length;
 }
 
 /**
@@ -310,6 +311,7 @@ export const clusterView = {
   explain(scene) {
     const { model, time } = scene;
     if (!model.members.at(time).length) return "These hosts are not in a swarm yet.";
+    if (time === 0) return "The swarm is ready, and nothing has happened yet. Press Play to start the simulation.";
     if (!model.leader.at(time))
       return "The managers have no leader. Containers keep running, but nothing is repaired until one is elected.";
     const unnoticed = model.nodes.find((node) => !node.on.at(time) && node.state.at(time) === "READY");
