@@ -21,6 +21,7 @@ from tests.benchmarks.measuring import table, unit
 
 ROOT = Path(__file__).parents[2]
 SEEDS = 20
+FEW = 10
 RUNS = 40  # of which the cost of a thousand is reckoned
 
 #: Three faults overlap, and the swarm has the rest of the minute to recover.
@@ -52,8 +53,12 @@ def command(*arguments: str) -> float:
 
 
 def thousand(*arguments: str) -> float:
-    """Seconds of a thousand runs of a command that takes seeds, without its start."""
-    return (command(*arguments, "--seeds", f"1..{RUNS + 1}") - command(*arguments, "--seeds", "1")) / RUNS * 1_000
+    """Seconds of a thousand runs of a command that takes seeds, without what it does only once.
+
+    That is its start and, for `survive`, the search for fixes, which needs a few seeds to have a finding.
+    """
+    few, more = (command(*arguments, "--seeds", f"1..{last}") for last in (FEW, FEW + RUNS))
+    return (more - few) / RUNS * 1_000
 
 
 def two_jobs(out: str) -> float:
