@@ -217,3 +217,28 @@ def test_a_late_crash_during_a_slow_update_is_blamed_on_monitor(survive: Survive
 
     assert [cause for cause, service in found.hits if service == "app"] == ["short-monitor"]
     assert found.hits["short-monitor", "app"]["fixes"][0]["removes"]
+
+
+@pytest.mark.parametrize(
+    ("deploy", "change", "after"),
+    [
+        ({"placement": {"constraints": ["node.id == 2ivku8v2gvtg4"]}}, "no active node satisfies the", None),
+        ({"replicas": 3, "placement": {"max_replicas_per_node": 1}}, "add a worker like w1", "it starts"),
+    ],
+)
+def test_a_service_that_fits_on_no_node_is_told_what_to_change(
+    deploy: dict[str, Any], change: str, after: str | None, survive: Survive
+) -> None:
+    fix = survive({"app": {"deploy": deploy}}, "--managers 1 --workers 1").hits["no-start", "app"]["fixes"][0]
+
+    assert fix["changes"][0]["change"].startswith(change)
+    assert fix["after"] == after
+
+
+@pytest.mark.slow
+def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: Survive) -> None:
+    app = {"healthcheck": {"test": "check", "interval": "90s"}, "deploy": {"replicas": 3}}
+
+    fix = survive({"app": app}, "--within 60s --failure reboots").hits["slow-recovery", "app"]["fixes"][0]
+
+    assert (fix["changes"][0]["change"], fix["removes"]) == ("start_period: 30s", True)

@@ -164,3 +164,9 @@ def test_the_run_that_is_offered_is_one_that_fails(survive: Survive) -> None:
 
     assert found.lines[2].startswith("warn ")
     assert "--failure missing-image" in found.lines[-2]
+
+
+def test_a_service_that_serves_while_its_data_is_at_risk_is_not_ok(survive: Survive) -> None:
+    db = {"volumes": ["store:/data"], "deploy": {"update_config": {"order": "start-first"}}}
+
+    assert "db ×1 two writers" in survive({"db": db}, "--managers 1 --workers 0 --failure update").text

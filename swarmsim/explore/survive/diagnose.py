@@ -69,9 +69,9 @@ class _Diagnosis:
             effect = "update paused" if impact.paused and not lasting else str(impact)
             if too_long and not lasting and self.within is not None and impact.down <= self.within:
                 effect = impact.in_full if impact.down else f"degraded {seconds(impact.degraded)}"
-            detail = impact.why or (impact.stuck and f"the update {impact.stuck}")
             for cause in filter(None, causes):
-                yield Problem(cause, name, effect, impact.rank, lasting or too_long, detail, self._subject(cause, name))
+                subject = self._subject(cause, name)
+                yield Problem(cause, name, effect, impact.rank, lasting or too_long, impact.reason, subject)
 
     @cached_property
     def _failing(self) -> dict[str, list[str]]:
@@ -161,6 +161,9 @@ class _Diagnosis:
     def _subject(self, cause: Cause, name: str) -> str:
         if cause is Cause.DEPENDENCY:
             return self._missed_service(name)
+        if cause is Cause.NO_START:
+            tasks = wanted_tasks(self.history, self.history.services.by_name[name])
+            return "pending" if any(e.now is TaskState.PENDING for e in tasks) else ""
         if cause is Cause.ONE_WRITER:
             return "update" if self.kind.group is Group.UPDATE else ""
         if cause is Cause.ROLLBACK_FAILS:
@@ -223,6 +226,8 @@ class _Diagnosis:
         service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
         if facts.anonymous_volumes and service and acts and any(at > acts[0].at for at in service.started):
             detail = f"every new task gets a new anonymous volume at {both(facts.anonymous_volumes)}"
+            if any(path[1:3] == ":/" for path in facts.anonymous_volumes):
+                detail += "; Docker reads a volume name of one letter as a Windows drive"
             yield Problem(Cause.EMPTY_VOLUME, facts.name, "loses its data", (), detail=detail, subject="anonymous")
 
     def _apart_from_its_data(self, facts: Facts) -> Iterator[Problem]:

@@ -168,7 +168,7 @@ class _Service:
         if check is not None and self.now.has_healthcheck and not check.start_period:
             if (check.interval or 30 * S) >= 10 * S:
                 period = f"{max(30, self._start_period)}s"
-                yield self._set("healthcheck.start_period", period, "it has this effect from Docker Engine 25 on")
+                yield self._set("healthcheck.start_period", period, "this needs Docker Engine 25 or later")
 
     def _restart_sooner(self) -> Iterator[Fix]:
         """Not with `max_attempts`, which would be used up sooner."""
@@ -254,10 +254,11 @@ class _Service:
         yield self._advice("make room for a second container, then use order: start-first", "deploy.update_config")
 
     def slow_recovery(self) -> Iterator[Fix]:
+        """The subject is the longest part of the outage. Every outage ends with a wait for the first probe."""
         if self.problem.subject == "update":
             yield from self._start_first()
-        elif self.problem.subject in ("health check", "startup"):
-            yield from self._probe_sooner()
+        yield from self._probe_sooner()
+        if self.problem.subject in ("health check", "startup"):
             interval = self.now.container.healthcheck.interval if self.now.container.healthcheck else None
             if self.now.has_healthcheck and (interval or 30 * S) > 5 * S and not self.behaviour.listen[1]:
                 yield self._set("healthcheck.interval", "5s", "the health check also gives up sooner")
@@ -265,7 +266,7 @@ class _Service:
             experiment = Experiment(heartbeat="2s")
             trade_off = "a short network hiccup moves tasks"
             yield Fix("docker swarm update --dispatcher-heartbeat 2s", None, (), experiment, trade_off)
-        else:
+        elif self.problem.subject != "update":
             yield from self._restart_sooner()
         yield self._advice("shorten the start of the application, or raise --within")
 
@@ -347,6 +348,16 @@ class _Service:
         where = origin.locate(self.stack, (*path, "ipam"))
         where = where if where.line else self._at("networks")
         yield Fix(f"networks.{keys[0]}.ipam.config: [subnet: {subnet}]", where, ((path, body),), None, trade_off)
+
+    def no_start(self) -> Iterator[Fix]:
+        if not self.now.eligible:
+            text = "no active node satisfies the constraints: correct them, or describe your nodes with --nodes FILE"
+            yield self._advice(text, "deploy.placement.constraints")
+        elif self.problem.subject == "pending" and self.now.replicas is not None:
+            yield from self.no_room()
+        elif self.problem.subject == "pending" and self.now.has_host_port:
+            yield self._advice("publish a host port that no other service uses on these nodes", "ports")
+        yield from self.see_the_run()
 
     def see_the_run(self) -> Iterator[Fix]:
         yield self._advice("no change of the stack file is known to help; look at the run")
@@ -486,7 +497,7 @@ _OF_THE_CLUSTER: dict[Cause, Callable[[Problem, Scenario], Iterator[Fix]]] = {
 _OF_A_SERVICE: dict[Cause, Callable[[_Service], Iterator[Fix]]] = {
     Cause.NO_ADDRESS: _Service.no_address,
     Cause.START_PERIOD: _Service.start_period,
-    Cause.NO_START: _Service.see_the_run,
+    Cause.NO_START: _Service.no_start,
     Cause.NO_RECOVERY: _Service.see_the_run,
     Cause.PINNED: _Service.pinned,
     Cause.ONE_NODE: _Service.one_node,

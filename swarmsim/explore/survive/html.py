@@ -69,7 +69,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     if survey.scenario.assumed:
         yield f'<p class="soft">Assumed nodes: <code>{_text(" ".join(survey.scenario.assumed))}</code></p>'
     yield from (f'<p class="soft">Warning: {_text(text)}</p>' for text in survey.scenario.warnings)
-    yield from (f"<p>{_text(text)}</p>" for text in (survey.start.lines[:1] if survey.ready_after is None else ()))
+    yield from (f"<p>{_text(text)}</p>" for text in report.why_not_up)
     if report.repair.after is not None:
         yield f"<p>With <code>{_text(report.override)}</code>: {counts(report.repair.after)}</p>"
     yield "<h2>Findings</h2>" * bool(survey.findings)
@@ -113,7 +113,7 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
         rows = [(i, row) for i, row in enumerate(report.survey.rows) if kind_of(row.failure.name).group is group]
         yield f'<tbody><tr><th scope="rowgroup" colspan="{len(report.services) + 1}">{group}</th></tr>' * bool(rows)
         for i, row in rows:
-            marks = {f"{p.cause}" for trial in row.trials for p in trial.problems if not p.service}
+            marks = {f"{p.cause}" for p in row.problems if not p.service}
             marks |= {trial.state for trial in row.trials if not trial.is_judged}
             mark = "".join(f' <span class="FAIL">{text}</span>' for text in sorted(marks))
             name = (
@@ -128,8 +128,8 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
 
 def _cell(report: Report, i: int, row: Row, service: str, pages: Pages) -> str:
     impact, trial = row.worst_for(service)
-    data = [p.cause for one in row.trials for p in one.problems if p.service == service and p.cause.category == "data"]
-    words = [*([str(impact)] if impact else []), *(cause.replace("-", " ") for cause in dict.fromkeys(data))]
+    data = row.data_risks(service)
+    words = [str(impact), *data] if impact else data
     if not words:
         judged = not report.is_job(service) and all(one.is_judged for one in row.trials)
         return f'<td class="soft">{"ok" if judged else "not judged"}</td>'
@@ -153,10 +153,9 @@ def _details(report: Report, i: int, row: Row, pages: Pages) -> Iterator[str]:
         impact, trial = row.worst_for(name)
         if impact:
             shown[trial.seed] = trial
-            why = f' <span class="soft">{_text(impact.why or impact.stuck)}</span>'
+            why = f' <span class="soft">{_text(impact.reason)}</span>'
             yield f"<li>{_text(report.short(name))}: {_text(impact.in_full)} (seed {trial.seed}){why}</li>"
-    others = {(p.cause, p.service): p for trial in row.trials for p in trial.problems}.values()
-    for problem in (p for p in others if p.cause.category in ("data", "quorum")):
+    for problem in (p for p in row.problems if p.cause.category in ("data", "quorum")):
         yield f"<li>{_text(problem.cause.summary)}: {_text(problem.detail or problem.effect)}</li>"
     yield f"<li>{_text(requests(row.lossy))}</li></ul>" if row.lossy.sent else "</ul>"
     for _, trial in sorted(shown.items()) or [(0, row.worst)]:

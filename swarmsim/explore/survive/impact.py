@@ -61,6 +61,11 @@ class Impact:
         return f"degraded {seconds(self.degraded)}" if self.degraded else "unaffected"
 
     @property
+    def reason(self) -> str:
+        """Why it has not recovered, or what its update waits for."""
+        return self.why or (self.stuck and f"the update {self.stuck}")
+
+    @property
     def in_full(self) -> str:
         """All of it."""
         parts = [str(self)]

@@ -21,9 +21,8 @@ def _lines(report: Report) -> Iterator[str]:
     yield from (f"## {_text(report.verdict)}", "", _text(report.title), "")
     if survey.scenario.assumed:
         yield from (f"Assumed nodes: {_code(' '.join(survey.scenario.assumed))}", "")
-    problems = survey.start.lines[:1] if survey.ready_after is None else []
-    problems += [f"{trial.state} {trial.test}: {' '.join(trial.lines)}" for trial in report.not_judged]
-    for text in [*problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
+    problems = [f"{trial.state} {trial.test}: {' '.join(trial.lines)}" for trial in report.not_judged]
+    for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
         yield from (f"> {_text(text)}", "")
     for finding in survey.findings:
         state = "FAIL" if finding.fails else "Warning"

@@ -278,13 +278,13 @@ class _Search:
 
     def _successor(self, hit: Hit) -> Hit | None:
         """The finding that a fix has uncovered, if it keeps the same service down in the same kind of failure."""
-        for (cause, service), other in self.latest.hits.items():
-            same = service == hit.problem.service and cause.category is hit.problem.cause.category is Category.OUTAGE
-            if (
-                same
-                and (cause, service) not in self.known
-                and hit.kind in (kind_of(one).word for one in other.failures)
-            ):
+        if hit.problem.cause.category is not Category.OUTAGE:
+            return None
+        trials = (trial for trial in self.latest.trials if kind_of(trial.failure).word == hit.kind)
+        severe = {(problem.cause, problem.service) for trial in trials for problem in trial.problems if problem.severe}
+        for key, other in self.latest.hits.items():
+            same = other.problem.service == hit.problem.service and other.problem.cause.category is Category.OUTAGE
+            if same and key in severe and key not in self.known:
                 return other
         return None
 

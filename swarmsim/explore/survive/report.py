@@ -68,6 +68,13 @@ class Report:
         return f"{state}: {counts(self.survey)} ({', '.join(notes) or 'no findings'})"
 
     @property
+    def why_not_up(self) -> list[str]:
+        """That the stack does not come up, with the reasons unless findings give them."""
+        if self.survey.ready_after is not None:
+            return []
+        return self.survey.start.lines[: 1 if self.survey.findings else None]
+
+    @property
     def jobs(self) -> list[str]:
         return list(filter(self.is_job, self.services))
 
@@ -123,7 +130,8 @@ class Report:
         if Facts(self.survey.scenario, service).replicas == 0:
             return "no replicas"
         if worst is None or not worst[0]:
-            return "ok"
+            rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
+            return next((risk for row in rows for risk in row.data_risks(service)), "ok")
         return f"{worst[0]} ({kind_of(worst[1].failure).word})" if name_kind and group is Group.OTHER else str(worst[0])
 
     def notes(self) -> list[str]:

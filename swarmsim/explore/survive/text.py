@@ -52,9 +52,9 @@ def _head(report: Report, everything: bool) -> list[str]:
         ]
         out += [f"  and {len(warnings) - MAX_WARNINGS} more; --all shows them"] * (len(warnings) > MAX_WARNINGS)
     if report.survey.ready_after is None:
-        first, *reasons = report.survey.start.lines
+        first, *reasons = report.why_not_up
         out += wrap(f"FAIL: {first}", WIDTH, then="  ")
-        out += [line for text in reasons if not report.survey.findings for line in wrap(text, WIDTH, "  ", "    ")]
+        out += [line for text in reasons for line in wrap(text, WIDTH, "  ", "    ")]
     return out
 
 
@@ -165,10 +165,10 @@ def _failures(report: Report) -> list[str]:
         worst = {name: row.worst_for(name)[0] for name in report.services}
         for name, impact in sorted(worst.items(), key=lambda item: item[1].rank, reverse=True):
             if impact:
-                why = impact.why or (impact.stuck and f"the update {impact.stuck}")
-                by_impact.setdefault(impact.in_full + (why and f": {why}"), []).append(report.short(name))
+                text = impact.in_full + (impact.reason and f": {impact.reason}")
+                by_impact.setdefault(text, []).append(report.short(name))
         below = [f"{', '.join(names)}: {text}" for text, names in by_impact.items()]
-        others = {(p.cause, p.service): p for trial in row.trials for p in trial.problems}.values()
+        others = row.problems
         below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in others if p.cause.category == "quorum"]
         below += [f"two writers: {p.detail}" for p in others if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
         below += [f"data left behind: {comma(row.left, MAX_DATA)}"] * bool(row.left)

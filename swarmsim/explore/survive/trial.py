@@ -103,6 +103,16 @@ class Row:
         return statistics.median_high([(trial.short or 0.0) if trial.back else float("inf") for trial in self.trials])
 
     @property
+    def problems(self) -> list[Problem]:
+        """Of all seeds, one for each cause and service."""
+        return list({(one.cause, one.service): one for trial in self.trials for one in trial.problems}.values())
+
+    def data_risks(self, service: str) -> list[str]:
+        """What happens to the data of a service under any seed: `empty volume`, `two writers`."""
+        causes = (one.cause for one in self.problems if one.service == service)
+        return [cause.replace("-", " ") for cause in causes if cause.category is Category.DATA]
+
+    @property
     def left(self) -> list[str]:
         """Data that was left behind under any seed."""
         return list(dict.fromkeys(one for trial in self.trials for one in trial.left))
