@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import re
 import shlex
 import sys
@@ -139,7 +138,6 @@ def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
 
     digest = branch.Deployment(scenario).branch(failing, 4, lambda result: result.digest)
 
-    gc.unfreeze()
     assert digest == run_scenario(failing, 4).digest
 
 
