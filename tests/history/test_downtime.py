@@ -82,6 +82,13 @@ def test_a_task_on_a_partitioned_node_is_not_available() -> None:
     assert (found.down, found.recovered) == (5 * S, True)
 
 
+@pytest.mark.parametrize(("share", "down"), [("100%", 5 * S), ("10%", 0)])
+def test_only_a_loss_of_all_packets_counts_as_a_partition(share: str, down: int) -> None:
+    result = run({"deploy": ONLY_W1}, {"at": "10s", "loss": "w1", "share": share, "for": "5s"})
+
+    assert result.history.downtime["app"].down == down
+
+
 def test_a_closed_management_port_leaves_a_task_available() -> None:
     result = run({"deploy": ONLY_W1}, {"at": "10s", "partition": "w1", "port": 2377, "for": "5s"})
 
