@@ -26,6 +26,7 @@ from .imported_nodes import Nodes
 from .imported_services import NotImported, ServiceImport, import_service
 from .inspect_output import COMMANDS, Inspected
 from .loader import Scenario
+from .redaction import REDACTED, Redactor
 from .words import count_of, listed
 from .writer import as_flow
 
@@ -151,6 +152,10 @@ class _Import:
         return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
 
     def _simulated(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
+        redactor = Redactor()
+        spec = replace(spec, labels=redactor.labels(spec.labels), driver_opts=redactor.labels(spec.driver_opts))
+        if redactor.found:
+            self.notes.append(f"network {spec.name}: text that looks like a credential is replaced by {REDACTED}")
         if spec.driver not in ("", "overlay"):
             self.notes.append(f"network {spec.name}: the driver {spec.driver} is simulated as overlay")
             return replace(spec, driver="", driver_opts={}, ipam=())
@@ -211,7 +216,7 @@ class _Import:
         ]
         if failed:
             nodes = listed(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
-            error = failed[-1]["Status"].get("Err", "no message")[:200]
+            error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
             self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
 
     def _section(self, key: str) -> Json:
@@ -222,6 +227,13 @@ class _Import:
             self.notes.append("the values of environment variables are left out")
         if self._section("secrets") or self._section("configs"):
             self.notes.append("the contents of secrets and configs are left out; they are declared as external")
+        running = (
+            task for task in self.objects["task"] if task["DesiredState"] == task["Status"]["State"] == "running"
+        )
+        unsaved = {task["NodeID"] for task in running} - {"", *(node.get("ID") for node in self.objects["node"])}
+        if unsaved:
+            nodes = count_of(len(unsaved), "node")
+            self.notes.append(f"tasks run on {nodes} missing from the files; to save all nodes: {COMMANDS['node']}")
         if not self.objects["service"]:
             self.notes.append(f"no services were found; to add them: {COMMANDS['service']}")
         elif not self.objects["task"]:

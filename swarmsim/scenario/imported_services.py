@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
@@ -18,13 +17,8 @@ from ..compose.export import escaped, service_keys, volume_keys
 from ..errors import ApiError, ScenarioError
 from ..manager import validation
 from .imported_nodes import Nodes
+from .redaction import REDACTED, Redactor
 
-REDACTED = "REDACTED"
-
-#: Names of variables, options and labels whose values are credentials.
-_SENSITIVE = r"passw(?:or)?d|secret|token|api[-_]?key|access[-_]?key|requirepass|masterauth|auth\.users|basic\.users"
-_ASSIGNED = re.compile(rf"((?:{_SENSITIVE})[=:]|(?<!\S)--(?:{_SENSITIVE}) +)[^\s/$][^\s]*", re.IGNORECASE)
-_IN_URL = re.compile(r"(://[^\s/:@]{0,200}:)[^\s/@]{1,500}(?=@)")
 #: Fields that differ on purpose, or whose value is history and not configuration.
 _NOT_COMPARED = ("Env", "Secrets", "Configs", "Platforms", "ForceUpdate", "MaxConcurrent")
 
@@ -50,7 +44,7 @@ def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str])
         spec = docker_json.service_spec_from_json(data)
         validation.check_service_spec(replace(spec, update=None))  # `docker service inspect` adds one to jobs
     except ApiError as error:
-        raise NotImported(error.text) from None
+        raise NotImported(error.text.partition(": template:")[0]) from None  # the rest may quote a variable's value
     if spec.task.runtime is not None:
         raise NotImported("it runs a plugin, not a container")
     notes: list[str] = []
@@ -67,7 +61,7 @@ def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str])
     lost = list(dict.fromkeys(_differences(_comparable(spec), _comparable(_read_back(spec, keys, sections)))))
     if lost:
         notes.append(f"left out: {', '.join(lost)}")
-    if _redact(keys, container.env):
+    if _redact(keys, sections["volumes"], Redactor(container.env)):
         notes.append(f"text that looks like a credential is replaced by {REDACTED}")
     platforms = (spec.task.placement or Placement()).platforms
     restricted = (
@@ -134,27 +128,12 @@ def _differences(real: Json, simulated: Json) -> Iterator[str]:
             yield ".".join(names[: names.index("Options") + 1] if "Options" in names else names)
 
 
-def _redact(keys: Json, env: tuple[str, ...]) -> bool:
+def _redact(keys: Json, volumes: Json, redactor: Redactor) -> bool:
     """Replace what looks like a credential in commands, health checks and labels. Returns whether there was any."""
-    pairs = (one.partition("=") for one in env)
-    values = [value for name, _, value in pairs if re.search(f"{_SENSITIVE}|pass|pwd", name, re.IGNORECASE)]
-    known = sorted((value for value in values if len(value) >= 4 and not value.startswith("/")), key=len, reverse=True)
-
-    def clean(text: str, name: str) -> str:
-        """`name` is the label's key, or the argument before this one."""
-        if name.startswith(("com.docker.", "x-sim")):
-            return text
-        if re.fullmatch(rf"[\w.-]*(?:{_SENSITIVE})", name, re.IGNORECASE) and not text.startswith(("-", "/")):
-            return REDACTED
-        for value in known:
-            text = text.replace(value, REDACTED)
-        return _IN_URL.sub(rf"\1{REDACTED}", _ASSIGNED.sub(rf"\1{REDACTED}", text))
-
-    before = json.dumps(keys)
     for owner, key in ((keys, "entrypoint"), (keys, "command"), (keys.get("healthcheck", {}), "test")):
         if key in owner:
-            owner[key] = [clean(text, flag) for text, flag in zip(owner[key], ["", *owner[key]], strict=False)]
-    for owner in (keys, keys.get("deploy", {})):
+            owner[key] = redactor.command(owner[key])
+    for owner in (keys, keys.get("deploy", {}), *volumes.values()):
         if "labels" in owner:
-            owner["labels"] = {name: clean(text, name) for name, text in owner["labels"].items()}
-    return json.dumps(keys) != before
+            owner["labels"] = redactor.labels(owner["labels"])
+    return redactor.found

@@ -207,7 +207,7 @@ def _complaint(kind: str, wrong: Mismatch) -> str:
     if value is None:
         return f"is missing; save the {kind}s with: {COMMANDS[kind]}"
     found = f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else said(value)
-    if "Env" in path:
+    if "Env" in path or (isinstance(value, str) and {"Command", "Args", "Test", "Options"}.intersection(path)):
         found = "of the wrong type"  # the value may be a password
     if isinstance(shape, set):
         return f"is {found}; expected one of {', '.join(sorted(shape))}"

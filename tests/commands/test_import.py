@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -15,6 +16,7 @@ import swarmsim
 from swarmsim.api import docker_json
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.scenario.loader import Scenario, load
+from swarmsim.scenario.redaction import Redactor
 from tests.compose.real_client import DEPLOYS, RECORDED
 
 from .conftest import Command
@@ -121,6 +123,66 @@ def test_no_credential_reaches_the_scenario(command: Command) -> None:
     text = Path("swarm.yaml").read_text()
     assert "leak" not in text + notes
     assert all(kept in text for kept in ("DB_PASSWORD", "cifs", "--password-file=/run/secrets/a"))
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "redis-server --requirepass 'leak and leak'",
+        "app '--password=leak and leak'",
+        "app --db-password leak --pass=leak --secret-key=leak",
+        "env AWS_SECRET_KEY=leak app",
+        "curl -H 'Authorization: Bearer leak' -u admin:leak localhost",
+        "mysqladmin ping -h localhost -pleak",
+        "redis-cli -a leak ping",
+        "app postgres://me:leak@leak@db/shop https://leak@example.com/repo",
+        """app '{"password": "leak"}' '$2y$05$leak'""",
+        "app --notify https://example.com/leak -k leaky",
+    ],
+)
+def test_credentials_are_replaced_in_both_forms_of_a_command(line: str) -> None:
+    redactor = Redactor(["HOOK=https://example.com/leak", "APP_KEY=leaky"])
+    shell_form = line.replace("'--password=", "--password='")
+
+    assert "leak" not in str([redactor.command(shlex.split(line)), redactor.command(["sh", "-c", shell_form])])
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "mongod --auth --bind_ip_all",
+        "mysqladmin ping -P3306 -p$MYSQL_ROOT_PASSWORD",
+        """redis-server --requirepass "$(cat /run/secrets/redis)" --bypass=on""",
+        "postgres --password-file /run/secrets/db --token=/run/secrets/token",
+    ],
+)
+def test_commands_without_credentials_are_unchanged(line: str) -> None:
+    redactor = Redactor(["POSTGRES_DB=postgres", "TOKEN_FILE=/run/secrets/token"])
+
+    assert [redactor.command(shlex.split(line)), redactor.text(line)] == [shlex.split(line), line]
+    assert not redactor.found
+
+
+def test_no_credential_comes_from_task_errors_or_from_labels_of_volumes_and_networks(command: Command) -> None:
+    mount = {"Type": "volume", "Source": "share", "Target": "/share", "VolumeOptions": {"Labels": {"token": "leak"}}}
+    failed = task("web", 1, "w1", "failed", "shutdown")
+    failed["Status"]["Err"] = "failed to mount local volume: data: username=me,password=leak: permission denied"
+
+    _, notes = imported(
+        command,
+        services=[service("web", 1, {"Mounts": [mount]}), service("bad", 1, {"Env": ["A={{leak}}"]})],
+        tasks=[failed],
+        networks=[network("back", "10.0.7.0/24", Labels={"dns.password": "leak"})],
+    )
+
+    assert "leak" not in Path("swarm.yaml").read_text() + notes
+    assert "failed to mount local volume" in notes
+
+
+def test_nodes_that_run_tasks_but_were_not_saved_are_reported(command: Command) -> None:
+    _, notes = imported(command, nodes=[node("gamma", "manager")])
+
+    assert "tasks run on 2 nodes missing from the files" in notes
 
 
 def test_everything_that_is_changed_or_left_out_is_listed(command: Command) -> None:
@@ -235,11 +297,12 @@ def test_files_are_read_as_people_save_them(command: Command, data: bytes) -> No
         ("ID   NAME   MODE   REPLICAS\nabc  web  global  1/1", "run: docker service inspect"),
         ('{"ID": "a", "Name": "web", "Replicas": "1/1"}', "output of `docker service ls`"),
         (json.dumps(service("web", 1, {"Env": "A=leak"}), indent=1), "saved:8: `Spec.TaskTemplate.ContainerSpec.Env`"),
+        (json.dumps(service("web", 1, {"Args": "--password=leak"})), "Args` of a service is of the wrong type"),
         (json.dumps(swarm()["services"]), "there are no nodes"),
         (json.dumps(node("w1")), "none of the nodes is a manager"),
         ("", "there are no nodes"),
     ],
-    ids=range(10),
+    ids=range(11),
 )
 def test_a_file_that_cannot_be_imported_names_the_cause(command: Command, text: str, error: str) -> None:
     Path("saved").write_text(text)

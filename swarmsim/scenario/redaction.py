@@ -1,0 +1,77 @@
+"""Replaces credentials in the text that `swarmsim import` copies from a real swarm.
+
+A credential is recognised by its value, if an environment variable of the service has it too, or by the text around it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+
+REDACTED = "REDACTED"
+
+#: How the names of variables, options and labels end if their values are credentials.
+_NAME = (
+    r"(?:passw(?:or)?d|passphrase|secret|token|credentials?|requirepass|masterauth|auth\.users|basic\.users"
+    r"|(?:api|access|secret|private|master|auth|license|encryption)[-_]?key|(?<![a-z])(?:pass|pwd|auth))"
+)
+#: The arguments of a command are joined with NUL, so that one pattern covers both the list form and the shell form.
+_GAP = r"[\s\0]"
+#: Paths and references to shell variables are not credentials.
+_NO_REFERENCE = r"""(?!["']?(?:/|\$[a-z_{(]))"""
+_VALUE = rf"""{_NO_REFERENCE}(?:(?<=\0)[^\0]+|"[^"\0]*"|'[^'\0]*'|[^\s\0]+)"""
+_ARGUMENTS = rf"\b[^;&|]{{0,300}}?{_GAP}"
+#: Group 1 of each pattern is kept, and the rest of the match is replaced.
+_PATTERNS = [
+    rf"((?<![^\0])-[\w.-]{{0,60}}?{_NAME}=){_NO_REFERENCE}[^\0]+",
+    rf"""({_NAME}["']?(?:=|: ?)){_VALUE}""",
+    rf"((?<![^\s\0])-[\w.-]{{0,60}}?{_NAME}{_GAP}+)(?!-){_VALUE}",
+    rf"""(authorization: ?(?:bearer|basic|token) +){_NO_REFERENCE}[^\s\0"']+""",
+    rf"(\b(?:mysql|mariadb|mongo)[\w-]*{_ARGUMENTS}(?-i:-p){_GAP}?)(?!-){_VALUE}",
+    rf"(\b(?:redis|valkey|keydb)-cli{_ARGUMENTS}-a{_GAP}+){_VALUE}",
+    rf"(\bcurl{_ARGUMENTS}(?:-u|--user){_GAP}+){_VALUE}",
+    r"(://[^\s\0/:@]{0,200}:)[^\s\0/]{1,500}(?=@)",  # the password in a URL
+    r"(https?://)[^\s\0/:@]{1,500}(?=@)",  # a token in place of the user
+    r"()\$(?:2[abxy]|apr1)\$[^\s\0,]+",  # a password hash from htpasswd
+]
+
+
+class Redactor:
+    """`env`: the service's variables as NAME=VALUE. `found` says whether anything has been replaced so far."""
+
+    def __init__(self, env: Iterable[str] = ()) -> None:
+        pairs = (one.partition("=") for one in env)
+        self._values = sorted((value for name, _, value in pairs if _may_be_secret(name, value)), key=len, reverse=True)
+        self.found = False
+
+    def text(self, text: str) -> str:
+        cleaned = text
+        for value in self._values:
+            cleaned = cleaned.replace(value, REDACTED)
+        for pattern in _PATTERNS:
+            cleaned = re.sub(pattern, rf"\1{REDACTED}", cleaned, flags=re.IGNORECASE)
+        self.found |= cleaned != text
+        return cleaned
+
+    def command(self, arguments: Sequence[str]) -> list[str]:
+        return self.text("\0".join(arguments)).split("\0")
+
+    def labels(self, labels: Mapping[str, str]) -> dict[str, str]:
+        return {name: self._label(name, text) for name, text in labels.items()}
+
+    def _label(self, name: str, text: str) -> str:
+        if name.startswith(("com.docker.stack.", "x-sim")) or text in ("", "true", "false"):
+            return text
+        if re.search(f"{_NAME}$", name, re.IGNORECASE) and not text.startswith("/"):
+            self.found = True
+            return REDACTED
+        return self.text(text)
+
+
+def _may_be_secret(name: str, value: str) -> bool:
+    """Short values and plain words are too likely to occur by chance, unless the name suggests a credential."""
+    if len(value) < 4 or value.startswith("/") or value.lower() in ("true", "false"):
+        return False
+    if re.search("pass|pwd|secret|token|key|auth|credential|^$", name, re.IGNORECASE):
+        return True
+    return len(value) >= 8 and not value.isalpha()
