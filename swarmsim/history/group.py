@@ -6,11 +6,9 @@ the node that its host was when the member was added.
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable
-
 from ..api.states import NodeRole
-from ..trace.events import MembershipChanged, NodeChanged
+from ..trace.events import NodeChanged
+from .members import Change, LatestMembership
 
 
 class Group:
@@ -18,17 +16,12 @@ class Group:
 
     def __init__(self) -> None:
         self._members: list[tuple[str, str]] = []  # (host, node id), oldest first
-        self._index = 0  # of the latest change
+        self._latest = LatestMembership()
         self._ids: dict[str, str] = {}  # host -> its present node id, where that is not the host's name
         self._leaving: dict[str, bool] = {}  # node id -> is it demoted or removed?
 
     def __contains__(self, id: str) -> bool:
         return any(member == id for _, member in self._members)
-
-    def begin(self, hosts: Iterable[str]) -> None:
-        """A swarm begins with these members, or one manager forces a new cluster and replays its log."""
-        self._members = [(host, self._ids.get(host, host)) for host in hosts]
-        self._index = 0
 
     def certified(self, host: str, id: str) -> None:
         self._ids[host] = id
@@ -36,12 +29,9 @@ class Group:
     def node_changed(self, e: NodeChanged) -> None:
         self._leaving[e.id] = e.action == "REMOVE" or e.desired_role is NodeRole.WORKER
 
-    def changed(self, e: MembershipChanged) -> None:
-        if e.index <= self._index:
-            return  # another member applies a change that is known
-        self._index = e.index
-        before, after = Counter(host for host, _ in self._members), Counter(e.members)
-        for host in (before - after).elements():
+    def changed(self, e: Change) -> None:
+        removed, added = self._latest.apply(e)
+        for host in removed:
             on_host = [member for member in self._members if member[0] == host]
             self._members.remove(next((m for m in on_host if self._leaving.get(m[1])), on_host[0]))
-        self._members += [(host, self._ids.get(host, host)) for host in (after - before).elements()]
+        self._members += [(host, self._ids.get(host, host)) for host in added]

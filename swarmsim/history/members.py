@@ -1,4 +1,4 @@
-"""Members of the Raft group that are gone for good and still count: whoever left by force, or lost its disk.
+"""The members of the Raft group, and those that are gone but still count because they left by force or lost a disk.
 
 A manager that leaves with `--force` tells nobody. Its old self stays a member, and counts for the quorum, until it is
 demoted or removed, also where its host has joined anew.
@@ -6,6 +6,7 @@ demoted or removed, also where its host has joined anew.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 
@@ -26,19 +27,38 @@ class Membership(NamedTuple):
         return bool(halves) and all(2 * len({name for name in half if name in names}) > len(half) for half in halves)
 
 
+#: The events that can change the configuration.
+CHANGES = (SwarmReady, MembershipChanged, NewClusterForced)
+Change = SwarmReady | MembershipChanged | NewClusterForced
+
+
+class LatestMembership:
+    """`now` is the latest configuration that any server has applied."""
+
+    def __init__(self) -> None:
+        self.now = Membership()
+        self._index = 0  # of the log entry that made it
+
+    def apply(self, e: Change) -> tuple[list[str], list[str]]:
+        """Returns the members that were removed and those that were added. A new cluster replaces all of them."""
+        before = self.now.members
+        if not isinstance(e, MembershipChanged):
+            self._index = 0  # the new cluster may start from a shorter log
+            self.now = Membership(e.managers if isinstance(e, SwarmReady) else (e.node,))
+            return list(before), list(self.now.members)
+        if e.index <= self._index:
+            return [], []  # another server has applied this change already
+        self._index, self.now = e.index, Membership(e.members, e.outgoing)
+        old, new = Counter(before), Counter(e.members)
+        return list((old - new).elements()), list((new - old).elements())
+
+
 def read_membership(trace: Trace) -> StepFunction[Membership]:
-    """The latest configuration that any server has applied, over time."""
-    found, index = StepFunction(Membership()), 0
-    for recorded in trace.of(SwarmReady, MembershipChanged, NewClusterForced):
-        e = recorded.event
-        if type(e) is SwarmReady:
-            found.put(recorded.at, Membership(e.managers))
-        elif type(e) is NewClusterForced:
-            index = 0  # the new cluster may start from a shorter log
-            found.put(recorded.at, Membership((e.node,)))
-        elif e.index > index:
-            index = e.index
-            found.put(recorded.at, Membership(e.members, e.outgoing))
+    """The latest configuration over time."""
+    found, latest = StepFunction(Membership()), LatestMembership()
+    for recorded in trace.of(*CHANGES):
+        latest.apply(recorded.event)
+        found.put(recorded.at, latest.now)
     return found
 
 
@@ -46,34 +66,21 @@ class Members:
     """Hears of members that come and go; `said` tells of those that are gone and still count."""
 
     def __init__(self) -> None:
-        self._names: tuple[str, ...] = ()  # a host's more than once, where its old selves still count
-        self._index = 0  # of the latest change of members
-        self._there: dict[str, None] = {}  # hosts that are, as they are now, members
+        self._latest = LatestMembership()
+        self._there: set[str] = set()  # hosts that are members under their present identity
         self.handlers: dict[type, Callable[[Recorded], None]] = {
-            SwarmReady: self._ready,
-            MembershipChanged: self._changed,
+            **dict.fromkeys(CHANGES, self._changed),
             NodeLeft: self._left,
             DiskWiped: self._wiped,
             RoleTaken: self._role,
         }
 
-    def _ready(self, recorded: Recorded) -> None:
-        self._names = recorded.event.managers
-        self._there = dict.fromkeys(self._names)
-
     def _changed(self, recorded: Recorded) -> None:
-        e: MembershipChanged = recorded.event
-        if e.index <= self._index:
-            return  # another member applies what is known
-        self._index, before, self._names = e.index, self._names, e.members
-        for name in dict.fromkeys((*before, *e.members)):
-            if e.members.count(name) > before.count(name):
-                self._there[name] = None
-            elif name not in e.members:
-                self._there.pop(name, None)
+        _, added = self._latest.apply(recorded.event)
+        self._there = self._there.intersection(self._latest.now.members).union(added)
 
     def _left(self, recorded: Recorded) -> None:
-        self._there.pop(recorded.event.node, None)
+        self._there.discard(recorded.event.node)
 
     def _wiped(self, recorded: Recorded) -> None:
         if "node" in recorded.event.machines:
@@ -85,14 +92,15 @@ class Members:
 
     def said(self) -> str:
         """`m3 is gone and still counts: 2 of 3 managers must be up`; "" where none is."""
+        names = self._latest.now.members
         gone = [
             f"the old {name}" if name in self._there else name
-            for name in dict.fromkeys(self._names)
-            if self._names.count(name) > (name in self._there)
+            for name in dict.fromkeys(names)
+            if names.count(name) > (name in self._there)
         ]
         if not gone:
             return ""
-        number = len(self._names)
+        number = len(names)
         are, count = ("is", "counts") if len(gone) == 1 else ("are", "count")
         return f"{' and '.join(gone)} {are} gone and still {count}: {number // 2 + 1} of {number} managers must be up"
 

@@ -126,7 +126,7 @@ class Nodes:
 
     def _ready(self, recorded: Recorded) -> None:
         e: SwarmReady = recorded.event
-        self.group.begin(e.managers)
+        self.group.changed(e)
         for name in (*e.managers, *e.workers):
             self.get(name).state = StepFunction(NodeState.READY)
         for name in e.managers:
@@ -203,7 +203,7 @@ class Nodes:
         self._end(self.get(recorded.event.node, recorded.at), recorded.at)
 
     def _forced(self, recorded: Recorded) -> None:
-        self.group.begin([recorded.event.node])
+        self.group.changed(recorded.event)
         for name in recorded.event.former:
             self._end(self.get(name, recorded.at), recorded.at)
 

@@ -41,3 +41,18 @@ def test_who_is_gone_is_said_where_nobody_leads() -> None:
     said = "m3 is gone and still counts: 2 of 3 managers must be up"
     assert f"no manager leads; {said}" in result.verdicts[0].seen
     assert str(swarmsim.story(result)).count(said) == 2  # at the leave, and when the leader steps down
+
+
+def test_the_managers_of_an_earlier_swarm_do_not_count_in_a_new_one() -> None:
+    timeline = [
+        {"at": "1s", "init_swarm": "m1"},
+        {"at": "5s", "join": "w1", "as": "manager"},
+        {"at": "30s", "leave": ["m1", "w1"], "force": True},
+        {"at": "40s", "init_swarm": "m1"},
+    ]
+    cluster = {"managers": 1, "workers": 1, "swarm": "none"}
+
+    result = swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=timeline, duration="60s"), seed=1)
+
+    assert result.history.nodes.leader.now == "m1"
+    assert gone_members(result.trace, len(result.trace)) == ""
