@@ -188,6 +188,8 @@ class StackOptions:
                     raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
                 words = found.setdefault(where.strip(), {})
                 part, dot, label = ("labels", ".", key.strip()) if option == "label" else key.strip().partition(".")
+                if dot and not isinstance(words.get(part, {}), dict):
+                    raise SwarmsimError(f"--{option}: {where.strip()} is given both `{part}` and `{part}.{label}`")
                 if dot:
                     _label(words.setdefault(part, {}), label, value, f"--{option}: {where.strip()}")
                 else:

@@ -73,7 +73,10 @@ def with_settings(words: Mapping[str, Any], settings: Sequence[Setting], keep: S
             out["stack"] = {"file": out["stack"]}
         try:
             if keys[0] in COMPOSE_KEYS and isinstance(out.get("stack"), Mapping):
-                earlier = {k: v for k, v in (out["stack"].get("set") or {}).items() if k != setting.path}
+                edits = out["stack"].get("set") or {}
+                if not isinstance(edits, Mapping):
+                    raise ValueError("`stack.set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
+                earlier = {k: v for k, v in edits.items() if k != setting.path}
                 out["stack"] = {**out["stack"], "set": {**earlier, setting.path: setting.value}}
             elif keys == ["timeline"] and isinstance(setting.value, list | None):
                 out["timeline"] = [*(setting.value or ()), *keep]

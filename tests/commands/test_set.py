@@ -19,6 +19,7 @@ services:
   web: {image: "web:${TAG:-1}", environment: [A=1], deploy: *common}
   db: {image: db, deploy: *common}
 """,
+    "wrong.yaml": "cluster: {managers: 1}\nstack: {file: shop.yml, set: [a]}",
     "more.yml": "services: {web: {deploy: {placement: {constraints: [node.labels.zone == a]}}}}",
     "crash.yaml": """\
 cluster: {managers: 1, workers: 2}
@@ -123,6 +124,7 @@ def test_the_command_that_repeats_a_failure_has_the_setting(command: str, capsys
         ("shop.yml", "services.wbe.deploy.replicas=3", "did you mean `web`"),
         ("shop.yml", "services.web.deploy.replica=3", "did you mean replicas"),
         ("shop.yml", "x-common.replicas=3", "has no effect"),
+        ("wrong.yaml", "services.web.image=web", "`stack.set` must be a mapping"),
     ],
 )
 def test_a_wrong_setting_is_explained(file: str, setting: str, said: str, capsys: pytest.CaptureFixture[str]) -> None:

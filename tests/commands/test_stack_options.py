@@ -92,3 +92,9 @@ def test_python_reports_a_mistake_in_the_terms_of_the_kind_of_file(command: Comm
     with pytest.raises(ScenarioError, match="TAG") as refused:
         swarmsim.load("needs-tag.yml")
     assert "cluster" not in str(refused.value)
+
+
+def test_a_node_property_that_is_given_as_a_value_and_as_a_mapping_is_refused(command: Command) -> None:
+    ran = command("run app.yml --node w1:labels=ssd --node w1:labels.disk=ssd")
+
+    assert (ran.code, "w1 is given both `labels` and `labels.disk`" in ran.err) == (2, True)
