@@ -36,7 +36,7 @@ def play(
     from ..scenario.loader import Scenario
 
     def told(address: str) -> None:
-        print(f"Ctrl-C ends the swarm at {address}", flush=True)
+        print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
         if browser:
             webbrowser.open(address)
 

@@ -238,7 +238,7 @@ LIMITATIONS = (
         "a new manager that stops while it joins counts for the quorum, and cannot join again without a leader",
         "There is no leader and no quorum, and a member of the Raft group whose host is up has never started Raft.",
         f"{_RECOVER[0].upper()}{_RECOVER[1:]}, then let the node leave and join again. "
-        "Do not restart a node during its promotion, least of all as the second manager.",
+        "Do not restart a node during its promotion, especially if it is to become the second manager.",
         derived("`Join` in manager/state/raft/raft.go adds the member before it answers, and needs a leader"),
         _promotion_was_interrupted,
     ),
@@ -293,8 +293,8 @@ LIMITATIONS = (
     Limitation(
         "gossip-split",
         "a restarted manager does not rejoin the gossip of the other nodes, so they do not route to each other's tasks",
-        "The node and the task's node do not see each other in gossip, and each of them either sees one of the "
-        "managers that it started with, or has none in the other group.",
+        "The node and the task's node are in separate gossip groups, and neither will rejoin the other group. A node "
+        "rejoins only through the managers that it knew at its start, and only if none of them is in its own group.",
         "Restart the engines of the nodes that used to be managers, one at a time.",
         derived("`rejoinClusterBootStrap` in libnetwork's networkdb rejoins only if no bootstrap node is active"),
         _gossip_is_split,
@@ -312,7 +312,7 @@ LIMITATIONS = (
         "a leader whose clock is ahead issues certificates that no other node accepts yet",
         "A clock was wrong, and the node's certificate is not valid yet. If that node is the leader or is needed "
         "for the quorum, the whole swarm is affected.",
-        f"Correct the clock and wait until the certificate is valid. Otherwise: {_REJOIN}",
+        f"Correct the clock and wait until the certificate is valid. If you cannot wait, {_REJOIN.lower()}",
         derived("ca/certificates.go dates a certificate by the leader's clock"),
         _certificate_is_early,
     ),

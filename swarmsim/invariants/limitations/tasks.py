@@ -153,7 +153,7 @@ LIMITATIONS = (
     Limitation(
         "pending-task-not-retried",
         "a pending task is never scheduled again once its service has changed",
-        "The task is PENDING without a node, and its service has had a newer spec version.",
+        "The task is PENDING without a node, and its service was updated after the task was created.",
         "Run `docker service update --force`. A change of leader also makes the scheduler try again.",
         derived("`noSuitableNode` in manager/scheduler/scheduler.go does not queue a task of an older spec again"),
         _is_not_retried,
@@ -161,7 +161,7 @@ LIMITATIONS = (
     Limitation(
         "job-waits-for-node",
         "a job's task is not moved when its node becomes unavailable",
-        "The task belongs to a job, and its node is not READY, or takes no new tasks while the task is PENDING.",
+        "The task belongs to a job. Either its node is not READY, or it is PENDING and its node takes no new tasks.",
         "Bring the node back, or start the job again with `docker service update --force`.",
         derived("`handleEvent` in manager/orchestrator/jobs/orchestrator.go ignores node events"),
         _job_waits,
@@ -193,7 +193,7 @@ LIMITATIONS = (
     Limitation(
         "allocation-not-retried",
         "a task created during an update of its service's ports or networks stays NEW",
-        "The allocator skipped the task, and nothing has been committed later than five minutes after that.",
+        "The allocator skipped the task, and nothing was committed after its retry interval of five minutes ended.",
         "Wait five minutes and change anything in the swarm; the allocator only retries on a commit.",
         derived("`retryInterval` in manager/allocator/network.go"),
         _waits_for_allocation,
@@ -209,7 +209,7 @@ LIMITATIONS = (
     Limitation(
         "volume-never-published",
         "a task waits forever for a cluster volume that will not reach its node",
-        "The task is PREPARING, and its node lacks the volume's plugin or the volume is not to be published there.",
+        "The task is PREPARING, and its node lacks the volume's plugin or is not on the volume's publish list.",
         "Install the CSI plugin on every node, or constrain the service; then run `docker service update --force`.",
         derived("manager/scheduler/volumes.go does not check that the node has the plugin"),
         _lacks_volume,

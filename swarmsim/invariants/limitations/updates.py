@@ -108,7 +108,7 @@ LIMITATIONS = (
     Limitation(
         "ports-not-updated",
         "new ports do not reach a task whose spec differs only in its placement",
-        "The task has other ports than its service, and otherwise differs only in its placement.",
+        "The task's ports differ from its service's, and the only other difference is the placement.",
         "Run `docker service update --force`.",
         derived("`IsTaskDirty` in manager/orchestrator/task.go returns before it compares the endpoints"),
         _keeps_old_ports,
