@@ -120,7 +120,7 @@ def explore(
 
 def _report_ignored(file: str, base: Scenario) -> None:
     """The search generates its own timeline, so whatever refers to the file's timeline has no meaning in it."""
-    ignored = [key for key in ("timeline", "expect", "duration", "seed") if base.words.get(key)]
+    ignored = [key for key in ("timeline", "expect", "duration", "stop_at", "seed") if base.words.get(key)]
     if ignored:
         keys = ", ".join(f"`{key}`" for key in ignored)
         say(f"{file}: ignoring {keys}, because `explore` generates its own timelines")

@@ -22,7 +22,7 @@ Words = dict[str, Any]
 Verb = type[Fault] | type[Step]
 
 #: What a drawn scenario has of its own.
-NOT_OF_BASE = ("timeline", "expect", "seed", "duration", "budget", "checks")
+NOT_OF_BASE = ("timeline", "expect", "seed", "duration", "stop_at", "budget", "checks")
 MODES: tuple[Words, ...] = (
     {"replicas": 1},
     {"replicas": 3},

@@ -258,6 +258,22 @@ def test_explore_says_which_parts_of_a_file_it_ignores(tmp_path: Path, capsys: p
     assert "ignoring `expect`, `duration`, because" in capsys.readouterr().out
 
 
+def test_stop_at_does_not_end_generated_scenarios_early(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    file = tmp_path / "stops.yaml"
+    file.write_text("cluster: {managers: 1}\nstop_at: 1s\n", encoding="utf-8")
+    (tmp_path / "ends_late.py").write_text(
+        "from swarmsim.components import Invariant\n"
+        "class EndsLate(Invariant):\n"
+        "    def at_end(self, swarm):\n"
+        "        assert swarm.now > 1_000_000\n",
+        encoding="utf-8",
+    )
+    arguments = ["explore", str(file), "--with-component", "ends_late:EndsLate", "--seeds", "1..3", "--jobs", "1"]
+
+    assert main([*arguments, "--out", str(tmp_path)]) == 0
+    assert "ignoring `stop_at`, because" in capsys.readouterr().out
+
+
 def test_a_search_without_a_run_does_not_pass(tmp_path: Path) -> None:
     assert main(["explore", "--for", "0s", "--jobs", "1", "--out", str(tmp_path)]) == 2
 
