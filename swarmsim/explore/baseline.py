@@ -87,16 +87,20 @@ def longest(outcomes: Sequence[Outcome], is_old: bool = False) -> dict[str, tupl
 def read_baseline(path: str) -> Baseline:
     """Raises `SwarmsimError` if it cannot be read, or is something else."""
     try:
-        words = json.loads(Path(path).read_text(encoding="utf-8"))
+        text = Path(path).read_text(encoding="utf-8-sig")
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
-    except json.JSONDecodeError as error:
-        raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {_ANEW}") from None
     except UnicodeDecodeError:
-        raise SwarmsimError(f"{path}: is not a text file; {_ANEW}") from None
+        raise SwarmsimError(f"{path}: is not a text file; {_OTHER}") from None
+    try:
+        words = json.loads(text)
+    except json.JSONDecodeError as error:
+        # Only a damaged baseline may be deleted. Anything else is a file of the user's that was named by mistake.
+        advice = _ANEW if not text.strip() or '"seconds short"' in text else _OTHER
+        raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
     short = words.get("seconds short") if isinstance(words, dict) else None
     if not isinstance(short, dict):
-        raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_ANEW}")
+        raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_OTHER}")
     for file, times in short.items():
         for service, seconds in _items(times, f"{path}: `{file}`"):
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
@@ -106,6 +110,7 @@ def read_baseline(path: str) -> Baseline:
 
 
 _ANEW = "delete it, and the next run will create it again"
+_OTHER = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:

@@ -124,3 +124,23 @@ def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_me
     assert compared() == 0
     file.write_text(KILLED.replace("DELAY", "20s"))
     assert compared() == 1
+
+
+@pytest.mark.parametrize(
+    ("data", "may_be_deleted"),
+    [
+        (b"cluster: {managers: 1}\n", False),
+        (b'[{"ID": "node"}]', False),
+        (b"\x89PNG", False),
+        (b'{"seconds short": {"a.ya', True),
+    ],
+)
+def test_only_a_damaged_baseline_is_advised_to_be_deleted(
+    data: bytes, may_be_deleted: bool, file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("kept").mkdir()
+    Path("kept/times.json").write_bytes(data)
+
+    assert compared() == 2
+
+    assert ("delete it" in capsys.readouterr().err) == may_be_deleted
