@@ -66,7 +66,7 @@ KINDS = {
     "markup": "an HTML, XML or SVG file",
 }
 _BEGINNINGS = {
-    "trace": r'\[?\s*\{(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)',
+    "trace": r'\[?\s*\{(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)|\{"at":\d+,"cause":',
     "recording": r'\{"t": ?\d',
     "log": r'\{[^\n]*("explored": ?[n{]|"log": ?"[a-z]+", ?"(subject|swarmsim|inputs)")',
     "baseline": r'\{\s*"seconds short":',

@@ -20,7 +20,9 @@ import math
 import os
 import re
 import sys
+import zlib
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, NoReturn
@@ -572,7 +574,7 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
     except (OSError, ValueError) as error:
         fail(f"cannot be read ({getattr(error, 'strerror', None) or error}); check the path and its permissions")
     encoding = encoding_of(data)
-    kind = output_kind(data[:8192].decode(encoding, "ignore"))
+    kind = output_kind(_beginning(data))
     if kind is not None:
         instead = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
         fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {instead}")
@@ -582,6 +584,13 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
         return data.decode(encoding)
     except UnicodeDecodeError as error:
         fail("not UTF-8 text; save it as UTF-8", data.count(b"\n", 0, error.start) + 1)
+
+
+def _beginning(data: bytes) -> str:
+    """The first text of a file, which may be compressed with gzip, as traces often are."""
+    with suppress(zlib.error):
+        data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data
+    return data[:8192].decode(encoding_of(data), "ignore")
 
 
 __all__ = [

@@ -70,7 +70,7 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
     for number, line in numbered:
         try:
             words = json.loads(line)
-            if not len(trace):
+            if not len(trace) and "ev" in words:
                 trace.version = str(words.get(VERSION_KEY, trace.version))
             if "note" not in words:
                 _record(trace, words, f"{name}:{number}")
@@ -109,6 +109,8 @@ def _not_an_event(line: str, trace: SavedTrace) -> str:
     kind = output_kind(line)
     if not len(trace) and kind and kind != "trace":
         return f"this is {KINDS[kind]}, not a trace; {_HOW}"
+    if not len(trace) and kind == "trace" and not line.rstrip().endswith("}"):
+        return "the trace is truncated inside its first event; run the scenario again with --trace"
     return f"{_NO_EVENT}; {_HOW}"
 
 

@@ -222,3 +222,32 @@ def test_other_outputs_in_the_place_of_an_input_are_named(command: Command, opti
 
     for line in ("run saved", "replay saved", "why saved w1"):
         assert f"this is {kind}" in command(line).err
+
+
+def test_a_compressed_trace_in_the_place_of_a_yaml_file_is_called_a_trace(command: Command, text: str) -> None:
+    Path("t.jsonl.gz").write_bytes(gzip.compress(text.encode()))
+
+    assert "t.jsonl.gz: this is a trace" in command("run t.jsonl.gz").err
+
+
+def test_a_log_is_not_taken_for_a_trace_of_another_version(command: Command) -> None:
+    command("explore --seeds 1 --jobs 1 --log saved")
+
+    assert "this is a log written by --log, not a trace" in command("replay saved").err
+
+
+@pytest.mark.parametrize("length", [16, 30, 100])
+def test_a_trace_that_ends_inside_its_first_event_is_called_truncated(command: Command, text: str, length: int) -> None:
+    Path("t.jsonl").write_text(text[:length])
+
+    for line in ("replay t.jsonl", "why t.jsonl w1"):
+        ran = command(line)
+        assert ran.code == 2
+        assert "the trace is truncated" in ran.err
+
+
+def test_a_trace_whose_events_were_edited_has_a_warning(command: Command, text: str) -> None:
+    Path("t.jsonl").write_text(text.replace('"node":"w1"', '"node":"w2"', 1))
+
+    assert "do not match the digest" in command("replay t.jsonl").err
+    assert "do not match the digest" in header("t.html")
