@@ -48,6 +48,7 @@ class Bound:
         self.limits = limits
         self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
         self._own_grace: Micros = 0  # and the longest grace
+        self._restarted: set[str] = set()  # task names
         self.last: Micros = 0
         self.disturbed = False  # by an entry, not only by what is created at 0s
         self.manager = self.node = self.stopping = self.fault = self.roles = False
@@ -77,7 +78,7 @@ class Bound:
             StepAnswered: self._disturbance,
             ContainerBoots: self._booting,
             ContainerFailing: self._failing,
-            **({RestartScheduled: self._restart} if limits.own_restart_delay else {}),
+            RestartScheduled: self._restart,
             **({HeartbeatExpired: self._expired} if limits.grace is not None else {}),
         }
 
@@ -109,7 +110,8 @@ class Bound:
         self.roles = self.roles or recorded.event.role is not recorded.event.desired_role
 
     def _restart(self, recorded: Recorded) -> None:
-        if recorded.event.delay <= LONGEST_WAIT:
+        self._restarted.add(recorded.event.name)
+        if self.limits.own_restart_delay and recorded.event.delay <= LONGEST_WAIT:
             self._own_delay = max(self._own_delay, recorded.event.delay)
 
     def _booting(self, recorded: Recorded) -> None:
@@ -201,9 +203,15 @@ class Bound:
             out.append(("jobs", jobs))
         if self._reactions:
             out.append(("applications", self._applications()))
-        out.append(("restart delay", max([self._own_delay, *(s.restart_delay for s in services)])))
+        out.append(("restart delay", max([self._own_delay, *map(self._restart_delay, services)])))
         out.append(("pull and start", max((s.start_time for s in services), default=0)))
         return [*out, ("always", ALWAYS)]
+
+    def _restart_delay(self, service: ServiceChanged) -> Micros:
+        """A long delay counts only once a task may be waiting for it, or a daily cleanup would prolong every run."""
+        if service.restart_delay <= LONGEST_WAIT or service.service in self.updated:
+            return service.restart_delay
+        return service.restart_delay * any(name.startswith(f"{service.service}.") for name in self._restarted)
 
     def _applications(self) -> Micros:
         """In the worst case the needed services form one chain, and each link is replaced once more."""
