@@ -224,9 +224,12 @@ def _is_of_the_host(path: str) -> bool:
 
 
 #: Paths that belong to the host itself, with all that is below them: sockets, devices, its settings and logs.
-_OF_THE_HOST = ("/var/run/", "/run/", "/dev/", "/proc/", "/sys/", "/etc/", "/usr/", "/lib/", "/var/log/")
+_OF_THE_HOST = (
+    "/var/run/", "/run/", "/dev/", "/proc/", "/sys/", "/etc/", "/lib/", "/var/log/",
+    "/usr/bin/", "/usr/sbin/", "/usr/lib/", "/usr/src/", "/usr/local/bin/", "/usr/share/zoneinfo/",
+)  # fmt: skip
 #: Folders that agents mount to watch the host. A folder below one of them can hold an application's data.
-_WHOLE_HOST = ("/", "/tmp/", "/var/lib/docker/", "/var/lib/docker/volumes/", "/var/lib/docker/containers/")
+_WHOLE_HOST = ("/", "/usr/", "/tmp/", "/var/lib/docker/", "/var/lib/docker/volumes/", "/var/lib/docker/containers/")
 _LOCAL = ("", "local", "local-persist")
 #: File systems that the local driver mounts over the network.
 _REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs")

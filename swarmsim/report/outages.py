@@ -55,7 +55,7 @@ def why_still(history: History, service: Service) -> str:
         return "there is no leader, so no task is replaced"
     tasks = (task.last for task in history.tasks.by_id.values())
     wanted = [e for e in tasks if e.service == service.name and is_wanted(e)]
-    waiting = [e for e in wanted if e.now < TaskState.RUNNING]
+    waiting = [e for e in wanted if e.now < TaskState.RUNNING or e.now is TaskState.REJECTED]
     if waiting:
         states = Counter(e.now.name for e in waiting)
         unallocated = history.tasks.unallocated

@@ -84,7 +84,7 @@ class Request(Step):
             verb = "does not publish" if self.port else "publishes"
             return (
                 f"{service} {verb} {which}; add ports: to the service, or use from: to send the requests "
-                "from another service"
+                "from another service (on the command line: --request OTHER:SERVICE@RATE)"
             )
         if _common([spec for spec in specs if spec.name == source], found):
             return ""

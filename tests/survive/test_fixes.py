@@ -242,3 +242,78 @@ def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: 
     fix = survive({"app": app}, "--within 60s --failure reboots").hits["slow-recovery", "app"]["fixes"][0]
 
     assert (fix["changes"][0]["change"], fix["removes"]) == ("start_period: 30s", True)
+
+
+@pytest.mark.slow
+def test_a_rollback_that_pauses_is_told_to_continue(survive: Survive) -> None:
+    """The old version exits within `monitor`, which the rollback counts as a failure."""
+    task = {"x-sim": {"run": "3s"}, "deploy": {"update_config": {"failure_action": "rollback"}}}
+
+    fix = survive({"task": task}, "--failure broken-image").hits["rollback-fails", "task"]["fixes"][0]
+
+    assert fix["changes"][0]["change"] == "rollback_config.failure_action: continue"
+    assert (fix["before"], fix["written"], fix["removes"]) == ("update paused", True, True)
+
+
+@pytest.mark.parametrize(("policy", "is_shortened"), [({}, True), ({"max_attempts": 3}, False)])
+def test_a_single_writer_is_restarted_sooner_unless_its_attempts_are_limited(
+    policy: dict[str, int], is_shortened: bool, survive: Survive
+) -> None:
+    cache = {"volumes": ["store:/data"], "x-sim": {"accept": "empty-volume"}, "deploy": {"restart_policy": policy}}
+
+    fix = survive({"cache": cache}, "--managers 1 --workers 1 --failure oom").hits["one-writer", "cache"]["fixes"][0]
+
+    assert (fix["changes"][0]["change"] == "restart_policy.delay: 1s") == fix["written"] == is_shortened
+    if is_shortened:
+        before, after = (float(fix[key].split()[-2]) for key in ("before", "after"))
+        assert before - after == pytest.approx(4, abs=0.5)
+
+
+def test_global_services_with_the_same_host_port_are_told_to_use_another(survive: Survive) -> None:
+    proxy = {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": {"mode": "global"}}
+
+    found = survive({"first": proxy, "second": proxy}, "--managers 1 --workers 0")
+
+    (hit,) = found.hits.values()
+    assert hit["fixes"][0]["changes"][0]["change"] == "publish a host port that no other service uses on these nodes"
+
+
+@pytest.mark.parametrize("policy", [{}, {"max_attempts": 2}, {"condition": "none"}])
+def test_a_rejected_task_is_not_blamed_on_the_restart_policy(policy: dict[str, Any], survive: Survive) -> None:
+    found = survive({"app": {"deploy": {"restart_policy": policy}}}, "--managers 1 --workers 0 --private-image app")
+
+    assert list(found.hits) == [("no-start", "app")]
+    assert "No such image: app:1" in found.text
+    assert "a private image needs --with-registry-auth" in found.text
+
+
+def test_start_first_is_followed_by_a_health_check_if_the_service_is_still_down(survive: Survive) -> None:
+    found = survive({"app": {"x-sim": {"listen": "20s"}}}, "--managers 1 --workers 1 --failure update")
+
+    written, manual = found.hits["stop-first", "app"]["fixes"]
+    assert written["after"].startswith("down")
+    assert (manual["changes"][0]["change"], manual["after"]) == ("add a healthcheck", "unaffected")
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "change"), [({}, "restart_policy.delay: 5s"), ({"run": "1h"}, "if this delay is the task's schedule")]
+)
+def test_a_long_restart_delay_is_reported_although_other_replicas_serve(
+    behaviour: dict[str, str], change: str, survive: Survive
+) -> None:
+    app = {"x-sim": behaviour, "deploy": {"replicas": 2, "restart_policy": {"delay": "2m"}}}
+
+    found = survive({"app": app}, "--managers 1 --workers 1 --failure gone:w1")
+
+    hit = found.hits["restart-delay", "app"]
+    assert (found.code, hit["effect"].split()[0]) == (0, "degraded")
+    assert hit["fixes"][0]["changes"][0]["change"].startswith(change)
+
+
+def test_a_service_on_the_host_network_does_not_start_beside_its_old_container(survive: Survive) -> None:
+    networks = {"outside": {"external": True, "name": "host"}}
+
+    found = survive({"dns": {"networks": ["outside"]}}, "--failure update --fix fix.yml", networks=networks)
+
+    assert ("stop-first", "dns") in found.hits
+    assert "start-first" not in Path("fix.yml").read_text()

@@ -25,6 +25,8 @@ def written(service: str) -> dict[str, Any]:
         *((path, False) for path in ("/", "/var/run", "/run/", "/sys", "/var/log", "/etc/localtime", "/tmp/app.sock")),
         *((path, False) for path in ("/var/lib/docker/", "/var/lib/docker/volumes", "/var/lib/docker/containers")),
         *((path, True) for path in ("/system/db", "/development", "/var/lib/mysql", "/var/lib/docker/volumes/db")),
+        *((path, False) for path in ("/usr", "/usr/bin/docker", "/usr/share/zoneinfo/UTC")),
+        *((path, True) for path in ("/usr/local/mysql", "/usr/share/elasticsearch/data")),
     ],
 )
 def test_the_folders_of_the_host_itself_are_not_data(path: str, is_data: bool) -> None:
@@ -114,3 +116,24 @@ def test_replicas_with_local_data_are_told_that_a_rollback_can_overlap(survive: 
 
     assert hits_of(found.data["fixed"])["stale-writer", "queue"]["status"] == "trade-off"
     assert "while the old one is still stopping" in Path("fix.yml").read_text()
+
+
+@pytest.mark.parametrize(("more", "is_pinned"), [([], False), (["./acme.json:/acme.json"], True)])
+def test_a_configuration_file_is_no_reason_to_pin_a_service(more: list[str], is_pinned: bool, survive: Survive) -> None:
+    proxy = {"volumes": ["./proxy.conf:/etc/proxy.conf", *more]}
+
+    found = survive({"proxy": proxy}, f"{SMALL} --failure drain --fix fix.yml")
+
+    assert ("empty-volume", "proxy") in found.hits
+    assert ("placement" in written("proxy")) == is_pinned
+    assert ("move ./proxy.conf to configs" in found.text) != is_pinned
+
+
+def test_a_volume_name_of_one_letter_is_explained(survive: Survive) -> None:
+    assert "as a Windows drive" in survive({"db": {"volumes": ["d:/data"]}}, f"{SMALL} --failure update").text
+
+
+def test_the_outage_of_an_update_is_not_blamed_on_pinning(survive: Survive) -> None:
+    found = survive({"db": {"volumes": ["store:/data"], **on("node.hostname == w1")}}, f"{SMALL} --failure update")
+
+    assert list(found.hits) == [("one-writer", "db")]

@@ -296,3 +296,19 @@ def test_of_many_nodes_each_single_replica_loses_its_own(tmp_path: Path, monkeyp
     names = {failure.name for failure in failures(scenario, placement)}
 
     assert {f"{kind}:{node}" for (node,) in placement.values() for kind in ("off", "gone", "drain")} <= names
+
+
+def test_the_restart_delay_of_an_unaffected_service_does_not_prolong_a_run(run: Run) -> None:
+    cleanup = on("node.hostname == m1", restart_policy={"delay": "24h"})
+
+    text = run({"db": on("node.hostname == w1"), "cleanup": cleanup}, "--failure gone:w1")
+
+    assert "+ restart delay 5s +" in text
+
+
+def test_a_service_that_fails_its_requests_names_the_service_that_it_needs(survive: Survive) -> None:
+    stack = {"db": on("node.hostname == w1"), "web": {"x-sim": {"needs": {"db": "fail"}}, **on("node.role == manager")}}
+
+    found = survive(stack, "--managers 1 --workers 1 --failure gone:w1")
+
+    assert "do not serve, because they need site_db" in found.text

@@ -21,7 +21,7 @@ from ...sim.engine import KILLED, STOP_GRACE
 from ...trace.events import ContainerExited, ContainerFailing, RestartRefused
 from ..failures import LATE_CRASH, Group, kind_of
 from .facts import Facts
-from .impact import LONG_DELAY, Impact, wanted_tasks
+from .impact import LONG_DELAY, Impact, rejection, wanted_tasks
 from .trial import Problem
 
 #: Failures of several nodes that have nothing in common. Replicas cannot be expected to avoid all of them.
@@ -57,7 +57,8 @@ class _Diagnosis:
             facts = Facts(self.scenario, name)
             too_long = self.within is not None and impact.longest > self.within and self.kind.word != "power"
             lasting = not impact.recovered or impact.crashing or bool(impact.stuck)
-            matters = too_long or (self.within is None and impact.down > 0)
+            is_late = self._waits_for_delay(facts, impact) and self.kind.group is not Group.RELEASE
+            matters = too_long or (self.within is None and (impact.down > 0 or is_late))
             causes: list[Cause | None] = []
             if lasting or impact.paused:
                 causes = [self._lasting(facts, impact)]
@@ -72,6 +73,10 @@ class _Diagnosis:
             for cause in filter(None, causes):
                 subject = self._subject(cause, name)
                 yield Problem(cause, name, effect, impact.rank, lasting or too_long, impact.reason, subject)
+
+    @staticmethod
+    def _waits_for_delay(facts: Facts, impact: Impact) -> bool:
+        return LONG_DELAY <= (facts.restart.delay or 0) <= impact.longest
 
     @cached_property
     def _failing(self) -> dict[str, list[str]]:
@@ -120,6 +125,8 @@ class _Diagnosis:
             return Cause.ROLLBACK_FAILS
         if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
             return Cause.START_PERIOD
+        if not self.failure and rejection(history, service):  # more attempts would not help
+            return Cause.NO_START
         refused = any(service_of(r.event.name) == facts.name for r in history.trace.of(RestartRefused))
         if len(tasks) < service.wanted.now and (refused or facts.replicas is not None):
             return Cause.RESTART_POLICY
@@ -137,7 +144,7 @@ class _Diagnosis:
         """Why the service was down for a while, or degraded for too long; None if nothing could have avoided it."""
         if self.kind.group is Group.RELEASE:
             return Cause.SLOW_ROLLBACK
-        if (facts.restart.delay or 0) >= LONG_DELAY and impact.longest >= (facts.restart.delay or 0):
+        if self._waits_for_delay(facts, impact):
             return Cause.RESTART_DELAY
         if self.kind.word in _UNAVOIDABLE and not too_long:
             return None
@@ -149,7 +156,7 @@ class _Diagnosis:
         if self.kind.group is not Group.UPDATE and (confined := self._confinement(facts)):
             return confined
         if facts.is_single_writer and (facts.replicas == 1 or self.kind.group is Group.UPDATE):
-            return Cause.PINNED if facts.is_confined and facts.local_data else Cause.ONE_WRITER
+            return Cause.ONE_WRITER
         return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
 
     @staticmethod
@@ -162,8 +169,9 @@ class _Diagnosis:
         if cause is Cause.DEPENDENCY:
             return self._missed_service(name)
         if cause is Cause.NO_START:
-            tasks = wanted_tasks(self.history, self.history.services.by_name[name])
-            return "pending" if any(e.now is TaskState.PENDING for e in tasks) else ""
+            service = self.history.services.by_name[name]
+            is_pending = any(e.now is TaskState.PENDING for e in wanted_tasks(self.history, service))
+            return "pending" if is_pending else "rejected" if rejection(self.history, service) else ""
         if cause is Cause.ONE_WRITER:
             return "update" if self.kind.group is Group.UPDATE else ""
         if cause is Cause.ROLLBACK_FAILS:
@@ -226,8 +234,6 @@ class _Diagnosis:
         service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
         if facts.anonymous_volumes and service and acts and any(at > acts[0].at for at in service.started):
             detail = f"every new task gets a new anonymous volume at {both(facts.anonymous_volumes)}"
-            if any(path[1:3] == ":/" for path in facts.anonymous_volumes):
-                detail += "; Docker reads a volume name of one letter as a Windows drive"
             yield Problem(Cause.EMPTY_VOLUME, facts.name, "loses its data", (), detail=detail, subject="anonymous")
 
     def _apart_from_its_data(self, facts: Facts) -> Iterator[Problem]:

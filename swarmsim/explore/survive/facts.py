@@ -31,6 +31,8 @@ _DATA_STORES = (
     "mongo", "mongodb", "mysql", "neo4j", "opensearch", "postgis", "postgres", "postgresql", "prometheus", "rabbitmq",
     "redis", "timescaledb", "valkey", "zookeeper",
 )  # fmt: skip
+#: Files that a container only reads, although they are often mounted without `:ro`. JSON is also used for data.
+_CONFIG_FILES = (".cfg", ".cnf", ".conf", ".ini", ".properties", ".sh", ".toml", ".xml", ".yaml", ".yml", "Caddyfile")
 
 
 class Facts:
@@ -59,6 +61,12 @@ class Facts:
     @property
     def is_data_store(self) -> bool:
         return repository(self.container.image).rpartition("/")[2] in _DATA_STORES
+
+    @property
+    def has_only_config_files(self) -> bool:
+        """Is all of its local data configuration files on the host? They belong in `configs`, not on a pinned node."""
+        is_config = (not one.startswith("volume ") and one.endswith(_CONFIG_FILES) for one in self.local_data)
+        return bool(self.local_data) and all(is_config) and not self.anonymous_volumes
 
     @property
     def anonymous_volumes(self) -> list[str]:
@@ -126,6 +134,11 @@ class Facts:
     def has_host_port(self) -> bool:
         ports = self.spec.endpoint.ports if self.spec.endpoint is not None else ()
         return any(port.publish_mode is PublishMode.HOST and port.published_port for port in ports)
+
+    @property
+    def uses_host_network(self) -> bool:
+        """Then two of its containers on one node compete for a port, which the scheduler does not know."""
+        return any(network.target == "host" for network in self.spec.task.networks)
 
     @cached_property
     def matching(self) -> list[HostWords]:

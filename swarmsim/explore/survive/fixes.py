@@ -120,6 +120,10 @@ class _Service:
         rarely = self.written.restart.condition is RestartCondition.NONE or (self.now.restart.delay or 0) >= LONG_DELAY
         return rarely or self.behaviour.run is not None
 
+    @property
+    def _use_configs(self) -> str:
+        return f"move {both(self.now.local_data, 2)} to configs (or add :ro if every node has a copy)"
+
     # -- steps that several causes share --
     def _replicas(self, count: int) -> Iterator[Fix]:
         now = self.now
@@ -141,7 +145,8 @@ class _Service:
         now = self.now
         has_room = now.capacity is None or (now.replicas is not None and now.capacity > now.replicas)
         unchanged = now.update.order is self.written.update.order is UpdateOrder.STOP_FIRST
-        if unchanged and has_room and not now.is_single_writer and not self._may_be_one_off:
+        may_overlap = not (now.is_single_writer or now.uses_host_network or self._may_be_one_off)
+        if unchanged and has_room and may_overlap:
             trade_off = "the old and the new version run side by side"
             introduces = () if now.has_healthcheck else (Cause.NO_HEALTHCHECK,)
             yield self._set("deploy.update_config.order", "start-first", trade_off, introduces)
@@ -227,6 +232,9 @@ class _Service:
 
     def one_writer(self) -> Iterator[Fix]:
         """The stack file can only shorten this outage. That is beside the point while the data can still be lost."""
+        if self.now.has_only_config_files:
+            yield self._advice(f"{self._use_configs}, then run a second replica", "volumes")
+            return
         accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(origin.accepted(self.stack, self.name))
         if not self.now.local_data or accepts_loss:
             yield from self._probe_sooner()
@@ -292,6 +300,10 @@ class _Service:
 
     def restart_delay(self) -> Iterator[Fix]:
         """Not written: a long delay is often what schedules a periodic task."""
+        if self.behaviour.run is not None:
+            text = "if this delay is the task's schedule, add x-sim: {accept: restart-delay}; otherwise shorten it"
+            yield self._advice(text, "deploy.restart_policy.delay")
+            return
         fix = self._restart_policy("delay", "5s", "if the delay schedules a periodic task, declare x-sim: {run: 10s}")
         yield _manual(fix)
 
@@ -357,6 +369,8 @@ class _Service:
             yield from self.no_room()
         elif self.problem.subject == "pending" and self.now.has_host_port:
             yield self._advice("publish a host port that no other service uses on these nodes", "ports")
+        elif self.problem.subject == "rejected":
+            yield self._advice("correct the mount or the image; a private image needs --with-registry-auth")
         yield from self.see_the_run()
 
     def see_the_run(self) -> Iterator[Fix]:
@@ -372,7 +386,13 @@ class _Service:
     def empty_volume(self) -> Iterator[Fix]:
         experiment = Experiment(shared=tuple(member.name for member in self.now.data_group))
         if self.problem.subject == "anonymous":
-            yield Fix("name the volume and put it on shared storage", self._at("volumes"), (), experiment)
+            change = "name the volume and put it on shared storage"
+            if any(path[1:3] == ":/" for path in self.now.anonymous_volumes):
+                change += " (Docker reads a name of one letter as a Windows drive)"
+            yield Fix(change, self._at("volumes"), (), experiment)
+            return
+        if self.now.has_only_config_files:
+            yield Fix(self._use_configs, self._at("volumes"), (), experiment)
             return
         trade_off = "its node becomes a single point of failure"
         if self.now.local_data:

@@ -13,8 +13,9 @@ from ...checks.verdict import seconds
 from ...history import History
 from ...history.services import Service, is_wanted
 from ...report.outages import why_still
+from ...report.phrases import with_short_digests
 from ...runner.run import Result
-from ...trace.events import ContainerExited, StepAnswered, TaskChanged
+from ...trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 #: A restart delay from this length on is what makes a recovery late, whatever else happened.
@@ -160,7 +161,9 @@ def why_not_back(history: History, service: Service) -> str:
         return f"{said}; with deploy: {{update_config: {{failure_action: rollback}}}} it goes back by itself"
     if delay := _pending_delay(history, service):
         return f"it starts again after its restart delay of {format_duration(delay)}"
-    why = why_still(history, service) or "its containers run but do not serve"
+    why = why_still(history, service) or _why_failing(history, service)
+    if (error := rejection(history, service)) and error not in why:
+        why += f"; its tasks are rejected: {error}"
     if (
         event is not None
         and event.constraints
@@ -168,6 +171,18 @@ def why_not_back(history: History, service: Service) -> str:
     ):
         why += f"; the file ties {service.name} to nodes with {' and '.join(event.constraints)}"
     return why
+
+
+def _why_failing(history: History, service: Service) -> str:
+    failing = (r.event for r in history.trace.of(ContainerFailing) if r.event.service == service.name)
+    needs = [e.needs for e in failing if e.needs and e.task in history.tasks.containers]
+    return "its containers run but do not serve" + (f", because they need {needs[-1]}" if needs else "")
+
+
+def rejection(history: History, service: Service) -> str:
+    """The error with which the nodes reject its tasks, if none of them has ever started."""
+    tasks = () if service.started else (history.tasks.by_id[task].last for task in sorted(service.tasks))
+    return next((with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED), "")
 
 
 def refusal(result: Result) -> str:

@@ -280,13 +280,16 @@ class _Search:
         """The finding that a fix has uncovered, if it keeps the same service down in the same kind of failure."""
         if hit.problem.cause.category is not Category.OUTAGE:
             return None
-        trials = (trial for trial in self.latest.trials if kind_of(trial.failure).word == hit.kind)
-        severe = {(problem.cause, problem.service) for trial in trials for problem in trial.problems if problem.severe}
-        for key, other in self.latest.hits.items():
-            same = other.problem.service == hit.problem.service and other.problem.cause.category is Category.OUTAGE
-            if same and key in severe and key not in self.known:
+        new = _problems_in(self.latest, hit.kind) - _problems_in(self.before, hit.kind)
+        for (cause, service), other in self.latest.hits.items():
+            if service == hit.problem.service and cause.category is Category.OUTAGE and (cause, service) in new:
                 return other
         return None
+
+
+def _problems_in(survey: Survey, kind: str) -> set[Key]:
+    trials = (trial for trial in survey.trials if kind_of(trial.failure).word == kind)
+    return {(problem.cause, problem.service) for trial in trials for problem in trial.problems}
 
 
 def _adds_containers(fix: Fix) -> bool:

@@ -84,8 +84,8 @@ def _findings(report: Report, room: int | None) -> list[str]:
         if sum(map(len, blocks)) + 1 > room:
             blocks[i] = _finding(report, findings[i], level)
     hint = "--all shows every service and trade-off"
-    if report.repair.written and not report.override:
-        writes = "--fix FILE writes them, " if report.survey.scenario.stack.name else ""
+    if report.repair.written:
+        writes = "--fix FILE writes them, " if report.survey.scenario.stack.name and not report.override else ""
         hint = f"the fixes were tested together; {writes}{hint}"
     return [*(line for block in blocks for line in block), *[hint] * bool(findings)]
 
