@@ -211,11 +211,11 @@ def _isolated(history: History) -> dict[str, list[tuple[int, Micros, int, Micros
             for node in ended:
                 if not any(node in nodes for nodes in active.values()):
                     found[node][-1] = (*found[node][-1][:2], recorded.seq, recorded.at)
-        elif e.is_partition and e.entry not in one_port and len(e.nodes) <= len(e.peers):
+        elif e.is_partition and e.entry not in one_port:
             present = {name for name, node in history.nodes.by_name.items() if node.since <= recorded.at}
             if present <= {*e.nodes, *e.peers}:
-                active[e.entry] = e.nodes
-                for node in e.nodes:
+                active[e.entry] = min(e.nodes, e.peers, key=len)
+                for node in active[e.entry]:
                     if node not in before:
                         found.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
     return found

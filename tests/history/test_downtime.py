@@ -82,6 +82,15 @@ def test_a_task_on_a_partitioned_node_is_not_available() -> None:
     assert (found.down, found.recovered) == (5 * S, True)
 
 
+def test_it_does_not_matter_which_side_of_a_partition_is_named() -> None:
+    others = [name for name in run({"deploy": ONLY_W1}).scenario.nodes if name != "w1"]
+
+    found = run({"deploy": ONLY_W1}, {"at": "10s", "partition": others, "for": "5s"}).history.downtime["app"]
+
+    assert len(others) > 1
+    assert found.down == 5 * S
+
+
 @pytest.mark.parametrize(("share", "down"), [("100%", 5 * S), ("10%", 0)])
 def test_only_a_loss_of_all_packets_counts_as_a_partition(share: str, down: int) -> None:
     result = run({"deploy": ONLY_W1}, {"at": "10s", "loss": "w1", "share": share, "for": "5s"})
