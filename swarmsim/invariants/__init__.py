@@ -15,11 +15,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..checks import FAIL, PASS, Convergence, Timeline, Verdict
+from ..checks import FAIL, PASS, UNKNOWN, Convergence, Timeline, Verdict
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
 from ..checks.verdict import Broken
-from .judge import judge
+from .judge import STOPPED_EARLY, judge
 from .observer import Observer
 from .rest import PROBE
 from .result import Result
@@ -47,6 +47,8 @@ def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
         first, details = found[0], tuple(first_reasons(found)[1:])
         broken = (Broken(first.at, first.cause, NAME, first.message),) if first.cause else ()
         kept.append(Verdict(NAME, FAIL, first.text, 0, details, broken=broken, at=result.ended_at, violations=found))
+    elif skipped := [f.problem.text for f in judgement.findings if f.name == STOPPED_EARLY]:
+        kept.append(Verdict(NAME, UNKNOWN, skipped[0], 0, tuple(skipped[1:])))
     elif by_invariants:
         kept.append(
             Verdict(NAME, PASS, "no invariant was violated" if all(v.passed for v in kept) else "no other violation")

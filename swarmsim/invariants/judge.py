@@ -23,6 +23,8 @@ from .scope import Scope, changes_of
 from .snapshot import MOVING, Snapshot
 from .unsatisfiable import REASONS, free_nodes, scheduled_delay
 
+STOPPED_EARLY = "stopped-early"
+
 #: Why a problem was not judged: a name, and a sentence.
 Doubt = tuple[str, str]
 _NOT_REQUIRED = "not-required", "the convergence check allows it; only `checks: invariants` examines it further"
@@ -40,6 +42,7 @@ def judge(result: Result) -> Judgement:
             findings += _of_verdict(verdict, result)
     if not observed:  # otherwise the run was ended before the swarm could recover
         findings += _of_the_end(convergence, result)
+        findings += _cut_off(result) if by_invariants and result.scenario.stops_early else ()
     expected = _expected_kinds(convergence, result)
     findings = [
         f._replace(name=EXPECTED) if f.outcome is Outcome.VIOLATION and f.name in expected else f for f in findings
@@ -65,6 +68,14 @@ def _of_verdict(verdict: Verdict, result: Result) -> Iterator[Finding]:
     # If a scenario expects a violation and there is none, the scenario fails, but nothing is wrong with the swarm.
     problems = (problem for problem in verdict.violations if problem.kind != "expected-violation-missing")
     yield from (Finding.violation(_located(problem, result)) for problem in problems)
+
+
+def _cut_off(result: Result) -> Iterator[Finding]:
+    """Invariants allow an entry not to fire, but not because `stop_at` ended the run before it."""
+    problems = (problem for verdict in result.standard_verdicts for problem in verdict.violations)
+    for problem in problems:
+        if problem.kind == "entry-not-fired" and problem.at == result.ended_at:
+            yield Finding(problem, Outcome.NOT_JUDGED, STOPPED_EARLY, "the run was stopped before its timeline ended")
 
 
 def _located(problem: Violation, result: Result) -> Violation:
@@ -161,4 +172,4 @@ def _in_progress(problem: Violation, now: Snapshot) -> Doubt | None:
     return None
 
 
-__all__ = ["judge"]
+__all__ = ["STOPPED_EARLY", "judge"]

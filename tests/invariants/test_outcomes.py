@@ -282,3 +282,14 @@ def test_hosts_that_never_form_a_swarm_have_not_lost_a_quorum() -> None:
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 2, "swarm": "none"}, duration="200s"))
 
     assert (result.outcome, result.judgement.name) == (Outcome.NOT_JUDGED, "no-swarm")
+
+
+@pytest.mark.parametrize(
+    ("stop_at", "state", "summary"), [("10s", "UNKNOWN", "not judged (stopped-early)"), ("200s", "PASS", "recovered")]
+)
+def test_invariants_do_not_pass_a_run_that_was_stopped_before_an_entry(stop_at: str, state: str, summary: str) -> None:
+    words = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}, "checks": "invariants"}
+
+    result = swarmsim.run(swarmsim.Scenario(**words, stop_at=stop_at, timeline=[{"at": "20s", "kill": "web.1"}]))
+
+    assert (result.state, result.judgement.summary) == (state, summary)
