@@ -12,6 +12,7 @@ import traceback
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from difflib import get_close_matches
+from types import CodeType
 from typing import Any
 
 from ..ablation import REPLACEABLE, place_of
@@ -107,15 +108,27 @@ def check(kind: type) -> None:
     for name, method in known.items():
         if name == "__init__" and place is Invariant:
             continue
+        if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
+            raise ComponentError.at(method, f"`{name}` may not be `async`; write {_header(place, name)}")
         if not _takes_the_same(method, getattr(place, name)):
             raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_header(place, name)}")
 
 
 def _misspelt(written: dict[str, Any], place: type) -> tuple[str, str] | None:
-    """A method whose name is almost that of a hook. It would never be called, so the invariant would pass."""
+    """A method that nothing calls and whose name resembles that of a hook. The invariant would pass without it."""
     hooks = [name for name in vars(place) if not name.startswith("_") and name not in written]
-    pairs = ((name, hook) for name in written for hook in get_close_matches(name, hooks, n=1, cutoff=0.8))
-    return next(pairs, None)
+    used = {name for one in written.values() if inspect.isfunction(one) for name in _names_in(one.__code__)}
+    unused = [name for name, one in written.items() if inspect.isfunction(one) and name not in used]
+    unused = [name for name in unused if not name.startswith("_") and not hasattr(place, name)]
+    close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
+    return next(((name, "` or `".join(found)) for name, found in close if found), None)
+
+
+def _names_in(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for inner in code.co_consts:
+        if isinstance(inner, CodeType):
+            yield from _names_in(inner)
 
 
 def _written(kind: type, place: type) -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import traceback
 from collections.abc import Callable, Iterable
 from typing import Any
@@ -86,12 +87,18 @@ class OwnInvariant:
         swarm = Swarm(at, cluster.leader(), cluster.store(), cluster.containers, self._full_name)
         try:
             text = _message(method, method(*arguments, swarm))
-        except AssertionError as error:
+        except _failures() as error:
             text = (
                 str(error).partition("\n")[0] or traceback.extract_tb(error.__traceback__)[-1].line or "assert failed"
             )
         if text:
             self._found = violation(self._name, "{name}: {text}", name=self._name, text=text, at=at, cause=cause)
+
+
+def _failures() -> tuple[type[BaseException], ...]:
+    """What a failed assertion raises. `pytest.fail` and `pytest.raises` have an exception of their own."""
+    pytest = sys.modules.get("pytest")
+    return (AssertionError,) if pytest is None else (AssertionError, pytest.fail.Exception)
 
 
 def _message(method: Callable[..., Answer], answer: object) -> str:

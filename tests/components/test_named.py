@@ -173,6 +173,10 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
             "mine.py:3: `choose` has the wrong signature; write def choose(self, task, nodes):",
         ),
         (
+            IMPORT + "class Mine(Orchestrator):\n  async def handle(self, changes, out): pass",
+            "mine.py:3: `handle` may not be `async`; write def handle(self, changes, out):",
+        ),
+        (
             IMPORT + "class Mine(RestartSupervisor):\n  def delay_off(self, task): return 0",
             "mine.py:2: `Mine` overrides nothing in RestartSupervisor; did you mean `delay_of`?",
         ),

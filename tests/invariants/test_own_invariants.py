@@ -168,3 +168,33 @@ def test_an_invariant_that_exits_is_reported_with_its_message() -> None:
 
 def test_the_crash_matrix_shows_a_violated_invariant_as_such() -> None:
     assert matrix.outcome_of(swarmsim.run("shop.yaml", components=[Yields])) is matrix.Outcome.VIOLATED
+
+
+ONE_NODE = swarmsim.Scenario(cluster={"managers": 1})
+
+
+@pytest.mark.parametrize(("name", "hook"), [("at_the_end", "at_end"), ("on_end", "at_end"), ("event", "on_event")])
+def test_a_method_that_resembles_a_hook_and_is_never_called_is_refused(name: str, hook: str) -> None:
+    kind = type("Rule", (Invariant,), {"check": lambda self, swarm: None, name: lambda self, swarm: "wrong"})
+
+    with pytest.raises(ComponentError, match=f"`{name}` of `Rule` is never called; did you mean .*`{hook}`"):
+        swarmsim.run(ONE_NODE, components=[kind])
+
+
+def test_a_method_that_a_hook_calls_may_have_any_name() -> None:
+    class Rule(Invariant):
+        def at_end(self, swarm: Swarm) -> list[str]:
+            return [self.checks(node) for node in swarm.nodes]
+
+        def checks(self, node: Any) -> str:
+            return "wrong"
+
+    assert swarmsim.run(ONE_NODE, components=[Rule]).state == "FAIL"
+
+
+def test_pytest_fail_reports_a_violation() -> None:
+    class Rule(Invariant):
+        def at_end(self, swarm: Swarm) -> None:
+            pytest.fail("no worker")
+
+    assert [found.text for found in swarmsim.run(ONE_NODE, components=[Rule]).violations] == ["Rule: no worker"]
