@@ -54,14 +54,22 @@ class Deadly(BinPack):
 
 
 @pytest.fixture(scope="module")
-def address() -> Iterator[str]:
-    """Of a scheduler with two workers, on the loopback and any free port."""
+def cluster() -> Iterator[LocalCluster]:
+    """A scheduler with two workers, on the loopback and any free port."""
     here = {"host": "127.0.0.1", "scheduler_port": 0, "dashboard_address": "127.0.0.1:0"}
     with (
         dask.config.set({"distributed.scheduler.allowed-failures": 1}),
-        LocalCluster(n_workers=2, threads_per_worker=1, **here) as cluster,
+        LocalCluster(n_workers=2, threads_per_worker=1, **here) as started,
     ):
-        yield cluster.scheduler_address
+        yield started
+
+
+@pytest.fixture
+def address(cluster: LocalCluster) -> str:
+    """Of the scheduler, once it has both workers: the previous test may have killed one, which then restarts."""
+    with Client(cluster, set_as_default=False) as client:
+        client.wait_for_workers(2, timeout=120)
+    return str(cluster.scheduler_address)
 
 
 @pytest.fixture
