@@ -241,6 +241,7 @@ def test_typed_scenarios_outlast_examples_links_and_reloads(started: Browser) ->
             s.press("Scenario…")
             expect(editor).to_have_value(re.compile("nginx"))
             editor.fill(text)
+            s.page.locator("#notice").evaluate("old => old.replaceChildren()")  # so that the new notice is awaited
             s.page.get_by_role("button", name="A swarm").click()
             expect(s.page.locator("#notice")).to_contain_text("What you typed is kept")
 
