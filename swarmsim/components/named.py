@@ -117,9 +117,10 @@ def check(kind: type) -> None:
 def _misspelt(written: dict[str, Any], place: type) -> tuple[str, str] | None:
     """A method that nothing calls and whose name resembles that of a hook. The invariant would pass without it."""
     hooks = [name for name in vars(place) if not name.startswith("_") and name not in written]
-    used = {name for one in written.values() if inspect.isfunction(one) for name in _names_in(one.__code__)}
-    unused = [name for name, one in written.items() if inspect.isfunction(one) and name not in used]
-    unused = [name for name in unused if not name.startswith("_") and not hasattr(place, name)]
+    methods = {name: one for name, one in written.items() if callable(one) or isinstance(one, classmethod)}
+    functions = [one for one in map(inspect.unwrap, methods.values()) if inspect.isfunction(one)]
+    used = {name for one in functions for name in _names_in(one.__code__)}
+    unused = [name for name in methods if name not in used and not name.startswith("_") and not hasattr(place, name)]
     close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
     return next(((name, "` or `".join(found)) for name, found in close if found), None)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -178,6 +179,14 @@ def test_a_method_that_resembles_a_hook_and_is_never_called_is_refused(name: str
     kind = type("Rule", (Invariant,), {"check": lambda self, swarm: None, name: lambda self, swarm: "wrong"})
 
     with pytest.raises(ComponentError, match=f"`{name}` of `Rule` is never called; did you mean .*`{hook}`"):
+        swarmsim.run(ONE_NODE, components=[kind])
+
+
+@pytest.mark.parametrize("decorate", [staticmethod, classmethod, cache])
+def test_a_decorator_does_not_hide_a_misspelt_hook(decorate: Any) -> None:
+    kind = type("Rule", (Invariant,), {"check": lambda self, swarm: None, "at_ends": decorate(lambda *_: "wrong")})
+
+    with pytest.raises(ComponentError, match="`at_ends` of `Rule` is never called"):
         swarmsim.run(ONE_NODE, components=[kind])
 
 
