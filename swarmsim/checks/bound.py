@@ -7,6 +7,7 @@ beginning and end, a step's sending and answer.
 from __future__ import annotations
 
 from ..api.values import Micros, format_duration
+from ..history.traffic import service_of
 from ..trace.events import (
     HARMLESS,
     ClientSaid,
@@ -48,7 +49,7 @@ class Bound:
         self.limits = limits
         self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
         self._own_grace: Micros = 0  # and the longest grace
-        self._restarted: set[str] = set()  # task names
+        self._restarted: set[str] = set()  # services
         self.last: Micros = 0
         self.disturbed = False  # by an entry, not only by what is created at 0s
         self.manager = self.node = self.stopping = self.fault = self.roles = False
@@ -110,7 +111,7 @@ class Bound:
         self.roles = self.roles or recorded.event.role is not recorded.event.desired_role
 
     def _restart(self, recorded: Recorded) -> None:
-        self._restarted.add(recorded.event.name)
+        self._restarted.add(service_of(recorded.event.name))
         if self.limits.own_restart_delay and recorded.event.delay <= LONGEST_WAIT:
             self._own_delay = max(self._own_delay, recorded.event.delay)
 
@@ -209,9 +210,8 @@ class Bound:
 
     def _restart_delay(self, service: ServiceChanged) -> Micros:
         """A long delay counts only once a task may be waiting for it, or a daily cleanup would prolong every run."""
-        if service.restart_delay <= LONGEST_WAIT or service.service in self.updated:
-            return service.restart_delay
-        return service.restart_delay * any(name.startswith(f"{service.service}.") for name in self._restarted)
+        may_wait = service.service in self.updated or service.service in self._restarted
+        return service.restart_delay if may_wait or service.restart_delay <= LONGEST_WAIT else 0
 
     def _applications(self) -> Micros:
         """In the worst case the needed services form one chain, and each link is replaced once more."""

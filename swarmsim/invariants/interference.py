@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from ..api.objects import Node
 from ..api.states import TaskState
 from ..api.values import Micros
 from ..checks import slots
 from ..checks.violation import Violation
 from ..manager.orchestrator.beside import Orchestrator, moved_by
-from ..trace.events import NewClusterForced, NodeChanged, RestartScheduled, StepSent
+from ..trace.events import RestartScheduled
 from .placement import nodes_that_fit
 from .snapshot import MOVING, Snapshot
 
@@ -37,31 +34,6 @@ def withheld_node(problem: Violation, now: Snapshot) -> tuple[str, Micros] | Non
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
         return None
-    changed = _changed_nodes(now) if _orchestrators(now) else {}
+    changed = now.changed_nodes if _orchestrators(now) else {}
     fitting = nodes_that_fit(task, now.store, [node for node, _ in changed.values()])
     return min(((node.hostname, changed[node.id][1]) for node in fitting), key=lambda one: one[1], default=None)
-
-
-def _changed_nodes(now: Snapshot) -> dict[str, tuple[Node, Micros]]:
-    """Nodes whose availability or labels no command has asked for: as they were before, and when they changed."""
-    asked: dict[str, NodeChanged] = {}
-    changed: dict[str, Micros] = {}
-    for recorded in now.events(NodeChanged, NewClusterForced):
-        e = recorded.event
-        if isinstance(e, NewClusterForced):  # the store may have gone back to an older state
-            asked.clear()
-            changed.clear()
-            continue
-        if recorded.cause and isinstance(now.result.trace[recorded.cause].event, StepSent):
-            asked[e.id] = e
-        before = asked.setdefault(e.id, e)
-        if (before.availability, before.labels) == (e.availability, e.labels):
-            changed.pop(e.id, None)
-        else:
-            changed.setdefault(e.id, recorded.at)
-    nodes = now.store.nodes
-    return {id: (_restored(nodes[id], asked[id]), at) for id, at in changed.items() if id in nodes}
-
-
-def _restored(node: Node, asked: NodeChanged) -> Node:
-    return node.evolve(spec=replace(node.spec, availability=asked.availability, labels=dict(asked.labels)))

@@ -42,7 +42,7 @@ def judge(result: Result) -> Judgement:
             findings += _of_verdict(verdict, result)
     if not observed:  # otherwise the run was ended before the swarm could recover
         findings += _of_the_end(convergence, result)
-        findings += _cut_off(result) if by_invariants and result.scenario.stops_early else ()
+        findings += _stopped_early(result) if by_invariants and result.scenario.stops_early else ()
     expected = _expected_kinds(convergence, result)
     findings = [
         f._replace(name=EXPECTED) if f.outcome is Outcome.VIOLATION and f.name in expected else f for f in findings
@@ -70,7 +70,7 @@ def _of_verdict(verdict: Verdict, result: Result) -> Iterator[Finding]:
     yield from (Finding.violation(_located(problem, result)) for problem in problems)
 
 
-def _cut_off(result: Result) -> Iterator[Finding]:
+def _stopped_early(result: Result) -> Iterator[Finding]:
     """Invariants allow an entry not to fire, but not because `stop_at` ended the run before it."""
     problems = (problem for verdict in result.standard_verdicts for problem in verdict.violations)
     for problem in problems:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise, takewhile
 
-from ..api.objects import Service, Task
+from ..api.objects import Node, Service, Task
 from ..api.states import Availability, NodeState, TaskState
 from ..api.values import Micros
 from ..checks import ConvergenceWatch
@@ -18,6 +19,8 @@ from ..trace.events import (
     FaultEnded,
     FaultStarted,
     LeadershipEnded,
+    NewClusterForced,
+    NodeChanged,
     ServiceChanged,
     StepAnswered,
     StepSent,
@@ -105,6 +108,27 @@ class Snapshot:
     def takes_tasks(self, node_id: str) -> bool:
         return self.is_ready(node_id) and self.store.nodes[node_id].spec.availability is Availability.ACTIVE
 
+    @cached_property
+    def changed_nodes(self) -> dict[str, tuple[Node, Micros]]:
+        """Nodes whose availability or labels no command has asked for: as they were before, and when they changed."""
+        asked: dict[str, NodeChanged] = {}
+        changed: dict[str, Micros] = {}
+        for recorded in self.events(NodeChanged, NewClusterForced):
+            e = recorded.event
+            if isinstance(e, NewClusterForced):  # the store may have gone back to an older state
+                asked.clear()
+                changed.clear()
+                continue
+            if recorded.cause and isinstance(self.result.trace[recorded.cause].event, StepSent):
+                asked[e.id] = e
+            before = asked.setdefault(e.id, e)
+            if (before.availability, before.labels) == (e.availability, e.labels):
+                changed.pop(e.id, None)
+            else:
+                changed.setdefault(e.id, recorded.at)
+        nodes = self.store.nodes
+        return {id: (_restored(nodes[id], asked[id]), at) for id, at in changed.items() if id in nodes}
+
     # -- disturbances --
     @cached_property
     def lasting_faults(self) -> list[FaultStarted]:
@@ -136,3 +160,7 @@ class Snapshot:
             (p.kind, p.service, p.slot, p.node) == (problem.kind, problem.service, problem.slot, problem.node)
             for p in earlier
         )
+
+
+def _restored(node: Node, asked: NodeChanged) -> Node:
+    return node.evolve(spec=replace(node.spec, availability=asked.availability, labels=dict(asked.labels)))
