@@ -140,6 +140,13 @@ def test_the_scheduler_has_a_reason_for_each_node(browser: Browser, tmp_path: Pa
         expect(page.locator(".logs .entry.selected")).to_be_visible()
 
 
+def test_a_crashed_node_is_listed_as_ready_until_the_managers_notice(browser: Browser, tmp_path: Path) -> None:
+    with report(browser, swarmsim.run("worker-crash").html(), tmp_path, "#t=14&view=cluster") as page:
+        expect(page.locator(".node.off")).to_contain_text("but listed READY")
+        page.evaluate("location.hash = '#t=30'")
+        expect(page.locator(".node.off")).to_contain_text("listed DOWN")
+
+
 def test_nodes_show_their_certificates_while_a_swarm_forms(browser: Browser, tmp_path: Path) -> None:
     html = swarmsim.run(lesson_files()["05-forming-a-swarm"]).html()
     with report(browser, html, tmp_path, "#t=24&view=cluster") as page:

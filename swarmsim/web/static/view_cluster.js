@@ -119,6 +119,12 @@ function certificateOf(model, name, time) {
   return model.byName.get(name).state.at(time) ? "worker" : "";
 }
 
+function columnsFor(cards) {
+  if (cards <= 6) return cards === 4 ? 4 : 3;
+  if (cards <= 8) return 4;
+  return cards <= 15 ? 5 : 6;
+}
+
 /** Until there are services, the view is about forming the swarm, and nodes show their certificates. */
 function isForming({ model, time }) {
   const isDeploying = model.acts.some((act) => /^(create|deploy)$/.test(act.kind) && act.at <= time);
@@ -209,17 +215,7 @@ function clusterBoard(scene) {
   const shown = byName(present.slice(0, MAX_CARDS));
   const sides = sidesOf(model, shown, time);
   const members = model.members.at(time);
-  const columns = scene.narrow
-    ? 2
-    : shown.length === 4
-      ? 4
-      : shown.length <= 6
-        ? 3
-        : shown.length <= 8
-          ? 4
-          : shown.length <= 15
-            ? 5
-            : 6;
+  const columns = scene.narrow ? 2 : columnsFor(shown.length);
   const rows = Math.ceil(shown.length / columns);
   const side = (nodes, i) => {
     const managers = nodes.filter(({ name, on }) => members.includes(name) && on.at(time)).length;
