@@ -78,7 +78,7 @@ x-lesson:
   challenge:
     title: Bring the swarm back
     text: |
-      m1 and m2 are gone for good, and the swarm has no leader. Make it work again, prepare it for the next failure of a manager, and scale `web` to 8.
+      m1 and m2 are lost permanently, and the swarm has no leader. Make it work again, prepare it for the next failure of a manager, and scale `web` to 8.
 
       To force a new cluster, choose **More…**, then `init_swarm`, and set **force new cluster**. Click a node to **promote** it to a manager. Press Play to let time pass.
     scenario:
