@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -25,6 +25,7 @@ class Swarm:
     store: MemoryStore  # the leader's; while there is none, that of the manager that is furthest ahead
     _running: Callable[[str | None], list[Container]]
     _full_name: Callable[[str], str]  # of a service that may be named as in its stack file
+    _reach: Callable[[str], None] = lambda situation: None
 
     @property
     def services(self) -> list[Service]:
@@ -44,12 +45,19 @@ class Swarm:
         """The containers that really run, of one service or of all."""
         return self._running(service and self._full_name(service))
 
+    def reach(self, situation: str) -> None:
+        """Record that one of the invariant's `situations` has occurred."""
+        self._reach(situation)
+
 
 class Invariant:
     """A rule that every run must satisfy. Override at least one method; each run gets a new instance.
 
     A method reports a violation by returning or yielding a message, by returning False, or with a failing `assert`.
     """
+
+    #: What puts the rule to the test. Count each with `swarm.reach`; `explore` lists those that no run has reached.
+    situations: Sequence[str] = ()
 
     def check(self, swarm: Swarm) -> Answer:
         """Called after every commit, and whenever a container starts or exits."""

@@ -97,6 +97,11 @@ class Observer:
         """Of the user's own invariants."""
         return [own.verdict() for own in self._own]
 
+    def situations(self) -> dict[str, int]:
+        """How often the run has reached each situation that its invariants name; 0 for the others."""
+        counts = {name: monitor.reached[name] for monitor in self._monitors for name in monitor.situations}
+        return counts | {name: count for own in self._own for name, count in own.situations().items()}
+
     def _is_moved(self, task: Task) -> bool:
         """An orchestrator hands each task that it creates to its own restart supervisor, which starts it."""
         hosts = self._cluster.hosts.values() if self._scope.moves else ()

@@ -41,6 +41,8 @@ class OwnInvariant:
         self._skipped_end = False
         self._index = -1  # of the last commit that was checked
         self._found: Violation | None = None
+        named = self._invariant.situations
+        self._reached = dict.fromkeys([named] if isinstance(named, str) else named, 0)
 
     def hear(self, recorded: Recorded) -> None:
         event = recorded.event
@@ -76,6 +78,14 @@ class OwnInvariant:
         seen = broken[0].said(self._name) if broken else f"{found.facts['text']} at the end of the run"
         return Verdict(self._name, FAIL, seen, broken=broken, at=found.at, violations=(found,))
 
+    def situations(self) -> dict[str, int]:
+        return {f"{self._name}: {situation}": count for situation, count in self._reached.items()}
+
+    def _reach(self, situation: str) -> None:
+        if situation not in self._reached:
+            raise ValueError(f"{situation!r} is not one of {self._name}.situations; add it there")
+        self._reached[situation] += 1
+
     def _full_name(self, service: str) -> str:
         self._asked[service] = None
         return self._services.get(service, service)
@@ -84,7 +94,7 @@ class OwnInvariant:
         if self._found is not None:
             return
         cluster = self._cluster
-        swarm = Swarm(at, cluster.leader(), cluster.store(), cluster.containers, self._full_name)
+        swarm = Swarm(at, cluster.leader(), cluster.store(), cluster.containers, self._full_name, self._reach)
         try:
             text = _message(method, method(*arguments, swarm))
         except _failures() as error:
