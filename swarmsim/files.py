@@ -24,6 +24,11 @@ Chunks = Iterable[str | bytes]
 _trackers: ContextVar[tuple[dict[str, None], ...]] = ContextVar("trackers", default=())
 
 
+def is_yaml(name: str) -> bool:
+    """By its extension, in upper or lower case."""
+    return name.lower().endswith((".yaml", ".yml"))
+
+
 @contextmanager
 def tracking_inputs() -> Iterator[Collection[str]]:
     """Yields the paths that are read inside the block, in order. A command is one such block, and blocks may nest."""

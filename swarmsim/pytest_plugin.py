@@ -9,20 +9,21 @@ It also has the fixture `docker_swarm`, a served swarm (docs/serve.md#test-a-scr
 
 from __future__ import annotations
 
-import re
 from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from .files import is_yaml
+
 if TYPE_CHECKING:
     from .engine_api.testing import ServedSwarm
     from .explore.suite import Outcome
     from .scenario.loader import Scenario
 
-_A_SCENARIO = re.compile(r"^cluster *:", re.MULTILINE)
-_A_SCENARIO_OR_STACK = re.compile(r"^(cluster|services) *:", re.MULTILINE)
+#: The YAML files that were not collected, each with its kind.
+_LEFT_OUT = pytest.StashKey[dict[str, str]]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -42,21 +43,48 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
-    if file_path.suffix not in (".yaml", ".yml"):
-        return None
     config = parent.config
-    named = any(file_path == (config.invocation_params.dir / arg.split("::")[0]).resolve() for arg in config.args)
-    kind = _A_SCENARIO_OR_STACK if named else _A_SCENARIO
-    if not (named or _seeds(config)) or not kind.search(file_path.read_text("utf-8-sig", errors="replace")):
+    named = parent.session.isinitpath(file_path)
+    if not is_yaml(file_path.name) or not (named or _seeds(config)):
+        return None
+    from .scenario.kinds import kind_of
+
+    kind = kind_of(str(file_path))
+    if kind == "other" or (kind == "stack" and not named):
+        config.stash.setdefault(_LEFT_OUT, {})[_shown(file_path, config)] = kind
         return None
     made: ScenarioFile = ScenarioFile.from_parent(parent, path=file_path)
     return made
 
 
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """With xdist only the workers collect, so they send what they left out to the controller."""
+    getattr(session.config, "workeroutput", {})["swarmsim_left_out"] = session.config.stash.get(_LEFT_OUT, {})
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node: Any) -> None:
+    node.config.stash.setdefault(_LEFT_OUT, {}).update(getattr(node, "workeroutput", {}).get("swarmsim_left_out", {}))
+
+
+def _left_out_lines(config: pytest.Config) -> Iterator[str]:
+    for kind, what, why in (
+        ("stack", "stack file", "name one on the command line to test it"),
+        ("other", "other YAML file", "a scenario has a `cluster` key"),
+    ):
+        if files := [file for file, its in config.stash.get(_LEFT_OUT, {}).items() if its == kind]:
+            from .scenario.words import count_of
+
+            which = f": {', '.join(files)}" if config.getoption("verbose") > 1 else "; -vv lists the files"
+            yield f"swarmsim did not collect {count_of(len(files), what)} ({why}){which}"
+
+
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Counts the outcomes, because a run can pass without having recovered."""
+    """Counts the files that were left out, and the outcomes, because a run can pass without having recovered."""
+    for line in _left_out_lines(terminalreporter.config):
+        terminalreporter.write_line(line)
     reports = [r for state in ("passed", "failed") for r in terminalreporter.stats.get(state, ())]
-    runs = [r for r in reports if r.nodeid.partition("::")[0].endswith((".yaml", ".yml"))]
+    runs = [r for r in reports if is_yaml(r.nodeid.partition("::")[0])]
     properties = [pair for report in runs for pair in getattr(report, "user_properties", ())]
     if properties:
         from .checks.outcome import Outcome, Tally

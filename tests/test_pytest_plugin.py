@@ -8,6 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from swarmsim.scenario.finding import collect
+from swarmsim.scenario.kinds import kind_of
+
 GOOD = 'cluster: {managers: 1}\nservices: {web: {image: "nginx:1.27"}}\nexpect: [{service: web, running: 1}]\n'
 BAD = GOOD.replace("running: 1", "running: 2")
 
@@ -51,3 +54,66 @@ def test_a_stack_file_that_is_named_is_a_test(project: Path) -> None:
 
 def test_a_scenario_that_is_named_runs_under_its_own_seed(project: Path) -> None:
     assert "1 passed" in run(project, "good.yaml")
+
+
+SCENARIOS = {
+    "misspelt.yaml": BAD.replace("cluster", "culster").encode(),
+    "quoted.yaml": BAD.replace("cluster", "'cluster'").encode(),
+    "flow.yml": b'{"cluster": {"managers": 1}, "expect": [{"service": "none", "running": 1}]}',
+    "indented.yaml": "".join(f"  {line}\n" for line in BAD.splitlines()).encode(),
+    "no-cluster.yaml": BAD.partition("\n")[2].encode(),
+    "syntax.yaml": BAD.replace("}}", "}").encode(),
+    "utf16.yaml": BAD.encode("utf-16"),
+    "latin1.yaml": f"# caf\xe9\n{BAD}".encode("latin-1"),
+    "UPPER.YAML": BAD.encode(),
+    ".hidden.yaml": BAD.encode(),
+}
+UNRELATED = {
+    "workflow.yml": "name: ci\non: push\nenv: {A: b}\njobs: {}\n",
+    "openapi.yaml": "openapi: 3.0.0\ninfo: {}\npaths: {}\ncomponents: {}\n",
+    "mkdocs.yml": "site_name: a\nformat: !!python/name:a.b\n",
+    "training.yaml": "seed: 1\nname: a\n",
+    "kubeconfig.yaml": "apiVersion: v1\nkind: Config\nclusters: []\n",
+    "pipeline.yml": "stages: [a]\nservices: [docker]\nimage: a\nbuild: {}\ntest: {}\n",
+    "playbook.yml": "- hosts: all\n",
+    "empty.yaml": "",
+}
+
+
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_a_scenario_is_recognised_however_it_is_written(tmp_path: Path, name: str) -> None:
+    (tmp_path / name).write_bytes(SCENARIOS[name])
+
+    assert kind_of(str(tmp_path / name)) == "scenario"
+    assert collect([str(tmp_path)]) == ([str(tmp_path / name)], [])
+
+
+@pytest.mark.parametrize("name", UNRELATED)
+def test_the_yaml_of_another_program_is_no_scenario(tmp_path: Path, name: str) -> None:
+    (tmp_path / name).write_text(UNRELATED[name], encoding="utf-8")
+
+    assert kind_of(str(tmp_path / name)) == "other"
+
+
+def test_a_linked_folder_is_searched_once(tmp_path: Path) -> None:
+    for folder in ("tests", "shared"):
+        (tmp_path / folder).mkdir()
+    (tmp_path / "shared/a.yaml").write_text(GOOD, encoding="utf-8")
+    (tmp_path / "tests/more").symlink_to(tmp_path / "shared")
+    (tmp_path / "shared/back").symlink_to(tmp_path / "tests")
+
+    assert collect([str(tmp_path / "tests")]) == ([str(tmp_path / "tests/more/a.yaml")], [])
+
+
+@pytest.mark.slow
+def test_pytest_runs_every_scenario_and_counts_what_it_leaves_out(tmp_path: Path) -> None:
+    for name, data in SCENARIOS.items():
+        (tmp_path / name).write_bytes(data)
+    for name, text in {**UNRELATED, "shop.yml": "services: {web: {image: nginx}}\n"}.items():
+        (tmp_path / name).write_text(text, encoding="utf-8")
+
+    out = run(tmp_path, "--swarmsim-seeds", "1", "-v")
+
+    assert f" {len(SCENARIOS)} failed in " in out
+    assert f"did not collect {len(UNRELATED)} other YAML files" in out
+    assert "did not collect 1 stack file (name one on the command line to test it): shop.yml" in out

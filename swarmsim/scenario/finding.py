@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
 from ..errors import ScenarioError, SwarmsimError
+from ..files import is_yaml
 from .deploys import files_deployed
-from .kinds import is_stack
+from .kinds import is_stack, kind_of
 
 
 def collect(paths: list[str]) -> tuple[list[str], list[str]]:
@@ -16,8 +18,7 @@ def collect(paths: list[str]) -> tuple[list[str], list[str]]:
     files: list[str] = []
     for path in paths:
         if os.path.isdir(path):
-            found = (p for p in sorted(Path(path).rglob("*")) if p.suffix in (".yaml", ".yml") and p.is_file())
-            files += [str(p) for p in found if not any(part.startswith(".") for part in p.relative_to(path).parts)]
+            files += _yaml_files(Path(path), set())
         elif os.path.exists(path):
             files.append(path)
         else:
@@ -27,6 +28,23 @@ def collect(paths: list[str]) -> tuple[list[str], list[str]]:
     for file in dict.fromkeys(files):
         (stacks if is_stack_file(file) else scenarios).append(file)
     return scenarios, stacks
+
+
+def _yaml_files(folder: Path, seen: set[Path]) -> Iterator[str]:
+    """As pytest does, follow links and leave out hidden folders. A hidden file counts only if it is a scenario."""
+    if folder.resolve() in seen:
+        return
+    seen.add(folder.resolve())
+    try:
+        paths = sorted(folder.iterdir())
+    except OSError as error:
+        raise SwarmsimError(f"{folder}: cannot be read ({error.strerror}); check its permissions") from None
+    for path in paths:
+        hidden = path.name.startswith(".")
+        if path.is_dir():
+            yield from () if hidden else _yaml_files(path, seen)
+        elif is_yaml(path.name) and (not hidden or (path.is_file() and kind_of(str(path)) == "scenario")):
+            yield str(path)
 
 
 def is_stack_file(file: str) -> bool:

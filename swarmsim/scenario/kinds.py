@@ -7,10 +7,12 @@ stack file, whatever else stands at its top: Docker's client has its own words f
 from __future__ import annotations
 
 import difflib
+import re
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Literal
 
-from ..compose.reader import read_yaml
+from ..compose.reader import read_text, read_yaml
+from ..errors import ScenarioError
 from .schema import COMPOSE_KEYS
 
 _RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
@@ -21,22 +23,65 @@ STACK_KEYS = ("version", "name", "include", "models", *COMPOSE_KEYS)
 #: Keys at the top that no stack file has.
 SCENARIO_KEYS = tuple(key for key in TOP_KEYS if key not in STACK_KEYS)
 
+#: A key at the start of a line, or the first one of a file in JSON style.
+_TOP_KEY = re.compile(r"""^(?:\{\s*)?["']?([\w.-]+)["']?[ \t]*:""", re.MULTILINE)
+
+Kind = Literal["scenario", "stack", "other"]
+
 
 def is_stack(path: str) -> bool:
     """Is it a stack file? Raises `ScenarioError` where it is no YAML."""
     data, _ = read_yaml(path, version="1.1")
     if not isinstance(data, Mapping) or not data or foreign(data):
         return False
-    keys = [str(key) for key in data if not str(key).startswith("x-")]
-    return not any(map(_of_scenarios, keys))
+    return not any(_meant(str(key)) in SCENARIO_KEYS for key in data)
 
 
-def _of_scenarios(key: str) -> bool:
-    if key in STACK_KEYS:
-        return False
-    known = [*SCENARIO_KEYS, *STACK_KEYS]
-    close = difflib.get_close_matches(key.lower(), known, n=1, cutoff=0.7)
-    return bool(close) and close[0] in SCENARIO_KEYS
+def kind_of(path: str) -> Kind:
+    """What a file is meant to be, even if it has mistakes. `other` is for YAML that belongs to another program.
+
+    Keys such as `env` and `components` are common in other files, so they make a scenario only beside `services`.
+    """
+    written = [key for key in _top_keys(path) if not key.startswith("x-")]
+    keys = [_meant(key) for key in written]
+    if "cluster" in written:
+        return "scenario"
+    if 2 * keys.count("") > len(keys):
+        return "other"
+    if any(key in ("cluster", "timeline", "expect", "stack", "stacks") for key in keys):
+        return "scenario"
+    if "services" not in keys:
+        return "other"
+    return "scenario" if any(key in SCENARIO_KEYS for key in keys) else "stack"
+
+
+def _top_keys(path: str) -> list[str]:
+    """Of a file that is not valid YAML, whatever looks like one."""
+    try:
+        data, _ = read_yaml(path, version="1.1")
+    except ScenarioError:
+        try:
+            return _TOP_KEY.findall(read_text(path))
+        except ScenarioError:
+            return _TOP_KEY.findall(_beginning(path))
+    return [str(key) for key in data] if isinstance(data, Mapping) and not foreign(data) else []
+
+
+def _beginning(path: str) -> str:
+    """Of a file that is too large or not UTF-8."""
+    try:
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            return file.read(1 << 20)
+    except OSError:
+        return ""
+
+
+def _meant(key: str) -> str:
+    """The key of a scenario or stack file that this one is or resembles; "" if there is none."""
+    if key.startswith("x-"):
+        return ""
+    close = difflib.get_close_matches(key.lower(), [*SCENARIO_KEYS, *STACK_KEYS], n=1, cutoff=0.7)
+    return close[0] if close else ""
 
 
 def foreign(data: Any) -> str:
@@ -52,4 +97,4 @@ def foreign(data: Any) -> str:
     return f"a Kubernetes manifest, {kind}; write its containers as `services` of a Compose file"
 
 
-__all__ = ["TOP_KEYS", "foreign", "is_stack"]
+__all__ = ["TOP_KEYS", "foreign", "is_stack", "kind_of"]
