@@ -19,6 +19,7 @@ the run's `History`, where everything that they can be about is a value over tim
     applications      runs where a container fails its requests, runs out of memory, or crashes after an update
     bound leadership  the bound of convergence, part by part; who leads, as *convergence* reads it
     expectations binding    evaluating expectations; from a scenario's words to them
+    related           which timeline entries may end the period of an expectation
 
 `violates: CHECK` turns that check's FAIL into PASS. `convergence: 90s` and `convergence: waived` change that check's
 demand instead of adding a verdict of their own.
@@ -92,10 +93,11 @@ def _verdicts(
 ) -> list[Verdict]:
     needs = {Convergence: (None, limits), Timeline: (entries,), NothingInClear: (history,)}
     checks = [check(*needs.get(check, ())) for check in CHECKS]
-    for check in checks:
-        if isinstance(check, Convergence):
-            check.wanted = next((e for e in expectations if e.subject == "convergence"), None)
+    convergence = next(check for check in checks if isinstance(check, Convergence))
+    convergence.wanted = next((e for e in expectations if e.subject == "convergence"), None)
     end = walk(history.trace, checks)
+    if convergence.wanted is not None and convergence.wanted.bound is not None:
+        convergence.ignore_unrelated_entries(history)
     found = [check.verdict(end) for check in checks]
     by_name = dict(zip((check.name for check in checks), found, strict=True))
     out = []

@@ -43,6 +43,7 @@ class ExpectedLike(Protocol):
     bound: Micros | None
     waived: bool
     check: str
+    nothing_happens: bool
 
 
 class ScenarioLike(Protocol):
@@ -91,6 +92,7 @@ class Binding:
             words.waived,
             missing[0] if missing else "",
             state=words.state,
+            nothing_happens=words.nothing_happens,
         )
 
     def condition(self, words: Any) -> Expectation:

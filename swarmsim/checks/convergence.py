@@ -18,11 +18,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 
 from ..api import task_state
 from ..api.constraints import ConstraintError, Subject, matches, parse_constraints
 from ..api.states import Availability, NodeState, UpdateState
 from ..api.values import Micros
+from ..history import History
 from ..history.members import Members
 from ..trace.events import (
     ContainerExited,
@@ -38,6 +40,7 @@ from ..trace.events import (
     TaskPlaced,
 )
 from ..trace.recorder import Recorded
+from . import related
 from .bound import Bound
 from .leadership import Leadership
 from .limits import SWARMKIT, Limits
@@ -514,6 +517,13 @@ class Convergence:
             exited, at = self.watch.ended or (None, 0)
             stopped = exited is not None and exited.why == "stopped" and at == self._at
             self._awaited = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
+
+    def ignore_unrelated_entries(self, history: History) -> None:
+        """Count a scenario's own bound from the last entry that is related to the service that converged last."""
+        self._look()
+        if self.since is not None and self._last_service:
+            found = related.last_related(history, partial(related.to_service, self._last_service), -1, history.end)
+            self.bound.last = min(self.bound.last, found.over_at if found else 0)
 
     def verdict(self, end: Micros) -> Verdict:
         self._look()

@@ -2,7 +2,7 @@
 
 Three ways of saying when, each a function below:
 
-    within, after   it becomes true at most T after the moment **and stays so** until the next disturbance or the end
+    within, after   it becomes true at most T after the moment **and stays so** until a related entry or the end
     from, until     true at every instant of [from, until); a counter counts there
     neither         true at the end of the run; a counter counts the whole run
 
@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 from ..api.states import NodeState, TaskState, UpdateState
@@ -21,6 +22,7 @@ from ..history import History, StepFunction
 from ..history.nodes import Node
 from ..history.services import Service
 from ..history.traffic import SERVED
+from . import related
 from .verdict import FAIL, PASS, UNKNOWN, Expectation, State, Verdict, counts_said, in_counts, seconds
 from .violation import Violation, violation
 
@@ -33,6 +35,7 @@ class Quantity(NamedTuple):
     steps: StepFunction[Any]
     right: Callable[[Any], bool]
     said: Callable[[Any], str]
+    relation: related.Relation
     whose: str = ""
 
 
@@ -41,9 +44,17 @@ def evaluate(expectation: Expectation, history: History, end: Micros) -> Verdict
     e = expectation
     state, seen = (UNKNOWN, e.missing) if e.missing else _judge(e, history, end)
     if state is not FAIL:
-        return Verdict(e.text, state, seen, e.line)
+        return Verdict(e.text, state, seen, e.line, undisturbed=state is PASS and _is_undisturbed(e, history, end))
     at = _failed_at(e, history, end)
     return Verdict(e.text, state, seen, e.line, at=at, violations=(_violation(e, seen, at, history),))
+
+
+def _is_undisturbed(e: Expectation, history: History, end: Micros) -> bool:
+    """Did a `within` pass without its condition ever being false between `after` and the deadline?"""
+    if e.within is None or e.after is None or e.nothing_happens:
+        return False
+    stop = min(e.after + e.within[1], end) + 1
+    return all(q.right(value) for q in _quantities(e, history) for _, _, value in q.steps.spans(e.after, stop))
 
 
 def _violation(e: Expectation, seen: str, at: Micros, history: History) -> Violation:
@@ -116,24 +127,34 @@ def _quantities(e: Expectation, history: History) -> list[Quantity]:
     if e.subject == "node" and e.property == "state":
         state = NodeState[str(e.wanted).upper()]
         said = lambda s: s.name if s is not None else "not in the swarm"  # noqa: E731
-        return [Quantity(node.state, lambda s: s is state, said, node.name) for node in _nodes(e, history)]
-    if e.property == "update":
-        wanted = None if e.wanted == "none" else UpdateState[str(e.wanted).upper()]
-        told = lambda s: s.name.lower() if s is not None else "no update"  # noqa: E731
-        return [Quantity(_service(e, history).update, lambda s: s is wanted, told)]
+        return [
+            Quantity(node.state, lambda s: s is state, said, partial(related.to_node_state, node.name), node.name)
+            for node in _nodes(e, history)
+        ]
     counts: Any = e.wanted
     right = lambda n: in_counts(n, counts)  # noqa: E731
     if e.subject == "node":
-        return [Quantity(node.running, right, str, node.name) for node in _nodes(e, history)]
+        return [
+            Quantity(node.running, right, str, partial(related.to_node_containers, node.name), node.name)
+            for node in _nodes(e, history)
+        ]
     service = _service(e, history)
+    relation = partial(related.to_service, service.name)
+    if e.property == "update":
+        wanted = None if e.wanted == "none" else UpdateState[str(e.wanted).upper()]
+        told = lambda s: s.name.lower() if s is not None else "no update"  # noqa: E731
+        return [Quantity(service.update, lambda s: s is wanted, told, relation)]
+    return [Quantity(_counted(e, service), right, str, relation)]
+
+
+def _counted(e: Expectation, service: Service) -> StepFunction[int]:
     if e.property == "tasks":
-        return [Quantity(service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0)), right, str)]
+        return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
     if e.property == "completed":
-        return [Quantity(service.completed, right, str)]
+        return service.completed
     if e.property == "pending":
-        return [Quantity(service.pending(e.error), right, str)]
-    counted = service.serving if e.property == "serving" else service.running
-    return [Quantity(counted, right, str)]
+        return service.pending(e.error)
+    return service.serving if e.property == "serving" else service.running
 
 
 def _nodes(e: Expectation, history: History) -> list[Node]:
@@ -148,10 +169,10 @@ def _service(e: Expectation, history: History) -> Service:
 def _leader(e: Expectation, history: History) -> Quantity:
     said = lambda name: f"{name} leads" if name else "no leader"  # noqa: E731
     if e.names == ("any",):
-        return Quantity(history.nodes.leader, lambda name: name != "", said)
+        return Quantity(history.nodes.leader, lambda name: name != "", said, related.to_leader)
     if e.names == ("none",):
-        return Quantity(history.nodes.leader, lambda name: name == "", said)
-    return Quantity(history.nodes.leader, lambda name: name in e.names, said)
+        return Quantity(history.nodes.leader, lambda name: name == "", said, related.to_leader)
+    return Quantity(history.nodes.leader, lambda name: name in e.names, said, related.to_leader)
 
 
 def holds_now(e: Expectation, history: History) -> bool:
@@ -195,47 +216,50 @@ def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: 
     low, high = within
     if after > end:
         return UNKNOWN, f"the run ended at {seconds(end)}, before the `after` time"
+    deadline = after + high
     stretches = _stretches(q, after, end)
+    held_before = stretches[0].right
     for stretch in stretches:
-        if stretch.since > after + high:
+        if stretch.since > deadline or (stretch.until is None and end < deadline):
             break
-        if not stretch.right or not _stays(stretch, history):
+        if not stretch.right or (held_before and stretch.until is not None and stretch.until <= deadline):
+            continue
+        until = _until(stretch, q, history)
+        if until is None:
             continue
         took = stretch.since - after
         if took < low:
             text = "already true at the `after` time" if not took else f"already after {seconds(took)}"
             return FAIL, f"{text}, sooner than {seconds(low)}"
-        return PASS, f"after {seconds(took)}, {_until(stretch, history)}"
-    if end < after + high:
-        value = q.said(q.steps.at(end))
-        return UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {value}"
-    return FAIL, _too_late(stretches, after, high, q, end)
+        return PASS, f"after {seconds(took)}, {until}" if took else f"held throughout, {until}"
+    if end < deadline:
+        return UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {q.said(q.steps.at(end))}"
+    return FAIL, _too_late(stretches, after, deadline, q, end)
 
 
-def _stays(stretch: Stretch, history: History) -> bool:
-    """To the next disturbance, or the end of the run."""
-    if stretch.until is None:
-        return True
-    disturbed = history.entries.next_disturbance(stretch.since)
-    return disturbed is not None and stretch.until >= disturbed.at
-
-
-def _until(stretch: Stretch, history: History) -> str:
+def _until(stretch: Stretch, q: Quantity, history: History) -> str | None:
+    """How the stretch ended, if that was with the run or after a related entry; None if it ended by itself."""
     if stretch.until is None:
         return "to the end"
-    disturbed = history.entries.last_disturbance(stretch.until)
-    if disturbed is not None and disturbed.at > stretch.since and stretch.until - disturbed.at <= 1_000_000:
-        return f"until {disturbed.said}"
-    return f"until {seconds(stretch.until)}"
+    disturbance = related.last_related(history, q.relation, stretch.since, stretch.until)
+    if disturbance is None:
+        return None
+    if stretch.until - disturbance.at <= 1_000_000:
+        return f"until {disturbance}"
+    return f"until {seconds(stretch.until)}, after {disturbance}"
 
 
-def _too_late(stretches: Sequence[Stretch], after: Micros, high: Micros, q: Quantity, end: Micros) -> str:
-    """`7 from 85.3 s to the end`; `only after 31.2 s`; `in passing from 2.0 s to 3.1 s`."""
-    late = next((s for s in stretches if s.right and s.since > after + high), None)
-    passing = next((s for s in stretches if s.right and s.since <= after + high), None)
+def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, end: Micros) -> str:
+    """`7 from 85.3 s to the end`; `only after 31.2 s`; `only temporarily, from 2.0 s to 3.1 s, then 0`."""
+    late = next((s for s in stretches if s.right and s.since > deadline), None)
+    passing = next((s for s in reversed(stretches) if s.right and s.since <= deadline), None)
     if passing is not None and passing.until is not None:
-        then = q.said(q.steps.at(passing.until))
-        text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
+        if stretches[0].right and passing.until <= deadline:
+            text = f"{q.said(q.steps.at(deadline))} at the deadline, {seconds(deadline)}; "
+            text += f"it held until {seconds(passing.until)}"
+        else:
+            then = q.said(q.steps.at(passing.until))
+            text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
         return f"{text}; again after {seconds(late.since - after)}" if late is not None else text
     if late is not None:
         return f"only after {seconds(late.since - after)}"

@@ -57,6 +57,7 @@ class Verdict:
     `broken`: the events that were wrong, of a check that judges each event by itself; `at`: when an expectation failed.
     `violations`: what is wrong, as data; `seen` and `details` are the same as text.
     `tolerated`: under-replicated slots that *convergence* allows; they still count for the outcome of the run.
+    `undisturbed`: a `within` passed although its condition was never false, and is not marked `nothing_happens`.
     """
 
     name: str
@@ -69,6 +70,7 @@ class Verdict:
     at: Micros | None = field(default=None, repr=False)
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
+    undisturbed: bool = field(default=False, repr=False)
 
     @property
     def text(self) -> str:
@@ -106,6 +108,7 @@ class Expectation:
     waived: bool = False  # convergence: no demand
     missing: str = ""  # why a moment or a name is not there
     state: str = ""  # tasks: which state is meant
+    nothing_happens: bool = False  # its author knows that the condition is never disturbed
 
 
 @dataclass(frozen=True)

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from ..api.values import Micros
 from ..trace.events import (
@@ -20,14 +18,6 @@ from ..trace.events import (
     StepSent,
 )
 from ..trace.recorder import Recorded
-
-
-class Disturbance(NamedTuple):
-    """An entry that began or ended, with words for `until ...`."""
-
-    at: Micros
-    entry: str
-    said: str
 
 
 @dataclass
@@ -52,7 +42,6 @@ class Entries:
         self.ended: dict[str, Micros] = {}  # a fault that is over, a step that was answered
         self.hit: dict[str, tuple[str, ...]] = {}  # the nodes that it hit
         self.not_fired: dict[str, str] = {}  # why it could not begin
-        self.disturbances: list[Disturbance] = []
         self.acts: list[Act] = []  # in order
         self._open: dict[str | int, Act] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
@@ -90,23 +79,18 @@ class Entries:
             self.acts.append(act)
             self.began.setdefault(e.entry, recorded.at)
             self.hit[e.entry] = e.nodes
-            self.disturbances.append(Disturbance(recorded.at, e.entry, f"`{e.entry}` began"))
-
-    def _end(self, recorded: Recorded, said: str) -> None:
-        entry = recorded.event.entry
-        if entry:
-            self.ended[entry] = recorded.at
-            self.disturbances.append(Disturbance(recorded.at, entry, said))
 
     def _fault_ended(self, recorded: Recorded) -> None:
-        e: FaultEnded = recorded.event
-        self._close(e.entry, recorded.at)
-        nodes = e.nodes[0] if len(e.nodes) == 1 else f"{len(e.nodes)} nodes"
-        self._end(recorded, f"{nodes} came back" if e.off else f"`{e.entry}` ended")
+        self._close(recorded.event.entry, recorded.at)
+        self._end(recorded)
 
     def _answered(self, recorded: Recorded) -> None:
         self._close(recorded.cause, recorded.at, recorded.event.error)
-        self._end(recorded, f"`{recorded.event.entry}` was answered")
+        self._end(recorded)
+
+    def _end(self, recorded: Recorded) -> None:
+        if recorded.event.entry:
+            self.ended[recorded.event.entry] = recorded.at
 
     def _crashed(self, recorded: Recorded) -> None:
         if not recorded.cause:
@@ -120,16 +104,6 @@ class Entries:
         act = self._open.pop(key, None)
         if act is not None:
             act.over_at, act.error = at, error
-
-    def next_disturbance(self, after: Micros) -> Disturbance | None:
-        """The first entry that begins or ends after that microsecond."""
-        i = bisect_right(self.disturbances, after, key=lambda d: d.at)
-        return self.disturbances[i] if i < len(self.disturbances) else None
-
-    def last_disturbance(self, until: Micros) -> Disturbance | None:
-        """The last entry that began or ended up to that microsecond."""
-        i = bisect_right(self.disturbances, until, key=lambda d: d.at)
-        return self.disturbances[i - 1] if i else None
 
 
 #: So many targets are named one by one.

@@ -116,6 +116,7 @@ def _expectation(
         bound=bound if isinstance(bound, int) else None,
         waived=bound == "waived",
         check=getattr(model, "violates", ""),
+        nothing_happens=getattr(model, "nothing_happens", False),
     )
 
 

@@ -402,6 +402,7 @@ class When(Words):
     after: MomentWord | None = None
     from_: MomentWord | None = Field(None, alias="from")
     until: MomentWord | None = None
+    nothing_happens: StrictBool = False
 
 
 class ServiceWords(When):
@@ -501,6 +502,7 @@ class Expectation:
     bound: Micros | None = None  # convergence: another bound
     waived: bool = False
     check: str = ""  # violates
+    nothing_happens: bool = False  # it documents that the condition is never disturbed
 
     @property
     def counter(self) -> bool:

@@ -179,7 +179,7 @@ def test_it_becomes_true_at_most_that_long_after_the_moment(within: Any, state: 
 def test_what_was_true_at_the_moment_itself_and_stayed_so_needed_no_time() -> None:
     story = Story().service().running().at(10).fault("crash", "w2")
 
-    assert said(running(story, after=10, within=5)) == ("PASS", "after 0.0 s, to the end")
+    assert said(running(story, after=10, within=5)) == ("PASS", "held throughout, to the end")
     assert said(running(story, after=10, within=(1, 5))) == (
         "FAIL",
         "already true at the `after` time, sooner than 1.0 s",
@@ -245,9 +245,15 @@ def test_a_run_that_ends_before_the_time_is_over_leaves_it_unknown(end: float, s
     assert said(running(story, after=10, within=20, end=end)) == (state, seen)
 
 
-def test_true_at_the_end_of_a_short_run_passes() -> None:
-    """It became so in time, and stayed so to the end of the run."""
-    assert running(restored(at=12), after=10, within=30, end=13).state is PASS
+def test_a_condition_that_is_reached_in_a_run_that_ends_before_the_deadline_is_unknown() -> None:
+    """A longer run could show that it does not last."""
+    assert running(restored(at=12), after=10, within=30, end=13).state == "UNKNOWN"
+
+
+def test_a_condition_that_a_related_entry_ended_is_decided_before_the_deadline() -> None:
+    story = restored(at=12).at(14).fault("crash", "w2", entry="second").exits("t2", "w2")
+
+    assert running(story, after=10, within=30, end=15).state is PASS
 
 
 # ---- from ... until ---------------------------------------------------------------------------------------------

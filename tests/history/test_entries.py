@@ -14,25 +14,3 @@ def test_entries_began_ended_and_hit() -> None:
     assert entries.began == {"crash": us(5), "drain": us(9), "scale": us(20)}
     assert entries.ended == {"drain": us(10), "crash": us(20)}
     assert entries.hit == {"crash": ("w1", "w2"), "drain": ("w1", "m1"), "scale": ()}
-    assert [d.said for d in entries.disturbances] == [
-        "`crash` began",
-        "`drain` began",
-        "`drain` was answered",
-        "2 nodes came back",
-        "`scale` began",
-    ]
-
-
-def test_what_lies_between_two_disturbances() -> None:
-    entries = History(Story().at(5).fault("crash").at(9).step("scale").trace).entries
-
-    assert [entries.next_disturbance(us(t)).entry for t in (0, 4.9, 5) if entries.next_disturbance(us(t))] == [
-        "crash",
-        "crash",
-        "scale",
-    ]
-    assert entries.next_disturbance(us(9)) is None
-    assert entries.last_disturbance(us(4.9)) is None
-    last = entries.last_disturbance(us(9))
-    assert last is not None
-    assert last.entry == "scale"

@@ -1,0 +1,164 @@
+"""Which timeline entries are related to the subject of an expectation (docs/scenarios.md#related-entries).
+
+A related entry may end what `within` demands, because the author of the scenario asked for that change. Any other
+entry must leave the verdict as it is.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import Any, NamedTuple
+
+from ..api.states import TaskState
+from ..api.values import Micros
+from ..history import History, StepFunction
+from ..history.entries import Act
+from ..history.tasks import Task
+from ..trace.events import HARMLESS, ContainerFailing, FaultStarted, HostCrashed, StepSent
+
+#: Steps that change only where tasks may run, and faults that affect only containers.
+ABOUT_TASKS = frozenset({"label", "drain", "pause", "activate", "kill", "unhealthy", "oom", "memory", "registry"})
+#: Steps that matter to a service's placement only through its constraints.
+NEED_CONSTRAINTS = frozenset({"label", "promote", "demote"})
+#: Entries that change nothing about a node, although they name one.
+NEUTRAL = HARMLESS | {"pause", "read"}
+
+
+class Disturbance(NamedTuple):
+    """The beginning of an entry, or the end of a fault."""
+
+    at: Micros
+    act: Act
+    is_end: bool = False
+
+    @property
+    def over_at(self) -> Micros:
+        """For a command, when it was answered."""
+        return (self.act.over_at if isinstance(self.act.event, StepSent) else None) or self.at
+
+    def __str__(self) -> str:
+        event = self.act.event
+        if isinstance(event, HostCrashed):
+            return f"{event.node} {'came back' if self.is_end else 'crashed'}"
+        if self.is_end and isinstance(event, FaultStarted) and event.off:
+            return f"{event.nodes[0] if len(event.nodes) == 1 else f'{len(event.nodes)} nodes'} came back"
+        return f"`{event.entry}` {'ended' if self.is_end else 'began'}"
+
+
+#: Is the disturbance related to a change at that time?
+Relation = Callable[[History, Disturbance, Micros], bool]
+
+
+def last_related(history: History, related: Relation, after: Micros, change: Micros) -> Disturbance | None:
+    """The last related disturbance that is later than `after`, and not later than the change."""
+    found = []
+    for act in history.entries.acts:
+        if not act.error:  # a refused command changes nothing
+            found.append(Disturbance(act.at, act))
+        if act.over_at is not None and not isinstance(act.event, StepSent):
+            found.append(Disturbance(act.over_at, act, is_end=True))
+    between = sorted((one for one in found if after < one.at <= change), key=lambda one: one.at)
+    return next((one for one in reversed(between) if related(history, one, change)), None)
+
+
+def to_leader(history: History, disturbance: Disturbance, change: Micros) -> bool:
+    return _affects_a_manager(history, disturbance, change)
+
+
+def to_node_state(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    if _verb(disturbance) in ABOUT_TASKS:
+        return False
+    return name in _nodes(disturbance) or _affects_a_manager(history, disturbance, change)
+
+
+def to_node_containers(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    """Is it related to a service of which a container starts or stops on that node at the time of the change?"""
+    services = {
+        task.last.service
+        for task in history.tasks.by_id.values()
+        if (task.container.at(change - 1) == name) != (task.container.at(change) == name)
+    }
+    return any(to_service(service, history, disturbance, change) for service in sorted(services))
+
+
+def to_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    return any(_to_one_service(one, history, disturbance, change) for one in _with_dependencies(name, history))
+
+
+def _to_one_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    service, event = history.services.by_name.get(name), disturbance.act.event
+    if service is None:
+        return False
+    if isinstance(event, StepSent) and any(history.roots[write.seq] == disturbance.act.seq for write in service.events):
+        return True
+    tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
+    if isinstance(event, FaultStarted) and event.tasks and event.kind != "oom":
+        return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
+    if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
+        return True
+    nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
+    constrained = any(write.event.constraints for write in service.events)
+    if not nodes.isdisjoint(_nodes(disturbance)) and (constrained or _verb(disturbance) not in NEED_CONSTRAINTS):
+        return True
+    watched: list[StepFunction[Any]] = [history.nodes.leader]
+    watched += [node.state for node in history.nodes.by_name.values() if node.name in nodes]
+    return _affects_a_manager(history, disturbance, change) and any(
+        _changes(steps, disturbance.at, change) for steps in watched
+    )
+
+
+def _with_dependencies(name: str, history: History) -> list[str]:
+    """The service, and those whose absence made its containers fail, directly or through another service."""
+    missed = dict.fromkeys((one.event.service, one.event.needs) for one in history.trace.of(ContainerFailing))
+    names = [name]
+    for known in names:
+        names += [needs for service, needs in missed if service == known and needs and needs not in names]
+    return names
+
+
+def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
+    """Did it wait for a node before `start`, and stop waiting by `end`? Entries of many kinds can make room."""
+    before, after = task.at(start - 1), task.at(end)
+    if before is None or before.now > TaskState.PENDING:
+        return False
+    return after is None or after.now > TaskState.PENDING
+
+
+def _occupies_its_node(task: Task, start: Micros, end: Micros) -> bool:
+    if task.created_at > end:
+        return False
+    before = task.at(start - 1)
+    is_unfinished = task.created_at >= start or (before is not None and before.now <= TaskState.RUNNING)
+    return is_unfinished or bool(task.container.at(start - 1))
+
+
+def _affects_a_manager(history: History, disturbance: Disturbance, change: Micros) -> bool:
+    if _verb(disturbance) in ABOUT_TASKS:
+        return False
+    event = disturbance.act.event
+
+    def has_manager(names: Collection[str]) -> bool:
+        nodes = (node for node in history.nodes.by_name.values() if node.name in names)
+        return any(member for node in nodes for _, _, member in node.member.spans(disturbance.at - 1, change + 1))
+
+    if isinstance(event, FaultStarted) and event.peers:
+        return event.kind not in NEUTRAL and has_manager(event.nodes) and has_manager(event.peers)
+    return has_manager(_nodes(disturbance))
+
+
+def _changes(steps: StepFunction[Any], start: Micros, end: Micros) -> bool:
+    return any(start <= at <= end for at in steps.times[1:])
+
+
+def _verb(disturbance: Disturbance) -> str:
+    event = disturbance.act.event
+    if isinstance(event, HostCrashed):
+        return "crash"
+    return event.verb if isinstance(event, StepSent) else event.kind
+
+
+def _nodes(disturbance: Disturbance) -> tuple[str, ...]:
+    event = disturbance.act.event
+    if _verb(disturbance) in NEUTRAL:
+        return ()
+    return (event.node,) if isinstance(event, HostCrashed) else event.nodes

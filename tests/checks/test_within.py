@@ -1,0 +1,168 @@
+"""`within` in whole runs: the state from before a command does not satisfy it, and only related entries end it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.checks import Verdict
+
+WEB = {"image": "web:1", "deploy": {"replicas": 3}}
+CLUSTER = {"managers": 3, "workers": 4, "nodes": {m: {"availability": "drain"} for m in ("m1", "m2", "m3")}}
+
+
+def first_verdict(timeline: list[Any], expect: dict[str, Any], **keys: Any) -> Verdict:
+    keys = {"cluster": CLUSTER, "services": {"web": WEB}, **keys}
+    return swarmsim.run(swarmsim.Scenario(timeline=timeline, expect=[expect], **keys)).verdicts[0]
+
+
+def running(count: int, within: str, after: str) -> dict[str, Any]:
+    return {"service": "web", "running": count, "within": within, "after": after}
+
+
+@pytest.mark.parametrize("within", ["500ms", "30s"])
+def test_the_answer_to_a_drain_does_not_end_the_period(within: str) -> None:
+    timeline = [{"at": "10s", "drain": "workers"}, {"at": "100s", "activate": "workers"}]
+
+    assert first_verdict(timeline, running(3, within, "drain")).state == "FAIL"
+
+
+def test_a_slow_update_is_not_satisfied_by_the_old_containers() -> None:
+    update = {"update": "web", "image": "web:2", "x-sim": {"start": "60s"}}
+
+    verdict = first_verdict([{"at": "10s", **update}], running(3, "20s", "update"))
+
+    assert verdict.state == "FAIL"
+    assert verdict.seen.startswith("2 at the deadline, 30.0 s; it held until 1")
+
+
+def test_a_second_update_is_not_satisfied_by_the_status_of_the_first() -> None:
+    timeline = [
+        {"at": "10s", "update": "web", "image": "web:2"},
+        {"at": "80s", "update": "web", "image": "web:3", "deploy": {"update_config": {"delay": "40s"}}, "name": "next"},
+    ]
+    completed = {"service": "web", "update": "completed", "after": "next"}
+
+    assert first_verdict(timeline, {**completed, "within": "30s"}).state == "FAIL"
+    assert first_verdict(timeline, {**completed, "within": "100s..200s"}).state == "PASS"
+
+
+def test_the_shipped_drain_fails_when_containers_start_slowly() -> None:
+    scenario = swarmsim.load("drain").but(services={"web": {"x-sim": {"start": "100s"}}})
+
+    failed = [verdict for verdict in swarmsim.run(scenario).verdicts if not verdict.passed]
+
+    assert [verdict.name for verdict in failed] == ["web running 12 within 15s after drain"]
+    assert failed[0].seen.startswith("10 at the deadline")
+
+
+def test_a_condition_that_held_at_after_must_hold_at_the_deadline_despite_a_related_entry() -> None:
+    timeline = [{"at": "10s", "drain": "w1"}, {"at": "25s", "scale": "web", "replicas": 1}]
+
+    assert first_verdict(timeline, running(3, "10s", "drain")).state == "PASS"
+    assert first_verdict(timeline, running(3, "30s", "drain")).state == "FAIL"
+
+
+def test_a_run_that_ends_before_the_deadline_does_not_pass_on_the_earlier_state() -> None:
+    expect = {"node": "w1", "state": "ready", "within": "40s", "after": "partition"}
+
+    assert first_verdict([{"at": "10s", "partition": "w1"}], expect, duration="14s").state == "UNKNOWN"
+
+
+UNRELATED = [
+    {"label": "nodes", "labels": {"a": "b"}},
+    {"pause": "m2"},
+    {"scale": "other", "replicas": 2},
+    {"kill": "other.1"},
+    {"join_token": "worker", "rotate": True},
+    {"eavesdrop": "nodes", "for": "1s"},
+    {"scale": "web", "replicas": 1, "via": "w1", "refused": "not a swarm manager"},
+]
+OTHER = {"image": "other:1"}
+
+
+@pytest.mark.parametrize("entry", UNRELATED)
+def test_an_unrelated_entry_does_not_excuse_a_node_that_goes_down(entry: dict[str, Any]) -> None:
+    timeline = [{"at": "10s", "partition": "w4", "for": "60s"}, {"at": "13s", **entry}]
+    expect = {"node": "w4", "state": "ready", "within": "2s", "after": "partition"}
+
+    assert first_verdict(timeline, expect, services={"web": WEB, "other": OTHER}).state == "FAIL"
+
+
+@pytest.mark.parametrize("entry", [*UNRELATED, {"crash": "m3", "for": "1s"}])
+def test_an_unrelated_entry_does_not_excuse_containers_that_exit(entry: dict[str, Any]) -> None:
+    crashing = {**WEB, "x-sim": {"run": "10s", "exit": 1}}
+    timeline = [{"at": "10s", "create": "web"}, {"at": "18s", **entry}]
+
+    verdict = first_verdict(
+        timeline, running(3, "5s", "create"), services={"web": crashing, "other": OTHER}, duration="40s"
+    )
+
+    assert (verdict.state, verdict.seen[:16]) == ("FAIL", "only temporarily")
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        {"scale": "web", "replicas": 1},
+        {"update": "web", "image": "web:2"},
+        {"remove": "web"},
+        {"kill": "web.1"},
+        {"crash": "node running web.1"},
+        {"drain": "node running web.1"},
+        {"partition": "node running web.1"},
+        {"partition": "managers", "peers": "workers", "for": "30s"},
+    ],
+)
+def test_a_related_entry_may_end_a_condition_that_was_reached(entry: dict[str, Any]) -> None:
+    timeline = [{"at": "10s", "create": "web"}, {"at": "18s", **entry, "name": "next"}]
+
+    verdict = first_verdict(timeline, running(3, "30s", "create"), duration="90s")
+
+    assert verdict.state == "PASS"
+    assert "`next`" in verdict.seen
+
+
+def test_an_entry_that_makes_room_for_a_pending_task_is_related() -> None:
+    web = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.labels.disk==ssd"]}}}
+    timeline = [{"at": "10s", "create": "web"}, {"at": "18s", "label": "w1", "labels": {"disk": "ssd"}}]
+    expect = {"service": "web", "pending": 1, "within": "30s", "after": "create"}
+
+    assert first_verdict(timeline, expect, services={"web": web}).state == "PASS"
+
+
+def test_an_entry_that_stops_a_dependency_is_related() -> None:
+    services = {"web": {**WEB, "x-sim": {"needs": "db"}}, "db": {"image": "db:1"}}
+    timeline = [{"at": "10s", "create": "web"}, {"at": "20s", "scale": "db", "replicas": 0}]
+    expect = {"service": "web", "serving": 3, "within": "30s", "after": "create"}
+
+    verdict = first_verdict(timeline, expect, services=services, duration="60s")
+
+    assert verdict.state == "PASS"
+    assert "`scale`" in verdict.seen
+
+
+@pytest.mark.parametrize(("marked", "undisturbed"), [(False, True), (True, False)])
+def test_a_condition_that_was_never_false_is_reported_unless_it_is_marked(marked: bool, undisturbed: bool) -> None:
+    expect = {**running(3, "30s", "crash"), "nothing_happens": marked}
+
+    verdict = first_verdict([{"at": "10s", "crash": "m3"}], expect)
+
+    assert (verdict.state, verdict.seen, verdict.undisturbed) == ("PASS", "held throughout, to the end", undisturbed)
+
+
+def test_a_recovery_is_not_reported_as_undisturbed() -> None:
+    verdict = first_verdict([{"at": "10s", "kill": "web.1"}], running(3, "30s", "kill"))
+
+    assert verdict.passed
+    assert not verdict.undisturbed
+
+
+@pytest.mark.parametrize("at", ["22s", "60s"])
+def test_an_unrelated_entry_does_not_restart_the_bound_of_a_convergence_expectation(at: str) -> None:
+    timeline = [{"at": "10s", "crash": "node running web.1"}, {"at": at, "label": "m1", "labels": {"a": "b"}}]
+
+    assert first_verdict(timeline, {"convergence": "12s"}).state == "FAIL"
+    assert first_verdict(timeline, {"convergence": "30s"}).state == "PASS"
