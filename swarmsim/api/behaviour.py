@@ -52,6 +52,21 @@ def settings(words: Any, path: KeyPath, tell: Tell, **more: Callable[[Any], Any]
     return found
 
 
+def resembles(key: str, value: Any) -> bool:
+    """Is this extension meant to be `x-sim`? Its name is similar, and so is at least half of what it contains."""
+    name = key.lower().removeprefix("x-").partition(".")[0]
+    if not (is_near(key) or name.startswith(("sim", "swarmsim"))):
+        return False
+    keys = key.split(".")[1:2] or (list(value) if isinstance(value, Mapping) else [])
+    known = [one for one in keys if difflib.get_close_matches(str(one), _READERS, cutoff=0.8)]
+    return bool(known) and 2 * len(known) >= len(keys)
+
+
+def is_near(key: str) -> bool:
+    """Is the name `x-sim`, or one slip of the finger away from it?"""
+    return bool(difflib.get_close_matches(key.lower().partition(".")[0], ["x-sim"], cutoff=0.8))
+
+
 def of_labels(labels: Mapping[str, str]) -> dict[str, Any]:
     """The settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`."""
     found: dict[str, Any] = {}

@@ -10,10 +10,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from pathlib import PurePosixPath
-from typing import Any
+from typing import Any, Self
 
 from .states import Availability, Membership, NodeRole
 from .values import Micros
@@ -67,8 +67,17 @@ class VolumeSharing(IntEnum):
     ALL = 3
 
 
+class Spec:
+    """Specs never change. Like the objects of the store, they are copied with `evolve`."""
+
+    __slots__ = ()
+
+    def evolve(self, **changes: Any) -> Self:
+        return replace(self, **changes)  # type: ignore[type-var]
+
+
 @dataclass(frozen=True, slots=True)
-class RestartPolicy:
+class RestartPolicy(Spec):
     """`condition` ANY is the default of a service without a policy; `delay` None means 5 s (api/defaults)."""
 
     condition: RestartCondition = RestartCondition.ANY
@@ -78,7 +87,7 @@ class RestartPolicy:
 
 
 @dataclass(frozen=True, slots=True)
-class UpdateConfig:
+class UpdateConfig(Spec):
     """A rolling update's (or rollback's) pace. `parallelism` 0: all at once; `monitor` None means 5 s."""
 
     parallelism: int = 1
@@ -95,7 +104,7 @@ def monitor_period(config: UpdateConfig | None) -> Micros:
 
 
 @dataclass(frozen=True, slots=True)
-class GenericResource:
+class GenericResource(Spec):
     """One kind of user-defined resource: a count, or named values (`names`); never both."""
 
     kind: str
@@ -104,7 +113,7 @@ class GenericResource:
 
 
 @dataclass(frozen=True, slots=True)
-class Resources:
+class Resources(Spec):
     nano_cpus: int = 0
     memory_bytes: int = 0
     generic: tuple[GenericResource, ...] = ()
@@ -115,13 +124,13 @@ NO_RESOURCES = Resources()
 
 
 @dataclass(frozen=True, slots=True)
-class ResourceRequirements:
+class ResourceRequirements(Spec):
     limits: Resources = NO_RESOURCES
     reservations: Resources = NO_RESOURCES
 
 
 @dataclass(frozen=True, slots=True)
-class Platform:
+class Platform(Spec):
     os: str = ""
     architecture: str = ""
 
@@ -143,7 +152,7 @@ def read_platforms(value: Any) -> tuple[Platform, ...]:
 
 
 @dataclass(frozen=True, slots=True)
-class Placement:
+class Placement(Spec):
     """`constraints` as text (`node.role==manager`), `preferences` as spread descriptors (`node.labels.zone`)."""
 
     constraints: tuple[str, ...] = ()
@@ -153,7 +162,7 @@ class Placement:
 
 
 @dataclass(frozen=True, slots=True)
-class PortConfig:
+class PortConfig(Spec):
     name: str = ""
     protocol: str = "tcp"  # tcp, udp, sctp
     target_port: int = 0
@@ -162,13 +171,13 @@ class PortConfig:
 
 
 @dataclass(frozen=True, slots=True)
-class EndpointSpec:
+class EndpointSpec(Spec):
     mode: ResolutionMode = ResolutionMode.VIP
     ports: tuple[PortConfig, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
-class NetworkAttachmentConfig:
+class NetworkAttachmentConfig(Spec):
     """`target` is the network's name as the user wrote it, or its id."""
 
     target: str
@@ -177,7 +186,7 @@ class NetworkAttachmentConfig:
 
 
 @dataclass(frozen=True, slots=True)
-class HealthConfig:
+class HealthConfig(Spec):
     """None: not given (inherit from the image). `test` ('NONE',) switches the image's check off."""
 
     test: tuple[str, ...] = ()
@@ -189,7 +198,7 @@ class HealthConfig:
 
 
 @dataclass(frozen=True, slots=True)
-class Mount:
+class Mount(Spec):
     type: str  # bind, volume, tmpfs, npipe, cluster
     target: str
     source: str = ""
@@ -236,7 +245,7 @@ _REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs")
 
 
 @dataclass(frozen=True, slots=True)
-class FileReference:
+class FileReference(Spec):
     """A secret or a config that a container mounts: `name` in the cluster, `target` file, owner and mode.
 
     `id` empty: the one that has the name when the service is created; a file in use cannot be removed.
@@ -254,7 +263,7 @@ Times = tuple[Micros, Micros]  # both ends included; equal ends: always that
 
 
 @dataclass(frozen=True, slots=True)
-class ContainerBehaviour:
+class ContainerBehaviour(Spec):
     """How the simulated container of a task behaves (`x-sim`). Assumed, not measured.
 
     `run` None: until it is told to stop. `stop_exit`: its exit code then. `listen`: how long after its start it accepts
@@ -304,7 +313,7 @@ DEFAULT_BEHAVIOUR = ContainerBehaviour()
 
 
 @dataclass(frozen=True, slots=True)
-class ContainerSpec:
+class ContainerSpec(Spec):
     """What runs in a task. Fields the control plane never reads live in `options` under Compose's own keys."""
 
     image: str
@@ -331,20 +340,20 @@ class ContainerSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class Driver:
+class Driver(Spec):
     name: str
     options: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
-class NetworkAttachmentSpec:
+class NetworkAttachmentSpec(Spec):
     """No container of the swarm's: a node's own container, `container_id`, is attached to a network (`docker run`)."""
 
     container_id: str
 
 
 @dataclass(frozen=True, slots=True)
-class GenericRuntimeSpec:
+class GenericRuntimeSpec(Spec):
     """Something else than a container; `payload` is (type, content), None where it is missing."""
 
     kind: str
@@ -356,7 +365,7 @@ NO_CONTAINER = ContainerSpec("")
 
 
 @dataclass(frozen=True, slots=True)
-class TaskSpec:
+class TaskSpec(Spec):
     """`runtime`: what runs in place of a container, if not None; `container` is then `NO_CONTAINER`."""
 
     container: ContainerSpec
@@ -371,23 +380,23 @@ class TaskSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class Replicated:
+class Replicated(Spec):
     replicas: int = 1
 
 
 @dataclass(frozen=True, slots=True)
-class Global:
+class Global(Spec):
     pass
 
 
 @dataclass(frozen=True, slots=True)
-class ReplicatedJob:
+class ReplicatedJob(Spec):
     max_concurrent: int = 1
     total_completions: int = 1
 
 
 @dataclass(frozen=True, slots=True)
-class GlobalJob:
+class GlobalJob(Spec):
     pass
 
 
@@ -395,7 +404,7 @@ ServiceMode = Replicated | Global | ReplicatedJob | GlobalJob
 
 
 @dataclass(frozen=True, slots=True)
-class ServiceSpec:
+class ServiceSpec(Spec):
     name: str
     task: TaskSpec
     mode: ServiceMode = Replicated()
@@ -407,7 +416,7 @@ class ServiceSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class NodeSpec:
+class NodeSpec(Spec):
     labels: Mapping[str, str] = field(default_factory=dict)
     desired_role: NodeRole = NodeRole.WORKER
     membership: Membership = Membership.ACCEPTED
@@ -416,14 +425,14 @@ class NodeSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class IpamConfig:
+class IpamConfig(Spec):
     subnet: str = ""
     range: str = ""
     gateway: str = ""
 
 
 @dataclass(frozen=True, slots=True)
-class NetworkSpec:
+class NetworkSpec(Spec):
     name: str
     labels: Mapping[str, str] = field(default_factory=dict)
     driver: str = "overlay"
@@ -438,7 +447,7 @@ class NetworkSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class SecretSpec:
+class SecretSpec(Spec):
     """`templating`: a node expands the data for each task before it is mounted; no manager looks into it."""
 
     name: str
@@ -449,7 +458,7 @@ class SecretSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class ConfigSpec:
+class ConfigSpec(Spec):
     """`templating`: as in `SecretSpec`."""
 
     name: str
@@ -462,7 +471,7 @@ Topology = Mapping[str, str]  # of a node or a volume, as a driver tells it: `re
 
 
 @dataclass(frozen=True, slots=True)
-class VolumeAccessMode:
+class VolumeAccessMode(Spec):
     """`access`: `mount` (a file system) or `block` (a device); empty where the user said neither."""
 
     scope: VolumeScope = VolumeScope.SINGLE_NODE
@@ -471,7 +480,7 @@ class VolumeAccessMode:
 
 
 @dataclass(frozen=True, slots=True)
-class VolumeSecret:
+class VolumeSecret(Spec):
     """The secret with id `secret`, which the driver knows as `key`."""
 
     key: str
@@ -479,19 +488,19 @@ class VolumeSecret:
 
 
 @dataclass(frozen=True, slots=True)
-class TopologyRequirement:
+class TopologyRequirement(Spec):
     requisite: tuple[Topology, ...] = ()
     preferred: tuple[Topology, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
-class CapacityRange:
+class CapacityRange(Spec):
     required_bytes: int = 0
     limit_bytes: int = 0
 
 
 @dataclass(frozen=True, slots=True)
-class VolumeSpec:
+class VolumeSpec(Spec):
     """A cluster (CSI) volume (api/specs.proto). Only its labels and its availability may change."""
 
     name: str
@@ -506,7 +515,7 @@ class VolumeSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class RaftSpec:
+class RaftSpec(Spec):
     """`raft:` of a scenario: whose rules the group follows, how its clocks run, and how it is handed over.
 
     `by_clock`: no ticks; timeouts are measured by the clock, in units of `tick`, which is then a microsecond.
@@ -532,7 +541,7 @@ ROOT_LIFE: Micros = 20 * YEAR  # ca/certificates.go `RootCAExpiration`
 
 
 @dataclass(frozen=True, slots=True)
-class RootCertificate:
+class RootCertificate(Spec):
     """A root certificate as state: which it is (`name`), whose key pair it certifies (`key`), and for how long.
 
     Keys are named, too: a signing key fits the certificate of the same `key`. `signed_by` is another root's name in a
@@ -548,7 +557,7 @@ class RootCertificate:
 
 
 @dataclass(frozen=True, slots=True)
-class ExternalCa:
+class ExternalCa(Spec):
     """A signer outside of the swarm. `certificate` None: for the swarm's present root."""
 
     url: str
@@ -557,7 +566,7 @@ class ExternalCa:
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterSpec:
+class ClusterSpec(Spec):
     """`swarm:` of a scenario; SwarmKit's defaults (manager/manager.go, manager/state/raft/raft.go)."""
 
     name: str = "default"

@@ -23,7 +23,8 @@ one does that lacks a rule (`swarmsim.ablation`).
 """
 
 from ..api.objects import Node, Service, Task
-from ..api.states import NodeState, TaskState
+from ..api.specs import Replicated
+from ..api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from ..errors import ApiError
 from ..machine import Outbox
 from ..manager.dispatcher import Dispatcher
@@ -33,6 +34,7 @@ from ..manager.orchestrator.update import Updater
 from ..manager.scheduler.node_info import NodeInfo
 from ..manager.scheduler.placement import Placement
 from ..raft.raft import RawNode
+from ..store import Transaction
 from ..store.actions import Change
 from .bin_pack import BinPack
 from .invariant import Invariant, Swarm
@@ -40,22 +42,27 @@ from .rebalancer import Rebalancer
 
 __all__ = [
     "ApiError",
+    "Availability",
     "BinPack",
     "Change",
     "Dispatcher",
     "Invariant",
     "Node",
     "NodeInfo",
+    "NodeRole",
     "NodeState",
     "Orchestrator",
     "Outbox",
     "Placement",
     "RawNode",
     "Rebalancer",
+    "Replicated",
     "RestartSupervisor",
     "Service",
     "Swarm",
     "Task",
     "TaskState",
+    "Transaction",
+    "UpdateState",
     "Updater",
 ]

@@ -16,6 +16,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..api.behaviour import resembles
 from . import short_forms, units
 from .source import KeyPath
 
@@ -250,6 +251,9 @@ class _Check:
                 self.value(rule.others, child, (*path, key))
             elif not rule.open and not self.extension(rule, key):
                 self.unknown(rule, key, child, path)
+            elif not rule.open and _is_ignored_x_sim(key, child, path):
+                instead = "did you mean `x-sim`?" if path[0] == "services" else "write `x-sim` in a service"
+                self.tell((*path, key), f"{dotted(path)}: nothing reads `{key}`; {instead}")
             else:
                 self.plain_data(child, (*path, key))
         for key in rule.required:
@@ -317,6 +321,11 @@ def _kind(value: Any) -> tuple[str, ...]:
 
 def _takes(rule: Rule, value: Any) -> bool:
     return any(kind in rule.types for kind in _kind(value))
+
+
+def _is_ignored_x_sim(key: str, value: Any, path: KeyPath) -> bool:
+    """A misspelt or misplaced `x-sim`. At the top of a file, any extension may hold an anchor."""
+    return bool(path) and (key, path[0], len(path)) != ("x-sim", "services", 2) and resembles(key, value)
 
 
 def _frozen(value: Any) -> Any:

@@ -144,6 +144,10 @@ class Result:
     def passed(self) -> bool:
         return self.state == "PASS"
 
+    def __bool__(self) -> bool:
+        """So that `assert result` fails unless the run passed."""
+        return self.passed
+
     @property
     def exit_code(self) -> int:
         return 0 if self.passed else 1

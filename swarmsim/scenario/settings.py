@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from ..api.behaviour import is_near
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from ..compose.reader import parse_yaml
 from ..compose.source import Line
@@ -19,6 +20,12 @@ from ..errors import ScenarioError, SwarmsimError
 from .kinds import TOP_KEYS
 from .schema import COMPOSE_KEYS, ClusterWords
 from .words import did_you_mean
+
+#: The user chooses the names of the keys or items of these, so they may begin with `x-`.
+_NAMED = (
+    *COMPOSE_KEYS, "depends_on", "driver_opts", "expect", "extra_hosts", "images", "missing", "needs", "nodes",
+    "options", "paths", "stacks", "timeline",
+)  # fmt: skip
 
 
 class Setting(NamedTuple):
@@ -69,6 +76,7 @@ def with_settings(words: Mapping[str, Any], settings: Sequence[Setting], keep: S
         keys = setting.keys
         if keys[0] not in TOP_KEYS:
             raise SwarmsimError(f"{setting}: {_unknown(keys, out)}")
+        _refuse_extension(setting)
         if isinstance(out.get("stack"), str) and keys[0] in ("stack", *COMPOSE_KEYS):
             out["stack"] = {"file": out["stack"]}
         try:
@@ -85,6 +93,22 @@ def with_settings(words: Mapping[str, Any], settings: Sequence[Setting], keep: S
         except ValueError as error:
             raise SwarmsimError(f"{setting}: {error}") from None
     return out
+
+
+def _refuse_extension(setting: Setting) -> None:
+    """Files may have `x-` keys for other programs. A setting is only for swarmsim, which would ignore them."""
+    for path in (setting.keys, *((*setting.keys, *inner) for inner in paths_in(setting.value))):
+        keys = [str(key) for key in path]
+        for n, key in enumerate(keys[1:], 1):
+            if keys[n - 1] in TEXT_MAPS and (n, keys[0]) != (2, "services"):
+                break
+            is_name = keys[n - 1] in _NAMED and (n, keys[0]) != (2, "services")
+            is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in COMPOSE_KEYS[1:])
+            if key.startswith("x-") and not (is_name or is_read):
+                close = ".".join([*keys[:n], "x-sim", *keys[n + 1 :]])
+                is_slip = is_near(key) and key != "x-sim"
+                instead = f"did you mean `{close}`?" if is_slip else "swarmsim reads `x-sim` in a service"
+                raise SwarmsimError(f"{setting}: `{key}` has no effect, because nothing reads it; {instead}")
 
 
 def _unknown(keys: Sequence[str], words: Mapping[str, Any]) -> str:

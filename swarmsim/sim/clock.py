@@ -1,6 +1,6 @@
 """The clock of the simulated world: SimPy's environment, counting whole microseconds.
 
-SimPy keeps integers as long as all delays are; this class only says so to the type checker.
+SimPy keeps integers as long as all delays are, so a fractional delay from a user's process or component is rounded.
 
 Most events of a run are packets that arrive and timers that ring. They are `Happening`s: they tell what happened
 themselves, and cost one small object where a SimPy timeout with its value costs several.
@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator
 from heapq import heappush
+from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
@@ -43,6 +44,8 @@ class Clock(simpy.Environment):
 
     def post(self, happening: Happening, delay: Micros) -> None:
         """As `schedule`, which takes a SimPy event."""
+        if type(delay) is not int:
+            delay = _whole(delay)
         heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), happening))  # type: ignore[misc]
 
     def schedule(self, event: simpy.Event, priority: int = NORMAL, delay: Micros = 0) -> None:  # type: ignore[override]
@@ -50,6 +53,8 @@ class Clock(simpy.Environment):
         if type(event) is ImmediateProcess and not event.callbacks:
             event.callbacks = None  # type: ignore[assignment]
         else:
+            if type(delay) is not int:
+                delay = _whole(delay)
             heappush(self._queue, (self._now + delay, priority, next(self._eid), event))  # type: ignore[misc]
 
     def pending(self) -> list[tuple[Micros, Any]]:
@@ -74,6 +79,11 @@ class Clock(simpy.Environment):
         return number
 
     _asked = 0
+
+
+def _whole(delay: Any) -> Any:
+    """The nearest whole number of microseconds. A positive delay takes at least one, so that a loop makes progress."""
+    return delay if delay == inf else max(round(delay), int(delay > 0))
 
 
 def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
