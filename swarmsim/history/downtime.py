@@ -1,27 +1,21 @@
 """How long each service was down or degraded: the one measure that `run`, `survive` and sweeps report.
 
-A service is *down* while none of its tasks serves, and *degraded* while some do, but fewer than desired. `services`
-says when a task serves and `short` when a service is under-replicated. This measure adds what a user of the service
-would notice:
-
-* A task on a node that is partitioned from all other nodes does not count, although its container runs.
-* A container that exits by itself with code 0 has done its work. Its slot counts as available until the restart policy
-  is due to start the next one, which is forever for a one-off task.
-* Outages less than a second apart are one outage, because a container that dies as soon as it starts serves nobody.
-* Outages while the services are starting for the first time, before any fault or step, are not counted.
+docs/measures.md defines the terms. `services` says when a task serves, and `starts` when a start was interrupted.
 """
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
+from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..api.values import Micros
 from ..trace.events import ContainerExited, ContainerStarted, FaultEnded, FaultStarted, PortBlocked
 from .services import Level, Service
-from .short import Outage, outages_of_levels
+from .short import Outage, outages_of_levels, whole_microseconds
+from .starts import FOREVER, interruptions
 from .step_function import together
 
 if TYPE_CHECKING:
@@ -33,7 +27,8 @@ MIN_BACK: Micros = 1_000_000
 RESTART_MARGIN: Micros = 1_000_000
 #: Replicas that stop or start within this time of each other do so at once: the service is not degraded in between.
 AT_ONCE: Micros = 50_000
-FOREVER: Micros = 1 << 62
+
+Isolated = dict[str, list[tuple[int, Micros, int, Micros]]]
 
 
 class Period(NamedTuple):
@@ -98,19 +93,50 @@ class Correction(NamedTuple):
 def read_downtime(history: History) -> dict[str, Downtime]:
     """The downtime of every service, by name."""
     corrections: dict[str, list[Correction]] = {}
-    for name, correction in (*_partitioned(history), *_finished(history)):
+    isolated = _isolated(history)
+    for name, correction in (*_partitioned(history, isolated), *_finished(history)):
         corrections.setdefault(name, []).append(correction)
-    services = history.services.by_name
     started = _started(history)
-    return {
-        name: Downtime() if service.is_job else _downtime(service, corrections.get(name, []), started, history.end)
-        for name, service in services.items()
-    }
+
+    @cache
+    def interrupted() -> dict[str, list[Micros]]:
+        """It takes a pass over all tasks, which most runs do not need."""
+        return interruptions(history, {node: [one[1::2] for one in periods] for node, periods in isolated.items()})
+
+    found = {}
+    for name, service in history.services.by_name.items():
+        levels = whole_microseconds(_levels(service, corrections.get(name, [])))
+        outages = _outages(levels, lambda: interrupted().get(name, ()), started, history.end)  # noqa: B023
+        found[name] = _downtime(service, levels, list(outages), history.end)
+    return found
 
 
-def _downtime(service: Service, corrections: Sequence[Correction], started: Micros, end: Micros) -> Downtime:
-    levels = _levels(service, corrections)
-    found = [one for one in outages_of_levels(levels, end) if not one.is_over or one.until > started]
+def _outages(
+    levels: Sequence[Level], interrupted: Callable[[], Sequence[Micros]], started: Micros, end: Micros
+) -> Iterator[Outage]:
+    """At most one for each time below the desired number: from the first loss until all replicas are available."""
+    levels = [level for level in levels if level.at < end]
+    for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].wanted):
+        if not is_below:
+            continue
+        below = list(group)
+        if below[-1] + 1 == len(levels):
+            yield outages_of_levels(levels, end)[-1]
+            return
+        began, back = levels[below[0]].at, levels[below[-1] + 1]
+        if back.at <= started:
+            continue
+        since = next((levels[i].at for i in below if i and levels[i].serving < levels[i - 1].serving), back.at)
+        if since > began:
+            times = interrupted()
+            first = bisect_left(times, began)
+            since = min(since, *times[first : first + 1], FOREVER)
+        if since < back.at:
+            worst = min((levels[i] for i in below if levels[i + 1].at > since), key=lambda level: level.serving)
+            yield Outage(since, back.at, back.seq, worst.serving, worst.wanted)
+
+
+def _downtime(service: Service, levels: Sequence[Level], found: Sequence[Outage], end: Micros) -> Downtime:
     exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_BACK
     found = joined(found, end if exits_soon else FOREVER)
     empty = [
@@ -185,9 +211,9 @@ def _levels(service: Service, corrections: Sequence[Correction]) -> Sequence[Lev
     return levels
 
 
-def _partitioned(history: History) -> Iterator[tuple[str, Correction]]:
+def _partitioned(history: History, isolated: Isolated) -> Iterator[tuple[str, Correction]]:
     """Tasks that serve on a node which no node outside its minority can reach."""
-    for node, periods in _isolated(history).items():
+    for node, periods in isolated.items():
         for task, serves in history.services.served.items():
             for one in serves if serves[0].node == node else ():
                 for began, since, ended, until in periods:
@@ -198,11 +224,11 @@ def _partitioned(history: History) -> Iterator[tuple[str, Correction]]:
                             yield one.service, Correction(b, ended or began, 1)
 
 
-def _isolated(history: History) -> dict[str, list[tuple[int, Micros, int, Micros]]]:
+def _isolated(history: History) -> Isolated:
     """For each node, the partitions that separated it from most nodes: (seq, time) of the beginning and of the end."""
     one_port = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
     active: dict[str, Sequence[str]] = {}
-    found: dict[str, list[tuple[int, Micros, int, Micros]]] = {}
+    found: Isolated = {}
     for recorded in history.trace.of(FaultStarted, FaultEnded):
         e = recorded.event
         before = {node for nodes in active.values() for node in nodes}

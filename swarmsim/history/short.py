@@ -44,7 +44,7 @@ def outages(service: Service, end: Micros) -> list[Outage]:
 
 def outages_of_levels(levels: Sequence[Level], end: Micros) -> list[Outage]:
     """The same for any series of levels."""
-    levels = [level for level in _whole_microseconds(levels) if level.at < end]
+    levels = [level for level in whole_microseconds(levels) if level.at < end]
     if not levels:
         return []
     found: list[Outage] = []
@@ -70,7 +70,7 @@ def owed(levels: Sequence[Level]) -> Iterator[tuple[Level, int]]:
         yield level, had
 
 
-def _whole_microseconds(levels: Sequence[Level]) -> list[Level]:
+def whole_microseconds(levels: Sequence[Level]) -> list[Level]:
     """The last word of each microsecond."""
     return [a for i, a in enumerate(levels) if i + 1 == len(levels) or levels[i + 1].at != a.at]
 

@@ -132,3 +132,73 @@ def test_a_partition_puts_two_writers_on_a_shared_volume(volume: str, overlaps: 
     result = run({"volumes": [volume]}, {"at": "10s", "partition": "node running app.1", "for": "1m"})
 
     assert len(two_writers(result.history, result.scenario.services)) == overlaps
+
+
+# ---- faults and commands during a start ----------------------------------------------------------------------
+
+INTERRUPTIONS = [
+    {"crash": "w1", "for": "100s"},
+    {"crash": "w1", "for": "2s"},
+    {"stop_engine": "w1", "for": "30s"},
+    {"freeze": "w1", "for": "60s"},
+    {"partition": "w1", "for": "4s"},
+    {"partition": "w1", "for": "60s"},
+    {"drain": "w1"},
+    {"update": "app", "image": "app:2"},
+]
+
+
+def recovery(start: int, *timeline: dict[str, Any], replicas: int = 2) -> float:
+    service = {"deploy": {"replicas": replicas}, "x-sim": {"start": f"{start}s"}}
+    found = run(service, *timeline, duration="4m").history.downtime["app"]
+    assert found.recovered
+    return found.longest / S
+
+
+@pytest.mark.parametrize("entry", INTERRUPTIONS, ids=lambda entry: " ".join(map(str, entry.items())))
+def test_slower_containers_do_not_shorten_a_recovery_during_the_first_start(entry: dict[str, Any]) -> None:
+    fast, slow = (recovery(start, {"at": "10s", **entry}) for start in (1, 20))
+
+    assert slow >= fast
+    assert slow > 0
+
+
+def test_a_crash_during_the_first_start_counts_from_the_crash() -> None:
+    service = {"deploy": {"replicas": 2}, "x-sim": {"start": "20s"}}
+
+    result = run(service, {"at": "10s", "crash": "w1", "for": "100s"})
+
+    (outage,) = result.history.downtime["app"].outages
+    assert (outage.since, outage.until) == (10 * S, result.history.services.by_name["app"].started[-1])
+    assert result.history.downtime["app"].down / S == pytest.approx(12, abs=0.5)  # the pull takes 2 s
+    assert "unaffected" not in "\n".join(line.text for line in lines(result))
+
+
+@pytest.mark.parametrize("crash_at", ["65s", "79s"])
+def test_new_replicas_do_not_hide_a_loss_while_a_service_is_scaled_up(crash_at: str) -> None:
+    timeline = {"at": "60s", "scale": "app", "replicas": 6}, {"at": crash_at, "crash": "w1"}
+
+    assert recovery(20, *timeline) > recovery(1, *timeline) > 15
+
+
+def test_a_start_that_waits_for_a_manager_or_a_node_is_an_outage() -> None:
+    no_manager = {"at": "20ms", "crash": "m1", "for": "30s"}
+    no_node = [{"at": "1s", "drain": "workers"}, {"at": "5s", "scale": "app", "replicas": 2}]
+
+    assert recovery(1, no_manager) > 28
+    assert recovery(1, *no_node, {"at": "40s", "activate": "w1"}, replicas=0) == pytest.approx(36, abs=1)
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        {"pause": "w1"},
+        {"scale": "app", "replicas": 4},
+        {"scale": "app", "replicas": 1},
+        {"delay": "w1", "by": "5ms", "for": "5s"},
+        {"crash": "m1", "for": "5s"},
+    ],
+    ids=lambda entry: next(iter(entry)),
+)
+def test_an_entry_that_holds_up_no_replica_does_not_make_a_start_an_outage(entry: dict[str, Any]) -> None:
+    assert recovery(20, {"at": "10s", **entry}) == 0
