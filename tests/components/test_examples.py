@@ -73,7 +73,9 @@ def test_its_scenario_passes_with_it_and_fails_without(file: Path) -> None:
 def test_the_orchestrator_that_the_page_shows_works() -> None:
     """Without the annotations of the shipped one."""
     page = (FOLDER.parents[1] / "docs" / "components.md").read_text(encoding="utf-8")
-    (code,) = [text for text in re.findall(r"```python\n(.*?)```", page, re.DOTALL) if "(Orchestrator)" in text]
+    (code,) = [
+        text for text in re.findall(r"```python\n(.*?)```", page, re.DOTALL) if "Rebalancer(Orchestrator)" in text
+    ]
     shown: dict[str, Any] = {"__name__": "shown"}
     exec(code, shown)
 
