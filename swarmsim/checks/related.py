@@ -68,7 +68,9 @@ def to_leader(history: History, disturbance: Disturbance, change: Micros) -> boo
 def to_node_state(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     if _verb(disturbance) in ABOUT_TASKS:
         return False
-    return name in _nodes(disturbance) or _affects_a_manager(history, disturbance, change)
+    if name in _nodes(disturbance) or name in _peers_of_a_manager(history, disturbance, change):
+        return True
+    return _affects_a_manager(history, disturbance, change)
 
 
 def to_node_containers(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
@@ -100,11 +102,13 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     constrained = any(write.event.constraints for write in service.events)
     if not nodes.isdisjoint(_nodes(disturbance)) and (constrained or _verb(disturbance) not in NEED_CONSTRAINTS):
         return True
-    watched: list[StepFunction[Any]] = [history.nodes.leader]
+    watched: list[StepFunction[Any]] = []
+    if _affects_a_manager(history, disturbance, change):
+        watched.append(history.nodes.leader)
+    else:
+        nodes.intersection_update(_peers_of_a_manager(history, disturbance, change))
     watched += [node.state for node in history.nodes.by_name.values() if node.name in nodes]
-    return _affects_a_manager(history, disturbance, change) and any(
-        _changes(steps, disturbance.at, change) for steps in watched
-    )
+    return any(_changes(steps, disturbance.at, change) for steps in watched)
 
 
 def _with_dependencies(name: str, history: History) -> list[str]:
@@ -136,14 +140,22 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
     if _verb(disturbance) in ABOUT_TASKS:
         return False
     event = disturbance.act.event
+    is_link_fault = isinstance(event, FaultStarted) and event.peers
+    names = _peers_of_a_manager(history, disturbance, change) if is_link_fault else _nodes(disturbance)
+    return _has_manager(names, history, disturbance, change)
 
-    def has_manager(names: Collection[str]) -> bool:
-        nodes = (node for node in history.nodes.by_name.values() if node.name in names)
-        return any(member for node in nodes for _, _, member in node.member.spans(disturbance.at - 1, change + 1))
 
-    if isinstance(event, FaultStarted) and event.peers:
-        return event.kind not in NEUTRAL and has_manager(event.nodes) and has_manager(event.peers)
-    return has_manager(_nodes(disturbance))
+def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micros) -> tuple[str, ...]:
+    """The other side of a link fault that names a manager."""
+    event = disturbance.act.event
+    if isinstance(event, FaultStarted) and _has_manager(_nodes(disturbance), history, disturbance, change):
+        return event.peers
+    return ()
+
+
+def _has_manager(names: Collection[str], history: History, disturbance: Disturbance, change: Micros) -> bool:
+    nodes = (node for node in history.nodes.by_name.values() if node.name in names)
+    return any(member for node in nodes for _, _, member in node.member.spans(disturbance.at - 1, change + 1))
 
 
 def _changes(steps: StepFunction[Any], start: Micros, end: Micros) -> bool:

@@ -166,3 +166,23 @@ def test_an_unrelated_entry_does_not_restart_the_bound_of_a_convergence_expectat
 
     assert first_verdict(timeline, {"convergence": "12s"}).state == "FAIL"
     assert first_verdict(timeline, {"convergence": "30s"}).state == "PASS"
+
+
+@pytest.mark.parametrize(
+    ("what", "peer", "state"),
+    [
+        ({"node": "w1", "state": "ready"}, "w1", "PASS"),
+        ({"service": "web", "running": 3}, "w1", "PASS"),
+        ({"node": "w1", "state": "ready"}, "w4", "FAIL"),
+        ({"service": "web", "running": 3}, "w4", "FAIL"),
+    ],
+)
+def test_a_partition_of_the_only_manager_is_related_to_its_peers(what: dict[str, Any], peer: str, state: str) -> None:
+    """With w4 as the peer, w1 is lost because of the first partition, which is older than the period."""
+    first = [{"at": "9s", "partition": "w1", "name": "first"}] if peer == "w4" else []
+    timeline = [*first, {"at": "12s", "partition": "m1", "peers": peer}]
+    cluster = {"managers": 1, "workers": 4, "nodes": {name: {"availability": "drain"} for name in ("m1", "w4")}}
+
+    verdict = first_verdict(timeline, {**what, "within": "1s", "after": "10s"}, cluster=cluster, duration="60s")
+
+    assert verdict.state == state
