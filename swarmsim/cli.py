@@ -40,7 +40,7 @@ from .commands.sweep import sweep
 from .commands.test import test
 from .commands.validate import validate
 from .commands.why import why
-from .errors import SwarmsimError
+from .errors import SwarmsimError, shell_word
 from .files import tracking_inputs
 
 MISTAKE, BUG, INTERRUPTED, UNREAD = 2, 3, 130, 141
@@ -245,7 +245,7 @@ def _bug(error: Exception, arguments: list[str]) -> int:
     _show_traceback(error)
     say(f"a bug in swarmsim: {bug_said(error)}", file=sys.stderr)
     print("please report it together with the file; SWARMSIM_TRACEBACK=1 shows the traceback", file=sys.stderr)
-    say(f"again: {shlex.join(['swarmsim', *arguments])}", file=sys.stderr)
+    say(f"again: swarmsim {' '.join(map(shell_word, arguments))}", file=sys.stderr)
     return BUG
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import inspect
 import os
 import re
+import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -27,6 +28,25 @@ _CONTROL = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u20
 def printable(text: str) -> str:
     """A user's text for a terminal, a figure or an XML file: control characters are spelt, `\\x1b`."""
     return _CONTROL.sub(lambda found: found[0].encode("unicode_escape", "surrogatepass").decode("ascii"), text)
+
+
+def shell_word(text: str) -> str:
+    """One argument of a printed command. Control characters need `$'…'`, which bash and zsh read."""
+    if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:
+        return shlex.quote(text)
+    escapes = {"\n": "\\n", "\t": "\\t", "\\": "\\\\", "'": "\\'"}
+    escapes |= {one: "".join(f"\\x{byte:02x}" for byte in _utf8(one)) for one in _CONTROL.findall(text)}
+    return "$'" + "".join(escapes.get(one, one) for one in text) + "'"
+
+
+def _utf8(character: str) -> bytes:
+    """Python keeps the bytes of a file name that are not UTF-8 as surrogates."""
+    return character.encode("utf-8", "surrogateescape" if "\udc80" <= character <= "\udcff" else "surrogatepass")
+
+
+def shell_path(path: str) -> str:
+    """A file as an argument of a printed command, where a leading dash would make it an option."""
+    return shell_word(f"./{path}" if path.startswith("-") and path != "-" else path)
 
 
 #: What an engine says whose manager waits for the unlock key (moby daemon/cluster/errors.go).

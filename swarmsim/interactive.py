@@ -33,7 +33,7 @@ from .runner.live import Simulation
 from .runner.run import Result, Scenario, load
 from .scenario.selectors import flat, nodes
 from .scenario.words import VERBS, did_you_mean, listed
-from .scenario.writer import as_file, moved
+from .scenario.writer import as_file, as_flow, moved
 from .sim.links import Normal
 from .trace.events import StepSent
 from .workload.base import DirectStep
@@ -82,10 +82,9 @@ class Cluster:
         elif not _looks_like_a_scenario(scenario):
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {said(scenario)}")
         else:
-            start = scenario if isinstance(scenario, Scenario) else load(scenario)
+            start = scenario if isinstance(scenario, Scenario) else load(scenario, set=_variables(words.get("env")))
             if words.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
-                question, start = start.question, start.but(**words)
-                start.question = question
+                start = start.but(**words)
         if start.by_invariants:  # they judge a second run of the exported scenario
             self._check_exportable()
         self.simulation = Simulation(start, seed, gossip=gossip, overrides=self._overrides)
@@ -434,6 +433,12 @@ def _scenario_words(settings: dict[str, Any], seed: int | None) -> dict[str, Any
         swarm = cluster.get("swarm", {})
         cluster["swarm"] = {**swarm, "ready": False} if isinstance(swarm, Mapping) else swarm
     return {**({"cluster": cluster} if cluster else {}), **words, **({} if seed is None else {"seed": seed})}
+
+
+def _variables(env: object) -> list[str]:
+    """`env` as settings, because a file may need its variables to be loaded at all. `but` reports an invalid `env`."""
+    items = env.items() if isinstance(env, Mapping) else ()
+    return [f"env.{name}={as_flow(value)}" for name, value in items if str(name).isidentifier() and value is not None]
 
 
 def _with_plain_errors(steps: Steps) -> Steps:

@@ -20,7 +20,6 @@ from .files import is_yaml
 if TYPE_CHECKING:
     from .engine_api.testing import ServedSwarm
     from .explore.suite import Outcome
-    from .scenario.loader import Scenario
 
 #: The YAML files that were not collected, each with its kind.
 _LEFT_OUT = pytest.StashKey[dict[str, str]]()
@@ -130,14 +129,13 @@ class Run(pytest.Item):
         self.seed = seed
 
     def runtest(self) -> None:
-        from .commands.added import using
-        from .commands.stack_options import StackOptions
         from .explore.suite import run_one
+        from .scenario.run_spec import RunSpec
 
-        def read(file: str) -> Scenario:
-            return using(StackOptions().read(file), self.config.getoption("--swarmsim-component"))
-
-        outcome = run_one(_shown(self.path, self.config), self.seed, read, self.config.getoption("--swarmsim-strict"))
+        spec = RunSpec(_shown(self.path, self.config)).adding(
+            with_component=self.config.getoption("--swarmsim-component")
+        )
+        outcome = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
         if outcome.judgement is not None:
             self.user_properties.append(("outcome", outcome.judgement.outcome.value))
             if outcome.judgement.is_expected:

@@ -17,8 +17,8 @@ import pytest
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.commands.added import crash_entry
 from swarmsim.faults.crash import Crash
+from swarmsim.scenario.overrides import crash_entry
 
 ROOT = Path(__file__).parent.parent
 SMALL = """\
@@ -454,7 +454,7 @@ def test_twice_repeats_each_first_seed_in_another_process(folder: Path) -> None:
     assert cli.main(["test", "small.yaml", "--twice"]) == 0
 
 
-def another_digest(file: str, seed: int | None, read: object) -> str:
+def another_digest(spec: object, seed: int | None) -> str:
     """As if another process had seen another run."""
     return "another digest"
 

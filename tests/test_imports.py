@@ -8,7 +8,16 @@ from pathlib import Path
 
 import pytest
 
-HEAVY = ("matplotlib", "networkx", "simpy", "pandas", "numpy", "swarmsim.sim", "swarmsim.cluster", "swarmsim.scenario")
+HEAVY = (
+    "matplotlib",
+    "networkx",
+    "simpy",
+    "pandas",
+    "numpy",
+    "swarmsim.sim",
+    "swarmsim.cluster",
+    "swarmsim.scenario.schema",
+)
 
 
 def loaded_after(code: str, heavy: tuple[str, ...] = HEAVY) -> list[str]:
@@ -39,7 +48,7 @@ def test_a_file_is_checked_without_the_simulation() -> None:
 
     loaded = loaded_after(code, (*HEAVY, *running, "swarmsim.runner", "swarmsim.ablation", "multiprocessing"))
 
-    assert set(loaded) <= {"swarmsim.scenario", "swarmsim.sim"}  # of `sim` the words for links
+    assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.sim"}  # of `sim` the words for links
 
 
 def test_a_run_imports_no_figures() -> None:

@@ -1,8 +1,6 @@
 """The commands of the command line, one per file and named after it, and what several of them share.
 
-    option_groups.py    declares a set of options once, for several commands
-    stack_options.py    the options for what a stack file lacks: the cluster, variables, later versions
-    run_options.py      the options that change a run: `--crash`, `--without`, `--with-component` and so on
+    option_groups.py    gives a command the options that change a run: `--crash`, `--workers`, `--set` and so on
     output.py           prints text and writes files; every output file goes through it
     progress.py         progress on a terminal
     where.py            `--jobs` and `--dask`

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import with_overrides
 from .output import say
-from .run_options import RunOptions
 from .seeds import MAX_SEED
-from .stack_options import StackOptions
-from .sweep import load_variant
 from .traces import open_trace
 
 if TYPE_CHECKING:
@@ -21,11 +18,10 @@ if TYPE_CHECKING:
     from ..scenario.settings import Setting
 
 
-@with_option_groups
+@with_overrides()
 def diff(
     a: Annotated[str, typer.Argument(metavar="A", help="A trace, a scenario or a stack file.")],
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     b: Annotated[
         str | None, typer.Argument(metavar="[B]", help="The run to compare it with; default: a variant of A.")
     ] = None,
@@ -45,19 +41,19 @@ def diff(
     from ..report.diff import compared
     from ..trace.reader import is_trace_file
 
-    axes = [Axis.parse(text) for text in given.set]
+    axes = [Axis.parse(text) for text in overrides.set]
     seeds: list[int | None] = [*seed] if seed else [None]
     if len(seeds) > 2 or any(axis.size > 2 for axis in axes):
         raise SwarmsimError("diff compares two runs; give --seed and each --set at most two values, or use sweep")
-    if all(map(is_trace_file, (a, b or a))) and (seed or changes != RunOptions() or given != StackOptions()):
+    if all(map(is_trace_file, (a, b or a))) and (seed or overrides.given()):
         raise SwarmsimError("a trace cannot be changed by options; name the scenario instead")
     first, second = ([axis.settings()[end] for axis in axes] for end in (0, -1))
-    plain = changes
+    plain = changed = overrides.dropping("set")
     if b is None and first == second and len(seeds) == 1:
-        first, plain = [], replace(changes, without=(), with_=(), with_component=())
-        if not second and plain == changes:
+        first, plain = [], changed.dropping("without", "with_", "with_component")
+        if not second and plain == changed:
             raise SwarmsimError("nothing to compare; name a second file, or an option such as --set cluster.managers=5")
-    runs = [_side(a, plain, given, first, seeds[0]), _side(b or a, changes, given, second, seeds[-1])]
+    runs = [_side(a, plain, first, seeds[0]), _side(b or a, changed, second, seeds[-1])]
     for letter, (_, name) in zip("AB", runs, strict=True):
         say(f"{letter}: {name}")
     (ours, _), (theirs, _) = runs
@@ -69,17 +65,16 @@ def diff(
     return 1
 
 
-def _side(
-    file: str, changes: RunOptions, given: StackOptions, settings: list[Setting], seed: int | None
-) -> tuple[Side, str]:
+def _side(file: str, overrides: Overrides, settings: list[Setting], seed: int | None) -> tuple[Side, str]:
     """The run, and the command or the file that it comes from."""
     from ..history import History
     from ..report.diff import Side
     from ..runner.run import run
+    from ..scenario.run_spec import RunSpec
     from ..trace.reader import is_trace_file
 
     if not is_trace_file(file):
-        result = run(load_variant(file, changes, given, settings), seed)
+        result = run(RunSpec(file, overrides).adding(set=settings).load(), seed)
         return Side(result.history, {one.name: str(one.state) for one in result.verdicts}), result.again
     trace, saved = open_trace(file)
     verdicts = {one.name: str(one.state) for one in saved.verdicts} if trace.result else None

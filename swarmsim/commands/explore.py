@@ -3,22 +3,19 @@
 from __future__ import annotations
 
 import json
-import shlex
 import time
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from ..errors import SwarmsimError
-from .added import Component, Without, using
-from .option_groups import with_option_groups
+from ..errors import SwarmsimError, shell_path
+from ..scenario.overrides import Overrides
+from .option_groups import FILE_OPTIONS, with_overrides
 from .outcomes import Json, Strict
 from .output import room_for, room_in, say, write, write_numbered
 from .progress import progress_bar
-from .run_options import RunOptions
 from .seeds import parse_seeds
-from .stack_options import StackOptions
 from .times import parse_time
 from .where import Dask, Jobs, runs_on
 
@@ -29,9 +26,9 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
-@with_option_groups
+@with_overrides(*FILE_OPTIONS, "without", "with_component")
 def explore(
-    given: StackOptions,
+    overrides: Overrides,
     file: Annotated[
         str | None,
         typer.Argument(
@@ -46,8 +43,6 @@ def explore(
     ] = None,
     first: Annotated[bool, typer.Option("--first", help="Stop at the first failure.")] = False,
     strict: Strict = False,
-    without: Without = None,
-    with_component: Component = None,
     compare: Annotated[
         bool | None,
         typer.Option(help="Also report differences from unmodified SwarmKit. Default: if a quirk is disabled."),
@@ -74,7 +69,7 @@ def explore(
     started = time.perf_counter()
     wanted = parse_seeds(seeds)
     limit = parse_time("--for", for_)
-    base = _base(file, given, without or [], with_component)
+    base = _base(file, overrides)
     room_for(json_, updated=log)
     room_in(out)
     if file is not None and base is not None:
@@ -84,7 +79,7 @@ def explore(
         raise SwarmsimError(f"{next(name for name in unused if unused[name])} cannot be used with --matrix")
     if matrix:
         with runs_on(dask, jobs):
-            return _matrix(base or _example(), wanted, jobs, out, started)
+            return _matrix(base or _example(overrides), wanted, jobs, out, started)
     base = comparing(base, compare)
     saved = None if log is None else open_log(log, base)
     if saved is not None and saved.outdated:
@@ -104,7 +99,7 @@ def explore(
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for finds in sorted(causes.values(), key=len, reverse=True):
         _tell(finds, base, out)
-    for line in tally_lines(tally, _command(file, given, without or [], with_component or [])):
+    for line in tally_lines(tally, _command(file, overrides)):
         say(line)
     if json_ is not None:
         failures = [find.to_json() for finds in causes.values() for find in finds]
@@ -128,10 +123,9 @@ def _report_ignored(file: str, base: Scenario) -> None:
         say("  to check a rule of your own in every run, write an Invariant: swarmsim docs components")
 
 
-def _command(file: str | None, given: StackOptions, without: list[str], components: list[str]) -> str:
+def _command(file: str | None, overrides: Overrides) -> str:
     """The command that generates the same scenarios, without its seeds."""
-    options = [*(f"--without {rule}" for rule in without), *(f"--with-component {name}" for name in components)]
-    return " ".join(["swarmsim explore", *([shlex.quote(file)] if file else []), *given.again(), *options])
+    return " ".join(["swarmsim explore", *([shell_path(file)] if file else []), *overrides.arguments()])
 
 
 def _report_outdated(log: Log[Find]) -> None:
@@ -166,7 +160,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
         path = write_numbered(path, as_file(moved({**cell.words, "seed": cell.seed}, base.file, path), [question]))
-        say(f"{_outcome(cell)}: swarmsim run {shlex.quote(path)}")
+        say(f"{_outcome(cell)}: swarmsim run {shell_path(path)}")
     crashes = sum(map(len, rows.values()))
     said = f"FAIL: {len(bad)} of {count_of(crashes, 'case')} did not recover" if bad else "PASS: all recovered"
     return _end(said, bool(bad), crashes * len(seeds), started)
@@ -186,23 +180,23 @@ def _outcome(cell: Cell) -> str:
     return "-" if cell.outcome is None else cell.outcome.name.lower()
 
 
-def _base(file: str | None, given: StackOptions, without: list[str], components: list[str] | None) -> Scenario | None:
-    """None: cluster and services are drawn, too."""
-    if file is None and given != StackOptions():
-        raise SwarmsimError(f"{' '.join(given.again())}: these options need a stack file, but no file is named")
-    if given.deploy:
+def _base(file: str | None, overrides: Overrides) -> Scenario | None:
+    """None: cluster and services are generated, too."""
+    from ..scenario.run_spec import RunSpec
+
+    if file is None and (unused := overrides.dropping("without", "with_component").arguments()):
+        raise SwarmsimError(f"{' '.join(unused)}: these options need a stack file, but no file is named")
+    if overrides.deploy:
         raise SwarmsimError("--deploy cannot be used here, because `explore` generates its own timeline")
-    if file is None and not without and not components:
-        return None
-    base = _example() if file is None else RunOptions().load(file, given)
-    base.switch(without, [])
-    return using(base, components)
+    if file is None:
+        return _example(overrides) if overrides.given() else None
+    return RunSpec(file, overrides).load()
 
 
-def _example() -> Scenario:
-    from ..scenario.loader import Scenario
+def _example(overrides: Overrides) -> Scenario:
+    from ..scenario.run_spec import RunSpec
 
-    return Scenario.of_words({"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}, "drawn")
+    return RunSpec("drawn", overrides, {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}).load()
 
 
 #: So many crashes of the matrix get their command.
@@ -229,7 +223,7 @@ def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
         f"Found:    {text}",
     ]
     path = write_numbered(path, as_file(found if base is None else moved(found, base.file, path), comments))
-    say(f"  swarmsim run {shlex.quote(path)}" + ("" if find.wrong else " --strict"))
+    say(f"  swarmsim run {shell_path(path)}" + ("" if find.wrong else " --strict"))
 
 
 QUESTION = "does the swarm recover from this?"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -10,7 +9,7 @@ from typing import Annotated
 
 import typer
 
-from ..errors import SwarmsimError
+from ..errors import SwarmsimError, shell_path
 from .output import room_for_new, say, write_new
 
 #: The limit for one input file; the tasks of a large swarm take much more space than any scenario.
@@ -53,7 +52,7 @@ def import_(
         write_new(output, imported.text)
     lines = [f"Imported {imported.summary}.", *["Changed or left out:"] * bool(imported.notes)]
     lines += [line for note in imported.notes for line in wrap(note, WIDTH, "  - ", "    ")]
-    lines += [f"Next: swarmsim survive {shlex.quote(output)}"] if output and found.objects["service"] else []
+    lines += [f"Next: swarmsim survive {shell_path(output)}"] if output and found.objects["service"] else []
     say("\n".join(lines), file=sys.stderr)
     return 0
 

@@ -11,7 +11,7 @@ from typing import Annotated, Any
 import typer
 from typer.core import TyperCommand
 
-from ..errors import SwarmsimError
+from ..errors import SwarmsimError, shell_path
 from .output import room_for_new, say, write_new
 
 SocketDir = Annotated[
@@ -105,7 +105,7 @@ def inject(
         room_for_new(value)
         exported = call(server, "export", file=os.path.abspath(value))
         write_new(value, exported["text"])
-        say(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shlex.quote(value)}")
+        say(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shell_path(value)}")
     elif action == "report":
         report = call(server, "report")
         say(report["text"].rstrip("\n"))

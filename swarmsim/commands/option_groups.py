@@ -1,52 +1,53 @@
-"""Options that several commands share are declared once, as the fields of a dataclass."""
+"""Gives a command the options that change a run. They are declared once, in `scenario/overrides.py`."""
 
 from __future__ import annotations
 
 import functools
 import inspect
 from collections.abc import Callable
-from dataclasses import fields, is_dataclass
-from typing import Annotated, Any, get_args, get_type_hints
+from typing import Annotated, Any
+
+import typer
+
+from ..scenario.overrides import OPTIONS, STACK_OPTIONS, Overrides, flags
+
+Command = Callable[..., Any]
+
+#: What every command that reads a file accepts.
+FILE_OPTIONS = (*STACK_OPTIONS, "set")
 
 
-def with_option_groups(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Show Typer the fields of each dataclass parameter as options, and pass the command the filled dataclass.
+def with_overrides(*names: str) -> Callable[[Command], Command]:
+    """Add these fields of `Overrides` as options, or all of them, and pass the command their values as `overrides`.
 
-        @with_option_groups
-        def run(file: File, given: StackOptions) -> int: ...
-
-    A field is annotated like a Typer parameter. One whose default is `()` is an option that can be repeated.
+    @with_overrides(*FILE_OPTIONS, "without")
+    def check(file: File, overrides: Overrides) -> int:
+        scenario = RunSpec(file, overrides).load()
     """
-    own = inspect.signature(command, eval_str=True).parameters.values()
-    groups: dict[str, Any] = {one.name: one.annotation for one in own if is_dataclass(one.annotation)}
-    parameters = [one for one in own if one.name not in groups]
-    parameters += [option for group in groups.values() for option in _options(group)]
+    accepted = [name for name in OPTIONS if name in (names or OPTIONS)]
 
-    @functools.wraps(command)
-    def with_groups(**values: Any) -> Any:
-        for name, group in groups.items():
-            given: dict[str, Any] = {field.name: values.pop(field.name) for field in fields(group)}
-            given = {key: tuple(value) if isinstance(value, list) else value for key, value in given.items()}
-            values[name] = group(**{key: value for key, value in given.items() if value is not None})
-        return command(**values)
+    def decorate(command: Command) -> Command:
+        own = inspect.signature(command, eval_str=True).parameters.values()
+        parameters = [*(one for one in own if one.name != "overrides"), *map(_parameter, accepted)]
 
-    with_groups.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
-    with_groups.__annotations__ = {one.name: one.annotation for one in parameters}
-    return with_groups
+        @functools.wraps(command)
+        def with_options(**values: Any) -> Any:
+            overrides = Overrides().adding(**{name: values.pop(name) for name in accepted})
+            return command(**values, overrides=overrides)
 
+        with_options.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
+        with_options.__annotations__ = {one.name: one.annotation for one in parameters}
+        return with_options
 
-@functools.cache
-def _options(group: Any) -> list[inspect.Parameter]:
-    hints = get_type_hints(group, include_extras=True)
-    options = []
-    for field in fields(group):
-        annotation, default = hints[field.name], field.default
-        if default == ():
-            annotation, default = Annotated[list[str] | None, get_args(annotation)[1]], None
-        options.append(
-            inspect.Parameter(field.name, inspect.Parameter.KEYWORD_ONLY, default=default, annotation=annotation)
-        )
-    return options
+    return decorate
 
 
-__all__ = ["with_option_groups"]
+def _parameter(name: str) -> inspect.Parameter:
+    field = OPTIONS[name]
+    kind: Any = bool if field.default is False else list[str] | None if field.default == () else str | None
+    option = typer.Option(*flags(name), metavar=field.metadata["metavar"], help=field.metadata["help"])
+    default = False if kind is bool else None
+    return inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=default, annotation=Annotated[kind, option])
+
+
+__all__ = ["FILE_OPTIONS", "with_overrides"]

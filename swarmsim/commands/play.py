@@ -7,16 +7,14 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
-from .run_options import RunOptions
+from ..scenario.overrides import Overrides
+from .option_groups import with_overrides
 from .seeds import Seed
-from .stack_options import StackOptions
 
 
-@with_option_groups
+@with_overrides()
 def play(
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     file: Annotated[str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file.")] = None,
     raft: Annotated[
         bool, typer.Option("--raft", help="Start five Raft servers, slowed down so that you can follow them.")
@@ -34,18 +32,19 @@ def play(
         raise SwarmsimError(f"`swarmsim play` needs {error.name}; run pip install '/path/to/swarmsim[play]'") from None
     from ..play.session import EXAMPLE, RAFT, SAVED_AS, Session, with_heartbeats
     from ..scenario.loader import Scenario
+    from ..scenario.run_spec import RunSpec
 
     def told(address: str) -> None:
         print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
         if browser:
             webbrowser.open(address)
 
-    if file is None and (changes != RunOptions() or given != StackOptions()):
+    if file is None and overrides.given():
         raise SwarmsimError("these options change a scenario or a stack file, but no file is named")
     if file is not None and raft:
         raise SwarmsimError("--raft starts a cluster of its own; leave out either --raft or the file")
     if file is not None:
-        scenario = changes.load(file, given)
+        scenario = RunSpec(file, overrides).load()
     else:
         scenario = Scenario.of_words(RAFT if raft else EXAMPLE, SAVED_AS)
         scenario.question = "how do five Raft servers agree?" if raft else "how does a swarm keep a service running?"

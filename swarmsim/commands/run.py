@@ -10,23 +10,21 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import with_overrides
 from .outcomes import Strict
 from .output import file_name, room_for, say, write
 from .progress import run_progress
-from .run_options import RunOptions
 from .seeds import Seed
-from .stack_options import StackOptions
 
 if TYPE_CHECKING:
     from ..runner.result import Result
 
 
-@with_option_groups
+@with_overrides()
 def run(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     seed: Seed = None,
     out: Annotated[str, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure.")] = "out",
     record: Annotated[
@@ -57,7 +55,9 @@ def run(
     ] = None,
 ) -> int:
     """Run a scenario or a stack file, and report what happened."""
-    scenario = changes.load(file, given)
+    from ..scenario.run_spec import RunSpec
+
+    scenario = RunSpec(file, overrides).load()
     seed = scenario.seed if seed is None else seed
     out = "" if quiet and out == "out" else out
     figure = str(Path(out) / f"{file_name(scenario.name)}-{seed}.svg") if out else None

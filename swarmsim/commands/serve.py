@@ -6,18 +6,16 @@ import os
 import re
 import shlex
 import sys
-from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 from typer.core import TyperCommand
 
-from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..errors import SwarmsimError, shell_path
+from ..scenario.overrides import Overrides, count_or_names
+from .option_groups import with_overrides
 from .output import room_for_new, say, write_new, write_numbered
-from .run_options import RunOptions
 from .seeds import Seed
-from .stack_options import StackOptions, count_or_names
 
 if TYPE_CHECKING:
     from ..engine_api.server import Server
@@ -40,11 +38,10 @@ class WithCommand(TyperCommand):
         return [*super().collect_usage_pieces(ctx), "[-- COMMAND...]"]
 
 
-@with_option_groups
+@with_overrides()
 def serve(
     ctx: typer.Context,
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     file: Annotated[
         str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file to start from.")
     ] = None,
@@ -89,7 +86,7 @@ def serve(
     command: list[str] | None = ctx.meta["command"]
     if command == []:
         raise SwarmsimError("a command is missing after --; write for instance: swarmsim serve -- ./deploy.sh")
-    scenario = _scenario(file, hosts, changes, given)
+    scenario = _scenario(file, hosts, overrides)
     if save is not None:
         room_for_new(save)
     server = Server(
@@ -115,31 +112,23 @@ def serve(
     return code if command is None else _report(server, command, code)
 
 
-def _scenario(file: str | None, hosts: str | None, changes: RunOptions, given: StackOptions) -> Scenario:
+def _scenario(file: str | None, hosts: str | None, overrides: Overrides) -> Scenario:
     from ..engine_api.start import empty_swarm, servable
+    from ..scenario.run_spec import RunSpec
 
     if file is not None:
         if hosts is not None:
             raise SwarmsimError("--hosts cannot be combined with a file; in a scenario, write `swarm: none`")
-        return servable(changes.load(file, given))
-    unused = replace(given, managers=None, workers=None).for_stacks()
-    if unused or changes.failure or changes.request:
-        option = unused[0] if unused else "--failure" if changes.failure else "--request"
+        return servable(RunSpec(file, overrides).load())
+    if overrides.failure or overrides.request:
+        option = "--failure" if overrides.failure else "--request"
         raise SwarmsimError(f"{option} is for a stack file, but no file is named")
-    from ..scenario.loader import Scenario
-    from ..scenario.settings import naming, with_settings
-    from .added import crash_entry, using
-
-    sizes = {"managers": given.managers, "workers": given.workers, "hosts": hosts}
-    scenario = empty_swarm(*(count_or_names(option, text) for option, text in sizes.items()))
-    if given.set:
-        with naming(given.settings()):
-            scenario = Scenario.of_words(with_settings(scenario.words, given.settings()), scenario.file)
-    scenario = scenario.then([crash_entry(text) for text in changes.crash]) if changes.crash else scenario
-    if changes.missing:
-        scenario = scenario.but(cluster={"images": dict.fromkeys(changes.missing, "missing")})
-    scenario.switch(changes.without, changes.with_)
-    return servable(using(scenario, changes.with_component))
+    sizes = {"managers": overrides.managers, "workers": overrides.workers, "hosts": hosts}
+    empty = empty_swarm(*(count_or_names(option, text) for option, text in sizes.items()))
+    scenario = RunSpec(empty.file, overrides.dropping("missing"), empty.words).load()
+    if overrides.missing:  # `--missing` would ask for a service that has the image, and there is none yet
+        scenario = scenario.but(cluster={"images": dict.fromkeys(overrides.missing, "missing")})
+    return servable(scenario)
 
 
 def _images(options: list[str]) -> dict[str, Any]:
@@ -227,7 +216,7 @@ def _save(server: Server, path: str) -> None:
 
     result = server.simulation.result(path)
     write_new(path, scenario_text(result))
-    say(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shlex.quote(path)}", sys.stderr)
+    say(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
 
 
 def _is_dissolved(server: Server) -> bool:
@@ -259,7 +248,7 @@ def _report(server: Server, command: list[str], code: int) -> int:
         say("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
     if code or not result.passed:
-        result.scenario.called = write_numbered(FAILED, scenario_text(result))
+        result.scenario = result.scenario.saved_as(write_numbered(FAILED, scenario_text(result)))
         print_run(result)
     else:
         say(spell("\n".join(report_lines(result)), sys.stdout))

@@ -2,30 +2,27 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import with_overrides
 from .outcomes import Strict
 from .output import room_for_new, say, write_new
 from .progress import progress_line
-from .run_options import RunOptions
 from .seeds import MAX_SEED
-from .stack_options import StackOptions
 
 #: Where scenarios are kept that once failed.
 REGRESSIONS = "scenarios/regressions"
 
 
-@with_option_groups
+@with_overrides()
 def shrink(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A failing scenario or stack file.")],
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     seed: Annotated[
         int | None, typer.Option(min=0, max=MAX_SEED, help="A seed that fails; default: the seed in the file.")
     ] = None,
@@ -40,9 +37,10 @@ def shrink(
     """Minimize a failing scenario by removing everything that the failure does not need. Never overwrites a file."""
     from ..explore.shrink import left
     from ..explore.shrink import shrink as smaller
+    from ..scenario.run_spec import RunSpec
     from ..scenario.writer import as_file, moved
 
-    scenario = changes.load(file, given)
+    scenario = RunSpec(file, overrides).load()
     if save and out:
         raise SwarmsimError("--save and --out cannot be used together")
     name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
@@ -57,12 +55,12 @@ def shrink(
     said = left(scenario.words, found.words)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")
-    source = f"{file} {scenario.options}".strip()
+    source = " ".join([file, *overrides.arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
     write_new(path, as_file(moved(found.words, scenario.file, path), comments))
     for verdict in found.result.verdicts:
         if not verdict.passed:
             say(verdict)
     print(f"{path} written after {found.runs} runs: {said}")
-    print(f"again: swarmsim run {shlex.quote(path)} --seed {seed}" + (" --strict" if strict else ""))
+    print(f"again: {RunSpec(path).command(seed)}" + (" --strict" if strict else ""))
     return 0

@@ -5,38 +5,37 @@ from __future__ import annotations
 import functools
 import json
 import os
-import shlex
 import time
-from dataclasses import replace
+from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from ..errors import SwarmsimError
 from ..files import is_stream
-from .added import Added, Request
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import FILE_OPTIONS, with_overrides
 from .output import file_name, room_for, room_for_new, room_in, say, write, write_new
 from .progress import progress_bar
 from .seeds import parse_seeds
-from .stack_options import StackOptions
 from .times import parse_time
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
     from ..compose.findings import Category
-    from ..explore.failures import Failure, Placement
     from ..explore.survive.report import Report
+    from ..scenario.failure_cases import Failure, Placement
     from ..scenario.loader import Scenario
+    from ..scenario.run_spec import RunSpec
 
 
-@with_option_groups
+@with_overrides(*FILE_OPTIONS, "request")
 def survive(
     file: Annotated[
         str, typer.Argument(metavar="FILE", help="A stack file or an imported swarm; - reads the standard input.")
     ],
-    given: StackOptions,
+    overrides: Overrides,
     within: Annotated[
         str | None,
         typer.Option(
@@ -63,7 +62,6 @@ def survive(
     failure: Annotated[
         list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
     ] = None,
-    request: Request = None,
     junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
     json_: Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the results as JSON.")] = None,
     markdown: Annotated[str | None, typer.Option(metavar="FILE", help="Write a Markdown summary for CI.")] = None,
@@ -75,7 +73,6 @@ def survive(
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
     from ..explore import suite_reports
-    from ..explore.failures import chosen
     from ..explore.survive import text
     from ..explore.survive.findings import Surveyor
     from ..explore.survive.json_report import report_as_json
@@ -83,17 +80,20 @@ def survive(
     from ..explore.survive.repair import repair
     from ..explore.survive.report import Report
     from ..explore.survive.trial import Policy
+    from ..scenario.failure_cases import check_starting_state, chosen
     from ..scenario.loader import is_stack
+    from ..scenario.run_spec import RunSpec
     from ..scenario.shipped import found
 
     started = time.perf_counter()
-    called, file = file, found(file, stack=True)
+    named, spec = RunSpec(file, overrides), RunSpec(found(file, stack=True), overrides)
     wanted = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
-    if fix is not None and not is_stack(file):
+    if fix is not None and not is_stack(spec.file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
-    more = Added([], request or [])
-    scenario = _load(given, file, more.entries())
+    scenario = spec.load()
+    if not is_stack(spec.file):
+        check_starting_state(scenario)
     chosen(scenario, failure or [])
     if fix is not None:
         room_for_new(fix, "remove it or choose another name for --fix")
@@ -101,20 +101,20 @@ def survive(
     if html is not None and not is_stream(html):
         room_in(str(_runs_folder(html)))
 
-    def command(name: str, seed: int) -> str:
-        words = [shlex.quote(called), *more.options(), *given.again(), *[f"--failure {shlex.quote(name)}"] * bool(name)]
-        return f"swarmsim run {' '.join(words)} --seed {seed}"
+    def spec_of(failure: str) -> RunSpec:
+        """Without --failure, `run` may take the name of a shipped stack file for the scenario of that name."""
+        return named.adding(failure=failure) if failure else named if named.path == spec.file else spec
 
     with progress_bar() as progress:
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
         surveyor = Surveyor(wanted, policy, functools.partial(_failures, failure or []), progress, jobs, all_seeds)
         with runs_on(dask, jobs):
-            survey = surveyor.survey(functools.partial(_load, given, file, more.entries()), command, scenario)
+            survey = surveyor.survey(spec.load, lambda name, seed: spec_of(name).command(seed), scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
-        repaired = repair(survey, surveyor, functools.partial(_fixed, given, file, more.entries()), fix is not None)
+        repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
     report = Report(survey, wanted, policy, repaired, fix or "")
     if fix is not None:
-        write_new(fix, report.override_text([called, *given.over], fix))
+        write_new(fix, report.override_text([file, *overrides.over], fix))
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
         write(junit, [suite_reports.junit(survey.trials)])
@@ -123,7 +123,7 @@ def survive(
     if markdown is not None:
         write(markdown, [as_markdown(report)])
     if html is not None:
-        _write_html(report, html)
+        _write_html(report, html, spec_of)
     return report.exit_code
 
 
@@ -141,31 +141,18 @@ def _categories(texts: list[str] | None) -> frozenset[Category] | None:
 
 
 def _failures(names: list[str], scenario: Scenario, placement: Placement) -> list[Failure]:
-    from ..explore.failures import chosen, failures
+    from ..scenario.failure_cases import chosen, failures
 
     return chosen(scenario, names) if names else failures(scenario, placement)
 
 
-def _load(given: StackOptions, file: str, more: list[dict[str, Any]]) -> Scenario:
-    from ..explore.failures import check_starting_state
-    from ..scenario.loader import is_stack, load
-
-    if is_stack(file):
-        return given.load(file, more)
-    given.check_unused()
-    scenario = load(file, more, given.settings())
-    check_starting_state(scenario)
-    return scenario
-
-
-def _fixed(given: StackOptions, file: str, more: list[dict[str, Any]], path: str, labels: tuple[str, ...]) -> Scenario:
+def _fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
     """The stack with an override. A cluster that is assumed gets the labels which the override needs by itself."""
     from ..scenario.loader import is_stack
 
-    if not is_stack(file):
-        return _with_override(_load(given, file, more), path, labels)
-    label = (*given.label, *labels) if given.nodes is not None else given.label
-    return replace(given, over=(*given.over, path), label=label).load(file, more)
+    if not is_stack(spec.file):
+        return _with_override(spec.load(), path, labels)
+    return spec.adding(over=path, label=None if spec.overrides.nodes is None else labels).load()
 
 
 def _with_override(scenario: Scenario, path: str, labels: tuple[str, ...]) -> Scenario:
@@ -178,24 +165,21 @@ def _with_override(scenario: Scenario, path: str, labels: tuple[str, ...]) -> Sc
         written = scenario.words.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
         if "constraints" in placement:
             placement["constraints"] = [*written.get("constraints", ()), *placement["constraints"]]
-    return scenario.but(cluster={"nodes": StackOptions(label=labels).node_keys()}, **override)
+    return scenario.but(cluster={"nodes": Overrides(label=labels).node_keys()}, **override)
 
 
 def _runs_folder(html: str) -> Path:
     return Path(f"{os.path.splitext(html)[0]}-runs")
 
 
-def _write_html(report: Report, path: str) -> None:
+def _write_html(report: Report, path: str, spec_of: Callable[[str], RunSpec]) -> None:
     """The page, and the viewer pages of the worst runs in a folder beside it."""
     from ..explore.survive.html import html, worst_runs
     from ..explore.survive.runs import run_patiently
 
-    scenario, pages = report.survey.scenario, {}
-    entries = {row.failure.name: row.failure.entries for row in report.survey.rows}
+    pages = {}
     for trial in [] if is_stream(path) else worst_runs(report):
-        result = run_patiently(scenario.then(entries.get(trial.failure, ())), trial.seed)
-        words = shlex.split(trial.command)
-        result.scenario.called, result.scenario.options = words[2], shlex.join(words[3:-2])
+        result = run_patiently(spec_of(trial.failure).load(), trial.seed)
         page = _runs_folder(path) / f"{file_name(trial.failure or 'start')}-{trial.seed}.html"
         write(str(page), [result.html()])
         pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"

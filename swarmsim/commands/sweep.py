@@ -5,10 +5,8 @@ from __future__ import annotations
 import io
 import json
 import time
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Iterator
 from decimal import Decimal
-from functools import partial
 from math import inf, isinf
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
@@ -16,20 +14,17 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import with_overrides
 from .output import file_name, room_for, say, write
 from .progress import progress_bar
-from .run_options import RunOptions
 from .seeds import parse_seeds
-from .stack_options import StackOptions
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
     from ..explore.grid_results import Grid
     from ..explore.intervals import Estimate
     from ..runner.result import Result
-    from ..scenario.loader import Scenario
-    from ..scenario.settings import Setting
 
 FORMATS = ("svg", "png", "pdf")
 Measures = Annotated[
@@ -41,11 +36,10 @@ Measures = Annotated[
 ]
 
 
-@with_option_groups
+@with_overrides()
 def sweep(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     seeds: Annotated[str, typer.Option(metavar="A..B", help="Run every variant with these seeds.")] = "1..100",
     measure: Measures = None,
     service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
@@ -70,13 +64,14 @@ def sweep(
     """
     from ..explore.axes import Axis
     from ..explore.grid import Plan
+    from ..scenario.run_spec import RunSpec
     from ..scenario.words import count_of
 
     started = time.perf_counter()
     names = [name.strip() for text in measure or () for name in text.split(",")]
     measures = [_Function(name, file) if ":" in name else name for name in dict.fromkeys(names)]
-    axes = [Axis.parse(text) for text in given.set]
-    plan = Plan(partial(load_variant, file, changes, given), axes, parse_seeds(seeds), measures, service)
+    axes = [Axis.parse(text) for text in overrides.set]
+    plan = Plan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
     figure = f"out/{file_name(plan.name)}-sweep.svg" if figure is None else figure
     kind = Path(figure).suffix.lower().lstrip(".")
     if figure and kind not in FORMATS:
@@ -107,11 +102,6 @@ def sweep(
     ]
     say(" · ".join(filter(None, parts)))
     return 0
-
-
-def load_variant(file: str, changes: RunOptions, given: StackOptions, settings: Sequence[Setting]) -> Scenario:
-    """As `swarmsim run` loads it with these `--set` options."""
-    return changes.load(file, replace(given, set=tuple(f"{one.path}={one.text}" for one in settings)))
 
 
 class _Function:
@@ -219,4 +209,4 @@ def _number(value: float, sign: str = "") -> str:
     return ("-" if value < 0 else sign if value else "") + text
 
 
-__all__ = ["load_variant", "sweep"]
+__all__ = ["sweep"]

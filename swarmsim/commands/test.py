@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -13,27 +11,25 @@ import typer
 
 from ..errors import SwarmsimError
 from ..files import note_input
-from .added import Component, using
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import FILE_OPTIONS, with_overrides
 from .outcomes import Json, Strict
 from .output import room_for, say, update, write
 from .progress import progress_bar
 from .seeds import parse_seeds
-from .stack_options import StackOptions
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
     from ..explore.baseline import Baseline
     from ..explore.suite import FileReport
-    from ..scenario.loader import Scenario
 
 
-@with_option_groups
+@with_overrides(*FILE_OPTIONS, "with_component")
 def test(
     paths: Annotated[
         list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders that contain them.")
     ],
-    given: StackOptions,
+    overrides: Overrides,
     seeds: Annotated[
         str | None,
         typer.Option(metavar="A..B", help="Seeds such as 1..5, or a single seed; default: the seed in each file."),
@@ -57,7 +53,6 @@ def test(
     update_baseline: Annotated[
         bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
     ] = False,
-    with_component: Component = None,
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel."""
     from ..explore import suite, suite_reports
@@ -75,16 +70,15 @@ def test(
     if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
     if not any(map(is_stack_file, chosen.files)):
-        given.check_unused()
+        overrides.check_no_stack_options()
     started = time.perf_counter()
-    read = partial(_read, given, tuple(with_component or ()))
     if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
-        _note_inputs(chosen.files, given, read)
+        _note_inputs(chosen.files, overrides)
         room_for(junit, json_, updated=updated)
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        for report in suite.run_all(chosen.files, wanted, twice, progress, read, jobs, chosen.parts, strict):
+        for report in suite.run_all(chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict):
             kept.judge(report)
             _tell(report, width)
             reports.append(report)
@@ -149,18 +143,15 @@ class _Kept:
             say(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
 
 
-def _note_inputs(files: list[str], given: StackOptions, read: Callable[[str], Scenario]) -> None:
+def _note_inputs(files: list[str], overrides: Overrides) -> None:
     """Worker processes read the files. Read them here too, to learn which other files they refer to."""
-    for path in given.files():
+    from ..scenario.run_spec import RunSpec
+
+    for path in overrides.files():
         note_input(path)
     for file in files:
         with suppress(Exception):  # the worker reports it as the result of that file
-            read(file)
-
-
-def _read(given: StackOptions, components: tuple[str, ...], file: str) -> Scenario:
-    """In a worker process."""
-    return using(given.read(file), components)
+            RunSpec.one_of_many(file, overrides).load()
 
 
 def _tell(report: FileReport, width: int) -> None:

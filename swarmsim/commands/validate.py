@@ -8,24 +8,25 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import FILE_OPTIONS, with_overrides
 from .output import say
-from .stack_options import StackOptions
 
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
-@with_option_groups
+@with_overrides(*FILE_OPTIONS)
 def validate(
     files: Annotated[
         list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders that contain them.")
     ],
-    given: StackOptions,
+    overrides: Overrides,
 ) -> int:
     """Check files without running them, and report all errors."""
     from ..explore.suite import MISTAKE
     from ..scenario.finding import collect
+    from ..scenario.run_spec import RunSpec
     from ..scenario.shipped import found
 
     scenarios, stacks = collect([found(file) for file in files])
@@ -34,7 +35,7 @@ def validate(
     bad = 0
     for file in [*scenarios, *stacks]:
         try:
-            scenario = given.read(file)
+            scenario = RunSpec.one_of_many(file, overrides).load()
         except SwarmsimError as error:
             say(error, file=sys.stderr)
             bad += 1

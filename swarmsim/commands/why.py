@@ -7,11 +7,10 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .option_groups import with_option_groups
+from ..scenario.overrides import Overrides
+from .option_groups import with_overrides
 from .output import say
-from .run_options import RunOptions
 from .seeds import Seed
-from .stack_options import StackOptions
 from .times import parse_time
 from .traces import open_trace
 
@@ -19,14 +18,13 @@ from .traces import open_trace
 ROUNDING = 50_000
 
 
-@with_option_groups
+@with_overrides()
 def why(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario, a stack file, or a saved trace.")],
     subject: Annotated[
         str, typer.Argument(metavar="WHAT", help="The name of a task, node, service or check, or `leader`.")
     ],
-    changes: RunOptions,
-    given: StackOptions,
+    overrides: Overrides,
     at: Annotated[
         str | None,
         typer.Option(metavar="DURATION", help="Explain the state at this time; default: the end of the run."),
@@ -39,18 +37,19 @@ def why(
     from ..report.causes import causes
     from ..report.why import full_name
     from ..runner.run import run as simulate
+    from ..scenario.run_spec import RunSpec
     from ..trace.reader import is_trace_file
 
     moment = parse_time("--at", at)
     ending = "the run ends"
     if is_trace_file(file):
-        if seed is not None or changes != RunOptions() or given != StackOptions():
+        if seed is not None or overrides.given():
             raise SwarmsimError(f"{file}: a trace records a finished run; the only option that applies to it is --at")
         trace, saved = open_trace(file)
         history, verdicts, stack = History(trace), list(saved.verdicts), saved.stack
         ending = "the trace is truncated" if saved.is_truncated else ending
     else:
-        result = simulate(changes.load(file, given), seed)
+        result = simulate(RunSpec(file, overrides).load(), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
     if moment is not None and moment > history.end + ROUNDING:
         raise SwarmsimError(f"--at {at} is too late: {ending} at {seconds(history.end)}")

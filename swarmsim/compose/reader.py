@@ -23,7 +23,7 @@ import sys
 import zlib
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -91,12 +91,13 @@ def parse_yaml(text: str, *, file: str, version: str = "1.2") -> tuple[Any, Line
 def line_in(lines: Lines) -> Callable[[KeyPath], int]:
     """Gives the line of a path, or of the innermost thing there is that it would stand in."""
 
-    def line(path: KeyPath) -> int:
-        while path and path not in lines:
-            path = path[:-1]
-        return lines.get(path, 1)
+    return partial(_line_in, lines)
 
-    return line
+
+def _line_in(lines: Lines, path: KeyPath) -> int:
+    while path and path not in lines:
+        path = path[:-1]
+    return lines.get(path, 1)
 
 
 @lru_cache(maxsize=8)

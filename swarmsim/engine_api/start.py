@@ -36,7 +36,7 @@ def servable(scenario: Scenario) -> Scenario:
     if scenario.cluster.only:
         raise SwarmsimError("a Raft-only cluster has no Docker daemons, so it cannot be served")
     made = scenario.but(cluster={"digests": True})
-    made.question, made.assumed, made.warnings = scenario.question, scenario.assumed, scenario.warnings
+    made.warnings = scenario.warnings
     return made
 
 

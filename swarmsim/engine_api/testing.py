@@ -8,12 +8,13 @@ import threading
 import warnings
 from collections.abc import Coroutine, Mapping
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from typing import Any, Self, TypeVar
+from typing import Any, Self, TypeVar, cast
 
 from ..errors import SwarmsimError
 from ..files import replace_file
 from ..runner.result import Result
-from ..scenario.loader import Scenario, is_stack, load, load_stack_file
+from ..scenario.loader import Scenario, is_stack
+from ..scenario.run_spec import RunSpec
 from .control import scenario_text
 from .discovery import CONFLICTING, SOCKET_DIR
 from .server import Server
@@ -193,8 +194,9 @@ def _write_new(file: str, text: str) -> None:
 
 
 def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:
-    if not isinstance(source, Scenario) and hosts is None and is_stack(os.fspath(source)):
-        return load_stack_file(os.fspath(source), managers, workers)
-    if (managers, workers, hosts) != (None, None, None):
+    spec = (
+        None if isinstance(source, Scenario) else RunSpec(os.fspath(source)).adding(managers=managers, workers=workers)
+    )
+    if hosts is not None or ((managers, workers) != (None, None) and not (spec and is_stack(spec.path))):
         raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")
-    return source if isinstance(source, Scenario) else load(source)
+    return spec.load() if spec else cast(Scenario, source)

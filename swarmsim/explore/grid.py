@@ -11,7 +11,6 @@ from __future__ import annotations
 import gc
 import os
 import re
-import shlex
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
@@ -23,15 +22,13 @@ from math import inf, isnan, prod
 from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
-from ..components.named import name_of
 from ..errors import ScenarioError, SwarmsimError
 from ..history.metrics import METRICS, Reading, has_recovered
 from ..runner.run import Result, run
-from ..scenario.loader import Scenario, is_stack, load, load_stack_file
-from ..scenario.settings import Setting, naming, with_settings
-from ..scenario.shipped import found
+from ..scenario.loader import Scenario
+from ..scenario.run_spec import RunSpec
+from ..scenario.settings import Setting
 from ..scenario.words import did_you_mean, listed
-from ..scenario.writer import as_flow
 from .axes import Axis
 from .fingerprint import fingerprint
 from .grid_results import Grid, Run, Variant
@@ -39,8 +36,6 @@ from .in_order import DIED, InOrder
 from .log import Log
 from .processes import processors
 
-#: Reads the scenario with these settings. It is sent to worker processes.
-LoadWith = Callable[[Sequence[Setting]], Scenario]
 #: The name of one of `METRICS`, or the user's function, which gives a number for a run.
 MeasureOf = str | Callable[[Result], float]
 
@@ -62,43 +57,28 @@ def run_grid(
     `measures`: names of built-in measures, or functions of a `Result`; default: all built-in ones. With `jobs=1`
     everything runs in this process, so a measure may be a lambda.
     """
-    if isinstance(scenario, Scenario):
-        read = partial(_of_words, scenario.words, scenario.file)
-    else:
-        read = partial(_load, os.fspath(scenario))
+    spec = _spec_of(scenario) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
     texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
-    given = [Axis(path, [_text(path, value) for value in values]) for path, values in texts.items()]
-    plan = Plan(read, given, list(dict.fromkeys(seeds)), measures, service)
+    given = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
+    plan = Plan(spec, given, list(dict.fromkeys(seeds)), measures, service)
     with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
         return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool)
 
 
-def _text(path: str, value: Any) -> str:
-    """A Python value as `--set` takes it; without quotes where they are not needed."""
-    value = value.item() if hasattr(value, "dtype") else name_of(value) if isinstance(value, type) else value
-    is_plain = isinstance(value, str) and re.fullmatch(r"[\w%.:/+-]+", value)
-    return value if is_plain and Setting(path, value).value in (value, [value], None) else as_flow(value)
+def _spec_of(scenario: Scenario) -> RunSpec:
+    """A stack file is loaded again for each variant, so that the nodes that are assumed suit it."""
+    options = scenario.origin.overrides
+    overrides_axes = options.without or options.with_ or options.with_component or options.missing or options.failure
+    return (
+        RunSpec.of(scenario) if scenario.assumed and not overrides_axes else RunSpec(scenario.file, keys=scenario.words)
+    )
 
 
-def _of_words(words: Mapping[str, Any], file: str, settings: Sequence[Setting]) -> Scenario:
-    with naming(settings):
-        return Scenario.of_words(with_settings(words, settings), file)
-
-
-def _load(name: str, settings: Sequence[Setting]) -> Scenario:
-    file = found(name)
-    scenario = load_stack_file(file, settings=settings) if is_stack(file) else load(file, settings=settings)
-    scenario.called, scenario.options = name, " ".join(map(str, settings))
-    return scenario
-
-
-def _again(scenario: Scenario, settings: Sequence[Setting]) -> Callable[[int], str]:
+def _again(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
     """The command that repeats the run of a seed; for a `Scenario` that was given as an object, the call."""
-    if not scenario.called:
-        values = {one.path: [one.value] for one in settings}
-        return lambda seed: f"run_grid(scenario, {values}, [{seed}])"
-    words = ["swarmsim run", shlex.quote(scenario.called), scenario.options]
-    return lambda seed: " ".join([*filter(None, words), f"--seed {seed}"])
+    if spec.keys is None:
+        return spec.adding(set=settings).command(seed)
+    return f"run_grid(scenario, { {one.path: [one.value] for one in settings} }, [{seed}])"
 
 
 class Plan:
@@ -106,24 +86,24 @@ class Plan:
 
     def __init__(
         self,
-        read: LoadWith,
+        spec: RunSpec,
         axes: Sequence[Axis],
         seeds: Sequence[int],
         measures: Sequence[MeasureOf] = (),
         service: str | None = None,
     ) -> None:
         self.seeds, self.measures, self.service = seeds, _named(measures or list(METRICS)), service
-        self.read = read
-        _check(read, axes, seeds)
+        self.spec = spec
+        _check(spec, axes, seeds)
         self.variants = []
         self.has_clients = False
         for settings in product(*(axis.settings() for axis in axes)):
-            scenario = _checked(read, settings)
+            scenario = _checked(spec, settings)
             _services(scenario, service, ())
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
-            self.variants.append(Variant(settings, _again(scenario, settings)))
+            self.variants.append(Variant(settings, partial(_again, spec, settings)))
         self.name = scenario.name
-        self._loads = [partial(read, variant.settings) for variant in self.variants]
+        self._loads = [spec.adding(set=variant.settings).load for variant in self.variants]
         self._code = [getattr(one, "func", one) for one in self.measures.values() if callable(one)]
 
     def open_log(self, path: str) -> Log[Run]:
@@ -152,7 +132,7 @@ class Plan:
     ) -> Grid:
         grid = Grid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
-        work = _Work(uuid4().hex, self.read, self.measures, self.service)
+        work = _Work(uuid4().hex, self.spec, self.measures, self.service)
         runs = (_Job(n, seed, one.settings) for n, one in enumerate(self.variants) for seed in self.seeds)
         known = (lambda job: log.get((job.variant, job.seed))) if log else None
         jobs = min(jobs or processors(), total)
@@ -181,7 +161,7 @@ def _named(measures: Sequence[MeasureOf]) -> dict[str, MeasureOf]:
     return named
 
 
-def _check(read: LoadWith, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
+def _check(spec: RunSpec, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
     paths = [axis.path for axis in axes]
     for path in paths:
         if path == "seed":
@@ -192,7 +172,7 @@ def _check(read: LoadWith, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
     if not variants or not seeds:
         raise SwarmsimError("a sweep needs at least one seed, and one value on each axis")
     if variants > MAX_VARIANTS or variants * len(seeds) > MAX_RUNS:
-        scenario, started = read([axis.first() for axis in axes]), time.process_time()
+        scenario, started = spec.adding(set=[axis.first() for axis in axes]).load(), time.process_time()
         run(scenario, seeds[0], gossip=False)
         hours = (time.process_time() - started) * variants * len(seeds) / 3600
         size = f"{variants:,} variants × {len(seeds):,} seeds are {variants * len(seeds):,} runs"
@@ -201,9 +181,9 @@ def _check(read: LoadWith, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
         raise SwarmsimError(f"{size}, about {cost} of CPU time; {limit}. Use fewer values or seeds")
 
 
-def _checked(read: LoadWith, settings: Sequence[Setting]) -> Scenario:
+def _checked(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
     try:
-        return read(settings)
+        return spec.adding(set=settings).load()
     except ScenarioError as error:
         for one in settings:
             if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", one.text):
@@ -238,7 +218,7 @@ class _Work:
     """Runs one variant on one seed."""
 
     sweep: str
-    read: LoadWith
+    spec: RunSpec
     measures: dict[str, MeasureOf]
     service: str | None
 
@@ -247,14 +227,14 @@ class _Work:
         gc.collect(0)  # the previous run; otherwise dozens of them pile up before the collector looks
         if (self.sweep, variant) not in _loaded:
             _loaded.clear()
-            _loaded[self.sweep, variant] = self.read(settings)
+            _loaded[self.sweep, variant] = self.spec.adding(set=settings).load()
         scenario = _loaded[self.sweep, variant]
         try:
             result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
             services = _services(scenario, self.service, result.history.services.by_name)
             readings = [_reading(name, how, result, services) for name, how in self.measures.items()]
         except SwarmsimError as error:
-            raise SwarmsimError(f"{error}\nagain: {_again(scenario, settings)(seed)}") from None
+            raise SwarmsimError(f"{error}\nagain: {_again(self.spec, settings, seed)}") from None
         values, open_ended = [one.value for one in readings], [one.open_ended for one in readings]
         return Run(variant, seed, result.state, has_recovered(result.history, services), values, open_ended)
 

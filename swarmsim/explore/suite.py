@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import pickle
-import shlex
 import subprocess
 import sys
 import time
@@ -19,15 +18,14 @@ from typing import TYPE_CHECKING
 
 from ..bugs import bug_said
 from ..errors import ScenarioError, SwarmsimError
+from ..scenario.overrides import Overrides
 from ..scenario.problems import MAX_PROBLEMS
+from ..scenario.run_spec import RunSpec
 from ..scenario.words import count_of
 
 if TYPE_CHECKING:
     from ..checks.outcome import Judgement
     from ..scenario.loader import Scenario
-
-#: Reads a file, in a worker process.
-Read = Callable[[str], "Scenario"]
 
 #: The first of these that occurred is the exit code (docs/running.md#exit-codes).
 BUG, DIFFERED, MISTAKE, FAILED = 3, 4, 2, 1
@@ -46,7 +44,8 @@ class Outcome:
     digest: str = ""
     seconds: float = 0.0
     twice: bool = False  # only the second run, in another process, has shown it
-    options: str = ""  # that the command to repeat it needs
+    overrides: Overrides = Overrides()  # noqa: RUF009
+    strict: bool = False
     judgement: Judgement | None = None  # None if the run did not finish
     old_services: dict[str, float] = field(default_factory=dict)  # `services`, as older baseline files measured it
 
@@ -59,11 +58,10 @@ class Outcome:
         """The command that shows it again; a mistake in the file has its line instead."""
         if self.state in ("PASS", "ERROR", "SKIPPED"):
             return []
-        file, seed = shlex.quote(self.file), "" if self.seed < 0 else str(self.seed)
-        file += f" {self.options}" if self.options else ""
+        spec, strict = RunSpec(self.file, self.overrides), ["--strict"] * self.strict
         if self.twice:
-            return [f"again: swarmsim test {file} --seeds {seed} --twice"]
-        return [f"again: swarmsim run {file}" + (f" --seed {seed}" if seed else "")]
+            return [f"again: {spec.command(None, *strict, f'--seeds {self.seed} --twice', name='test')}"]
+        return [f"again: {spec.command(None if self.seed < 0 else self.seed, *strict)}"]
 
 
 @dataclass
@@ -132,20 +130,19 @@ def seeds_said(seeds: list[int]) -> str:
 # ---- one run, in a worker process ------------------------------------------------------------------------
 
 
-def run_one(file: str, seed: int | None, read: Read, strict: bool = False) -> Outcome:
+def run_one(spec: RunSpec, seed: int | None, strict: bool = False) -> Outcome:
     """Never raises: a bug of ours is an outcome, too, so that the other files run."""
     started = time.perf_counter()
-    number, options = seed if seed is not None else -1, ""
+    file, number = spec.file, seed if seed is not None else -1
     try:
-        scenario = read(file)
-        number, options = scenario.seed if seed is None else seed, scenario.options
-        options = f"{options} --strict".lstrip() if strict else options
+        scenario = spec.load()
+        number = scenario.seed if seed is None else seed
         outcome = _run(file, scenario, number, strict)
     except SwarmsimError as error:
         outcome = Outcome(file, number, "ERROR", _without_file(error, file))
     except Exception as error:
         outcome = Outcome(file, number, "BUG", [f"a bug in swarmsim: {bug_said(error)}"])
-    outcome.seconds, outcome.options = time.perf_counter() - started, options
+    outcome.seconds, outcome.overrides, outcome.strict = time.perf_counter() - started, spec.overrides, strict
     return outcome
 
 
@@ -190,7 +187,7 @@ def run_all(
     seeds: list[int] | None,
     twice: bool,
     progress: Callable[[int, int], None],
-    read: Read,
+    overrides: Overrides,
     jobs: int | None = None,
     parts: Collection[str] = (),
     strict: bool = False,
@@ -203,8 +200,9 @@ def run_all(
 
     wanted: list[int | None] = list(seeds) if seeds else [None]
     total = len(files) * len(wanted)
-    runs = [(file, seed, twice and seed == wanted[0]) for file in files for seed in wanted]
-    results = InOrder(partial(_work, read, strict), runs, _died, jobs, loads=[partial(read, file) for file in files])
+    specs = [RunSpec.one_of_many(file, overrides) for file in files]
+    runs = [(spec, seed, twice and seed == wanted[0]) for spec in specs for seed in wanted]
+    results = InOrder(partial(_work, strict), runs, _died, jobs, loads=[spec.load for spec in specs])
     outcomes = []
     for done, outcome in enumerate(results, 1):
         progress(done, total)
@@ -216,21 +214,23 @@ def run_all(
             outcomes = []
 
 
-def _work(read: Read, strict: bool, run: tuple[str, int | None, bool]) -> Outcome:
-    file, seed, twice = run
-    outcome = run_one(file, seed, read, strict)
+def _work(strict: bool, run: tuple[RunSpec, int | None, bool]) -> Outcome:
+    spec, seed, twice = run
+    outcome = run_one(spec, seed, strict)
     if twice and outcome.digest:  # a run without a digest has reported its own error
-        _compare(outcome, partial(digest_elsewhere, file, seed, read))
+        _compare(outcome, partial(digest_elsewhere, spec, seed))
         if outcome.state == "DIFFERED":
-            outcome.lines += _first_difference(file, outcome.seed, read)
+            outcome.lines += _first_difference(spec, outcome.seed)
     return outcome
 
 
-def _died(run: tuple[str, int | None, bool]) -> Outcome:
+def _died(run: tuple[RunSpec, int | None, bool]) -> Outcome:
     from .in_order import DIED
 
-    file, seed, _ = run
-    return Outcome(file, -1 if seed is None else seed, "BUG", [f"a bug in swarmsim: {DIED}"])
+    spec, seed, _ = run
+    return Outcome(
+        spec.file, -1 if seed is None else seed, "BUG", [f"a bug in swarmsim: {DIED}"], overrides=spec.overrides
+    )
 
 
 #: What the other process does: its exit code is `swarmsim run`'s, and what went wrong is its last line of errors.
@@ -249,20 +249,20 @@ print(outcome.digest)
 _TRACE_ONE = """
 import pickle, sys
 from swarmsim.runner.run import run
-file, seed, read = pickle.load(sys.stdin.buffer)
-print("", *run(read(file), seed, gossip=False).trace.lines(), sep="\\n")
+spec, seed = pickle.load(sys.stdin.buffer)
+print("", *run(spec.load(), seed, gossip=False).trace.lines(), sep="\\n")
 """
 
 
-def digest_elsewhere(file: str, seed: int | None, read: Read) -> str:
+def digest_elsewhere(spec: RunSpec, seed: int | None) -> str:
     """The digest of the same run in a fresh interpreter whose sets and dicts hash differently.
 
     Raises SwarmsimError if the file cannot be run any more, and RuntimeError if the other process gives no digest.
     """
-    return _elsewhere(_RUN_ONE, file, seed, read)
+    return _elsewhere(_RUN_ONE, spec, seed)
 
 
-def _first_difference(file: str, seed: int, read: Read) -> list[str]:
+def _first_difference(spec: RunSpec, seed: int) -> list[str]:
     """What `swarmsim diff` shows. Both runs are repeated for it, because no trace is kept while digests agree."""
     from ..files import output_kind
     from ..history import History
@@ -271,17 +271,17 @@ def _first_difference(file: str, seed: int, read: Read) -> list[str]:
     from ..trace.reader import read_trace
 
     try:
-        printed = _elsewhere(_TRACE_ONE, file, seed, read).splitlines()
+        printed = _elsewhere(_TRACE_ONE, spec, seed).splitlines()
         lines = [line for line in printed if output_kind(line) == "trace"]  # a component may print, too
-        found = list(first_exact(run(read(file), seed, gossip=False).history, History(read_trace(lines, file))))
+        found = list(first_exact(run(spec.load(), seed, gossip=False).history, History(read_trace(lines, spec.file))))
     except (SwarmsimError, RuntimeError) as error:
         return [f"repeating the two runs to compare them failed: {error}"]
     return found or ["when they were repeated to compare them, they did not differ"]
 
 
-def _elsewhere(program: str, file: str, seed: int | None, read: Read) -> str:
+def _elsewhere(program: str, spec: RunSpec, seed: int | None) -> str:
     environment = {**os.environ, "PYTHONHASHSEED": "4711"}
-    command, asked = [sys.executable, "-c", program], pickle.dumps((file, seed, read))
+    command, asked = [sys.executable, "-c", program], pickle.dumps((spec, seed))
     done = subprocess.run(command, env=environment, input=asked, capture_output=True, check=False)
     if done.returncode == 0:
         return done.stdout.decode().strip()

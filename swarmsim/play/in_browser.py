@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import json
-import shlex
 import time
 from collections.abc import Callable
 from contextlib import chdir
-from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from ..errors import SwarmsimError, said
-from ..scenario.loader import Scenario, is_stack, load_stack_file
+from ..scenario.loader import is_stack
+from ..scenario.run_spec import RunSpec
 from .classroom import Classroom
 
 #: Where the worker unpacks the lessons.
@@ -34,13 +33,13 @@ def handle(request: str) -> str:
 
 def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
     """`swarmsim survive stack.yml --stand-in --seeds 1` as `lines` and `html`, or an `error`."""
-    from ..explore.failures import failures
     from ..explore.survive.findings import Surveyor
     from ..explore.survive.html import html
     from ..explore.survive.repair import repair
     from ..explore.survive.report import Report
     from ..explore.survive.text import lines
     from ..explore.survive.trial import Policy
+    from ..scenario.failure_cases import failures
 
     began = time.perf_counter()
     with TemporaryDirectory() as folder, chdir(folder):
@@ -49,26 +48,15 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             env, sizes = _variables(variables), {"managers": _size(managers), "workers": _size(workers)}
             if not is_stack(STACK):
                 raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
-            load = partial(_load, sizes, env)
+            spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
             surveyor = Surveyor([1], Policy(), failures, progress, jobs=1)
-            survey = surveyor.survey(load, partial(_command, sizes, env))
-            report = Report(survey, [1], Policy(), repair(survey, surveyor, load, thorough=False))
+            survey = surveyor.survey(spec.load, lambda name, seed: spec.adding(failure=name or None).command(seed))
+            # An assumed cluster gets the labels that an override needs by itself.
+            repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)
+            report = Report(survey, [1], Policy(), repaired)
         except SwarmsimError as error:
             return json.dumps({"error": str(error)})
         return json.dumps({"lines": lines(report, time.perf_counter() - began), "html": html(report, {})})
-
-
-def _load(sizes: dict[str, int | None], env: dict[str, str], override: str = "", labels: object = ()) -> Scenario:
-    """An assumed cluster gets the labels that an override needs by itself."""
-    over = [override] if override else []
-    return load_stack_file(STACK, sizes["managers"], sizes["workers"], env=env, stand_in=True, over=over)
-
-
-def _command(sizes: dict[str, int | None], env: dict[str, str], failure: str, seed: int) -> str:
-    words = ["swarmsim", "run", STACK, "--stand-in"]
-    words += [word for name, size in sizes.items() if size is not None for word in (f"--{name}", str(size))]
-    words += [word for name, value in env.items() for word in ("--env", f"{name}={value}")]
-    return shlex.join([*words, *(["--failure", failure] if failure else []), "--seed", str(seed)])
 
 
 def _size(text: str) -> int | None:

@@ -19,7 +19,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
-from copy import copy
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -117,7 +116,7 @@ def with_heartbeats(scenario: Scenario) -> Scenario:
 
 def _changed(scenario: Scenario, **words: Any) -> Scenario:
     changed = scenario.but(**words)
-    changed.question, changed.name = scenario.question, scenario.name
+    changed.name = scenario.name
     return changed
 
 
@@ -321,8 +320,7 @@ class Session(Viewer):
     # -- results --
     def _result(self) -> Result:
         result = self.simulation.result(self.scenario.file)
-        result.scenario = copy(result.scenario)
-        result.scenario.called = SAVED_AS
+        result.scenario = result.scenario.saved_as(SAVED_AS)
         if result.scenario.file == "Scenario":
             result.scenario.file = SAVED_AS
         return result

@@ -127,8 +127,8 @@ class Actions:
             words["expect"] = start.words["expect"]
         words |= {"stop_at" if made.stops_early else "duration": format_duration(now), "seed": seed}
         made.words = words if file == start.file else moved(words, start.file, file, same_digest=True)
-        made.file, made.options, made.called, made.added = file, "", "", ()
-        return made
+        made.file = file
+        return made.saved_as(file)
 
 
 _REWRITTEN = ("timeline", "expect", "duration", "stop_at", "seed")

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 
 from ..api.values import Micros, parse_duration
 from ..cluster import Cluster
-from ..components.named import has_name
 from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
+from ..scenario.run_spec import repeat
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
 from .comparison import differences
@@ -159,17 +159,8 @@ class Result:
 
     @property
     def again(self) -> str:
-        """The command that does it again; for a scenario made in Python, the call."""
-        import shlex
-
-        file, added = self.scenario.file, self.scenario.added
-        if file == "Scenario" or not all(map(has_name, added)):
-            more = f", components=[{', '.join(kind.__name__ for kind in added)}]" if added else ""
-            return f"swarmsim.run({'scenario' if file == 'Scenario' else repr(file)}, seed={self.seed}{more})"
-
-        options = f" {self.scenario.options}" if self.scenario.options else ""
-        options += " --strict" if self.strict else ""
-        return f"swarmsim run {shlex.quote(self.scenario.called or self.scenario.file)}{options} --seed {self.seed}"
+        """The command that repeats the run, or the Python call if no command can express the scenario."""
+        return repeat(self.scenario, self.seed, self.strict)
 
     def to_dataframe(self) -> Any:
         """The trace as a pandas DataFrame, a row for each event (needs the `pandas` extra)."""

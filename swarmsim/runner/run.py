@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 
 from ..components.named import blaming
 from ..scenario.loader import Scenario
-from ..scenario.opening import load
+from ..scenario.run_spec import load
 from ..trace.recorder import Recorded
 from .collector import collecting_seldom
 from .description import describe, needs_gossip

@@ -9,8 +9,7 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import copy
 from functools import partial
 from pathlib import Path
@@ -32,6 +31,7 @@ from .expectations import expectations
 from .kinds import TOP_KEYS, foreign, is_stack
 from .live_entries import LiveEntries
 from .moments import ByOption, Moments
+from .overrides import Origin, plain_text
 from .physics import spare, way
 from .placeable import unmet
 from .problems import Problems, keyed, unknown_key, yaml_slip
@@ -54,6 +54,8 @@ from .stacks import apply_depends_on, check_needs, needs_warnings, stack_words, 
 from .suited import Assumed, Said, names, suit
 from .words import VERBS, did_you_mean
 
+#: The `file` of a scenario that exists only in Python.
+IN_PYTHON = "Scenario"
 #: Steps after which other nodes may fit a service.
 _CHANGES_NODES = ("join", "label", "promote", "demote")
 _COMMENT = re.compile(r"#\s*(question|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
@@ -81,7 +83,6 @@ class Scenario:
     expect: list[Expectation]
     without: tuple[str, ...] = ()  # rules that are off
     components: tuple[type, ...] = ()  # in the place of SwarmKit's, or beside it
-    added: tuple[type, ...] = ()  # those of them that the file does not name
     restored: tuple[str, ...] = ()  # rules that the file leaves off, and that are in force all the same
     budget: BudgetWords  # for `explore`
     by_invariants: bool = False  # `checks: invariants`, or `compare`
@@ -96,12 +97,12 @@ class Scenario:
     words: dict[str, Any]  # as written
     known: Known
     moments: Moments
-    options: str = ""  # of the command line, beside the file and the seed: needed to repeat the run
-    called: str = ""  # as the command line named it, where that is not the path of its file
+    origin: Origin  # how it was loaded, for the command that repeats a run
+    line: Callable[[tuple[Any, ...]], int]  # of a key in the file; 0 if it does not come from there
     assumed: tuple[str, ...] = ()  # of a stack file's cluster: what nobody has said, as options of the command line
 
     def __init__(self, **words: Any) -> None:
-        _build(self, words, "Scenario", lambda path: 0, "")
+        _build(self, words, IN_PYTHON, _no_line, "")
 
     @classmethod
     def _of(
@@ -113,10 +114,10 @@ class Scenario:
 
     def then(self, timeline: Sequence[Mapping[str, Any]]) -> Scenario:
         """The same cluster and services, and these entries after its own; the services are not read again."""
-        words = {**self.words, "timeline": [*(self.words.get("timeline") or []), *timeline]}
-        made = Scenario._of(words, self.file, lambda path: 0, "", self.stack)
-        made.options, made.assumed, made.warnings = self.options, self.assumed, self.warnings
-        made.restored, made.added, made.called = self.restored, self.added, self.called
+        own = self.words.get("timeline") or []
+        added = [("timeline", str(len(own) + n)) for n in range(len(timeline))]
+        made = self._derived({**self.words, "timeline": [*own, *timeline]}, added, self.stack)
+        made.warnings = self.warnings
         return made
 
     def but(self, **words: Any) -> Scenario:
@@ -124,12 +125,41 @@ class Scenario:
 
         slow = scenario.but(cluster={"network": {"latency": "50ms"}}, timeline=None)
         """
-        return Scenario.of_words(_merged(self.words, words), self.file)
+        keys, changed = merged(self.words, words), list(_changed_paths(words))
+        roles = tuple(f"--{path[1]} " for path in changed if path in (("cluster", "managers"), ("cluster", "workers")))
+        assumed = tuple(option for option in self.assumed if not option.startswith(roles))
+        try:
+            made = self._derived(keys, changed)
+        except ScenarioError:
+            if not (self.assumed and roles):
+                raise
+            # What was assumed of a stack file's nodes may name nodes that are gone, so it is assumed again.
+            sizes = Said(*(keys["cluster"].get(role) for role in ("managers", "workers")))
+            nodes = merged(self.origin.overrides.node_keys(), words["cluster"].get("nodes") or {})
+            cluster, assumed = _suited(stacks(self.stack, self.deploys), sizes, nodes, self.file)
+            made = self._derived({**keys, "cluster": {**keys["cluster"], "nodes": cluster["nodes"]}}, changed)
+        made.assumed = assumed
+        return made
+
+    def _derived(self, keys: Mapping[str, Any], changed: Sequence[Sequence[str]], stack: Any = None) -> Scenario:
+        """A scenario of other keys, which inherits all that is not among the keys."""
+        made = Scenario._of(keys, self.file, lines_beside(self.line, changed), "", stack)
+        made.question, made.expectation, made.source = self.question, self.expectation, self.source
+        made.assumed = self.assumed
+        made.restored = tuple(rule for rule in self.restored if rule not in made.without)
+        made.origin = self.origin._replace(is_changed=self.origin.is_changed or keys != self.words)
+        return made
+
+    def saved_as(self, file: str) -> Scenario:
+        """A copy whose runs are repeated by running `file`, to which the caller writes its keys."""
+        made = copy(self)
+        made.origin = Origin(file)
+        return made
 
     @classmethod
     def of_words(cls, words: Mapping[str, Any], file: str) -> Scenario:
         """From the words of `file`, as `words` of a scenario that was loaded from it holds them."""
-        return cls._of(dict(words), file, lambda path: 0, "")
+        return cls._of(dict(words), file, _no_line, "")
 
     def switch(self, off: Sequence[str], on: Sequence[str]) -> None:
         """Leave off more rules than the file does, and put others in force that it leaves off."""
@@ -144,13 +174,16 @@ class Scenario:
         self.restored = tuple(rule for rule in dict.fromkeys([*self.restored, *on]) if rule in on or rule not in off)
         self.without = tuple(rule for rule in dict.fromkeys([*self.without, *off]) if rule not in on)
         if off or on:
-            options = [*(f"--without {rule}" for rule in off), *(f"--with {rule}" for rule in on)]
-            self._record({"without": list(self.without) or None}, options)
+            earlier = self.origin.overrides
+            if earlier.without or earlier.with_:  # `--without` and `--with` have no order, so they cannot express this
+                self.origin = Origin(self.origin.file, earlier.dropping("without", "with_"), is_changed=True)
+                off = on = ()
+            self._record({"without": list(self.without) or None}, without=off, with_=on)
 
-    def _record(self, words: Mapping[str, Any], options: Sequence[str]) -> None:
+    def _record(self, words: Mapping[str, Any], **options: Any) -> None:
         """Every override goes into `words`, which is what worker processes, `but` and saved files start from."""
-        self.words = _merged(self.words, words)
-        self.options = " ".join([*filter(None, [self.options]), *options])
+        self.words = merged(self.words, words)
+        self.origin = self.origin._replace(overrides=self.origin.overrides.adding(**options))
 
     def miss(self, images: Sequence[str]) -> None:
         """No registry has these images."""
@@ -168,7 +201,7 @@ class Scenario:
                 image for image in self.words["cluster"].get("images") or {} if sent(str(image)) in wanted.values()
             ]
             missing = dict.fromkeys([*spelled, *images], "missing")
-            self._record({"cluster": {"images": missing}}, [f"--missing {shlex.quote(image)}" for image in images])
+            self._record({"cluster": {"images": missing}}, missing=images)
 
     def using(self, components: Sequence[Any]) -> Scenario:
         """The same with more components, by name (`mypackage:BinPack`) or by class."""
@@ -178,10 +211,8 @@ class Scenario:
         check_together([*self.components, *found])
         made = copy(self)
         made.components = (*self.components, *found)
-        made.added = (*self.added, *found)
         words = [name_of(kind) if has_name(kind) else kind for kind in found]
-        options = [f"--with-component {name_of(kind)}" for kind in found]
-        made._record({"components": [*(self.words.get("components") or []), *words]}, options)
+        made._record({"components": [*(self.words.get("components") or []), *words]}, with_component=found)
         return made
 
     def __repr__(self) -> str:
@@ -205,13 +236,22 @@ class Scenario:
         return [e.aims["create"] for e in self.timeline if e.verb == "create" and not e.live]
 
 
-def _merged(words: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
+def _no_line(path: tuple[Any, ...]) -> int:
+    return 0
+
+
+def _changed_paths(changes: Mapping[Any, Any]) -> Iterator[tuple[str, ...]]:
+    for key, value in changes.items():
+        yield from ((str(key), *rest) for rest in (_changed_paths(value) if isinstance(value, Mapping) else [()]))
+
+
+def merged(words: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
     out = {**words}
     for key, value in over.items():
         if value is None:
             out.pop(key, None)
         elif isinstance(value, Mapping) and isinstance(out.get(key), Mapping):
-            out[key] = _merged(out[key], value)
+            out[key] = merged(out[key], value)
         else:
             out[key] = value
     return out
@@ -231,12 +271,14 @@ def load(
         verbs = {key for entry in own if isinstance(entry, Mapping) for key in entry if key in VERBS}
         # What an option adds is not what the file's anchors mean: it gets a name of its own beside entries of its verb.
         data = {**data, "timeline": [*own, *_by_option(more, verbs)]}
-    if not settings or not isinstance(data, Mapping):
-        return Scenario._of(data, file, line, text)
-    own = data.get("timeline")
-    data = with_settings(data, settings, keep=own[len(own) - len(more) :] if isinstance(own, list) else ())
+    if settings and isinstance(data, Mapping):
+        own = data.get("timeline")
+        data = with_settings(data, settings, keep=own[len(own) - len(more) :] if isinstance(own, list) else ())
+        line = lines_beside(line, [setting.keys for setting in settings])
     with naming(settings):
-        return Scenario._of(data, file, lines_beside(line, settings), text)
+        made = Scenario._of(data, file, line, text)
+    made.origin = Origin(file, is_changed=bool(more or settings))
+    return made
 
 
 def _by_option(more: Sequence[Mapping[str, Any]], verbs: set[Any]) -> list[Mapping[str, Any]]:
@@ -288,10 +330,10 @@ def load_stack_file(
     managers, workers = sizes.get("cluster.managers", managers), sizes.get("cluster.workers", workers)
     edits = words["stack"].get("set")
     own = _read_stack(path, [path, *over], called, env, stand_in, edits)
-    own = with_other_stacks(own, words, path, env, Problems(path, lambda at: 0)) or own
+    own = with_other_stacks(own, words, path, env, Problems(path, _no_line)) or own
     assumed: tuple[str, ...] = ()
     if cluster is not None:
-        words["cluster"] = {**cluster, "nodes": _merged(cluster.get("nodes", {}), nodes or {})}
+        words["cluster"] = {**cluster, "nodes": merged(cluster.get("nodes", {}), nodes or {})}
     else:
         later = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
         paths = [[str(Path(path).parent / one) for one in files] for files in later]
@@ -301,7 +343,7 @@ def load_stack_file(
         words["cluster"] = {**words["cluster"], "private_images": list(private_images)}
     words = with_settings(words, last)
     with naming(settings):
-        made = Scenario._of(words, path, lambda at: 0, "", None if any(one.keys[0] == "stack" for one in last) else own)
+        made = Scenario._of(words, path, _no_line, "", None if any(one.keys[0] == "stack" for one in last) else own)
     made.assumed = assumed
     made.warnings += unmet(made.stack.services, made.hosts)
     return made
@@ -314,7 +356,7 @@ def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, An
     try:
         check_stack_name(name)
         return load_stack(
-            files, name=name, env={k: _plain(v) for k, v in env.items()}, stand_in=stand_in, file=file, edits=edits
+            files, name=name, env={k: plain_text(v) for k, v in env.items()}, stand_in=stand_in, file=file, edits=edits
         )
     except (ScenarioError, ValueError):
         return None
@@ -328,7 +370,7 @@ def _suited(
     networks = [spec for stack in stacks for spec in stack.networks]
     assumed: Assumed = names(services, said)
     words = {"managers": assumed.managers, "workers": assumed.workers, "nodes": dict(nodes)}
-    problems = Problems(file, lambda path: 0)
+    problems = Problems(file, _no_line)
     cluster = problems.model(ClusterWords, words, ("cluster",), "`cluster`")
     hosts = _hosts(cluster, problems) if cluster else []
     if problems.found:
@@ -343,10 +385,9 @@ def _suited(
                 given[key] = True
     assumed = suit(assumed, hosts, given, said, services, networks)
     # What the user says comes first, and nothing of it is assumed to be otherwise.
-    merged = {**nodes}
-    for name, what in assumed.nodes.items():
-        merged[name] = _merged(merged.get(name, {}), what)
-    return {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged}, tuple(assumed.options)
+    return {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}, tuple(
+        assumed.options
+    )
 
 
 def _said_twice(cluster: ClusterWords, known: Known) -> None:
@@ -490,7 +531,7 @@ def _build(
     problems.stop()
     assert cluster is not None, "a scenario without a cluster passed"
     said_at_top = _comments(text)
-    made.file = file
+    made.file, made.line, made.origin = file, line, Origin(file, is_changed=True)
     made.name = str(name) if name is not None else Path(file).stem
     made.cluster, made.hosts, made.stack = cluster, hosts, stack
     made.ways, made.behind, made.spare = ways, behind, outside
@@ -516,7 +557,7 @@ def _build(
 
 def live_entries_of(scenario: Scenario) -> LiveEntries:
     """The reader for further live entries of a scenario."""
-    env = _env(scenario.words, Problems(scenario.file, lambda path: 0))
+    env = _env(scenario.words, Problems(scenario.file, _no_line))
     words, timeline = scenario.words, scenario.timeline
     reader = LiveEntries(words, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
     for entry in timeline:
@@ -801,13 +842,7 @@ def _env(data: Mapping[Any, Any], problems: Problems) -> dict[str, str]:
     for key, value in env.items():
         if isinstance(value, dict | list):
             problems.add(("env", key), f"variable `{key}` must be a string, not {said(value)}; write {key}: …")
-    return {str(k): _plain(v) for k, v in env.items()}
-
-
-def _plain(value: Any) -> str:
-    if value is None:
-        return ""
-    return str(value).lower() if isinstance(value, bool) else str(value)
+    return {str(k): plain_text(v) for k, v in env.items()}
 
 
 def _services(stack: Any) -> dict[str, ServiceSpec]:

@@ -6,20 +6,22 @@ file are not among those words, so their settings are kept under `stack: {set: .
 
 from __future__ import annotations
 
-import shlex
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from typing import Any, NamedTuple
 
 from ..api.behaviour import is_near
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from ..compose.reader import parse_yaml
-from ..compose.source import Line
-from ..errors import ScenarioError, SwarmsimError
+from ..compose.source import KeyPath, Line
+from ..errors import ScenarioError, SwarmsimError, shell_word
 from .kinds import TOP_KEYS
 from .schema import COMPOSE_KEYS, ClusterWords
 from .words import did_you_mean
+from .writer import as_flow
 
 #: The user chooses the names of the keys or items of these, so they may begin with `x-`.
 _NAMED = (
@@ -41,8 +43,17 @@ class Setting(NamedTuple):
             raise SwarmsimError(f"--set: `{text}` is not PATH=VALUE; for example, write cluster.managers=5")
         return cls(path.strip(), value.strip())
 
+    @classmethod
+    def of(cls, path: str, value: Any) -> Setting:
+        """From a Python value. Its text has no quotes where they are not needed."""
+        from ..components.named import name_of  # imports the simulation, which `validate` does not need
+
+        value = value.item() if hasattr(value, "dtype") else name_of(value) if isinstance(value, type) else value
+        is_plain = isinstance(value, str) and re.fullmatch(r"[\w%.:/+-]+", value)
+        return cls(path, value if is_plain and cls(path, value).value in (value, [value], None) else as_flow(value))
+
     def __str__(self) -> str:
-        return f"--set {shlex.quote(f'{self.path}={self.text}')}"
+        return f"--set {shell_word(f'{self.path}={self.text}')}"
 
     @property
     def keys(self) -> list[str]:
@@ -130,10 +141,14 @@ def is_size(setting: Setting) -> bool:
     return setting.path in ("cluster.managers", "cluster.workers") and (type(value) is int or is_names)
 
 
-def lines_beside(line: Line, settings: Sequence[Setting]) -> Line:
-    """The lines of the file, except where a setting has put its value."""
-    changed = [setting.keys for setting in settings]
-    return lambda path: 0 if any(list(map(str, path[: len(keys)])) == keys for keys in changed) else line(path)
+def lines_beside(line: Line, changed: Sequence[Sequence[str]]) -> Line:
+    """The lines of the file, except under the paths whose values no longer come from it."""
+    return partial(_line_beside, line, frozenset(map(tuple, changed)))
+
+
+def _line_beside(line: Line, changed: frozenset[tuple[str, ...]], path: KeyPath) -> int:
+    keys = tuple(map(str, path))
+    return 0 if any(keys[:n] in changed for n in range(len(keys) + 1)) else line(path)
 
 
 @contextmanager

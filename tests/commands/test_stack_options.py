@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from dataclasses import fields
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +11,7 @@ import typer
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.commands.stack_options import StackOptions
+from swarmsim.commands.option_groups import FILE_OPTIONS
 from swarmsim.errors import ScenarioError
 
 from .conftest import Command
@@ -22,7 +21,7 @@ from .conftest import Command
 def test_a_command_has_all_stack_options(name: str) -> None:
     group: Any = typer.main.get_command(cli.app)
 
-    assert {field.name for field in fields(StackOptions)} <= {one.name for one in group.commands[name].params}
+    assert set(FILE_OPTIONS) <= {one.name for one in group.commands[name].params}
 
 
 @pytest.mark.parametrize("line", ["run -q", "validate", "test -j1", "explore --seeds 1 -j1"])

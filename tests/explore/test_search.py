@@ -11,10 +11,10 @@ import swarmsim
 from swarmsim import cli
 from swarmsim.checks.outcome import Finding, Judgement
 from swarmsim.checks.violation import violation
-from swarmsim.commands.stack_options import StackOptions
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.objects import Objects
 from swarmsim.explore.search import TIMELINES, Find, drawn, search
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import ContainerStarted
 
 #: A server forgets what it acknowledged, so any restart of a manager is a find.
@@ -133,7 +133,7 @@ def test_a_component_that_is_not_there_is_the_users_mistake(capsys: pytest.Captu
 def test_finds_on_a_stack_file_are_told_too(tmp_path: Path) -> None:
     stack = tmp_path / "shop.yml"
     stack.write_text("services: {web: {image: nginx}}", encoding="utf-8")
-    base = StackOptions().read(str(stack)).but(without=["persist-log"])
+    base = RunSpec(str(stack)).load().but(without=["persist-log"])
 
     assert any(find.wrong for find in search(base, SEEDS, 2))
 

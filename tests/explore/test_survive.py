@@ -15,9 +15,9 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.failures import KINDS, MAX_TRIED, chosen, failures
 from swarmsim.explore.survive import Trial, joined, judge, run_patiently, try_all
 from swarmsim.history import Outage
+from swarmsim.scenario.failure_cases import KINDS, MAX_TRIED, chosen, failures
 from swarmsim.scenario.loader import Scenario, load_stack_file
 
 STACK = """\

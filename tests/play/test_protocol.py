@@ -13,10 +13,10 @@ import pytest
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.commands.stack_options import StackOptions
 from swarmsim.play.session import EXAMPLE, RAFT, Session, with_heartbeats
 from swarmsim.play.viewer import Viewer
 from swarmsim.runner.live import Simulation
+from swarmsim.scenario.run_spec import RunSpec
 
 S, MS = 1_000_000, 1_000
 
@@ -175,7 +175,7 @@ def test_a_saved_stack_scenario_runs_in_another_folder(tmp_path: Path, monkeypat
         (tmp_path / name).mkdir()
     (tmp_path / "project" / "shop.yml").write_text("services: {web: {image: nginx}}", encoding="utf-8")
     monkeypatch.chdir(tmp_path / "project")
-    tab = Tab(Session(with_heartbeats(StackOptions().read("shop.yml"))))
+    tab = Tab(Session(with_heartbeats(RunSpec("shop.yml").load())))
     tab.advance(5 * S)
     tab.do("act", action={"scale": "shop_web", "replicas": 2})
 

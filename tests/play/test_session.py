@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 import swarmsim
-from swarmsim.commands.stack_options import StackOptions
 from swarmsim.errors import SwarmsimError
 from swarmsim.play.session import EXAMPLE, Session
+from swarmsim.scenario.run_spec import RunSpec
 
 S = 1_000_000
 
@@ -76,7 +76,7 @@ def test_there_is_time_left_after_each_act(session: Session) -> None:
 def test_a_stack_file_can_be_played_and_saved(tmp_path: Path) -> None:
     stack = tmp_path / "shop.yml"
     stack.write_text("services: {web: {image: nginx, deploy: {replicas: 2}}}", encoding="utf-8")
-    session = Session(StackOptions().read(str(stack)))
+    session = Session(RunSpec(str(stack)).load())
     session.act(10_000_000, {"crash": "w1", "for": "5s"})
     saved = tmp_path / "saved.yaml"
     saved.write_text(session.as_file(), encoding="utf-8")

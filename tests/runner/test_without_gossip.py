@@ -12,6 +12,7 @@ import swarmsim
 from swarmsim.explore.draw import draw
 from swarmsim.explore.suite import run_one
 from swarmsim.runner.run import Result, needs_gossip
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import BY_GOSSIP, ContainerStarted, EndpointLearned, PeerSuspected
 
 ROOT = Path(__file__).parents[2]
@@ -63,7 +64,7 @@ def test_so_it_is_in_scenarios_drawn_at_random(number: int) -> None:
 def test_many_runs_and_one_give_the_same_digest() -> None:
     file = str(ROOT / "scenarios" / "worker-crash.yaml")
 
-    assert run_one(file, 2, swarmsim.load).digest == swarmsim.run(file, 2).digest
+    assert run_one(RunSpec(file), 2).digest == swarmsim.run(file, 2).digest
 
 
 @pytest.mark.parametrize(

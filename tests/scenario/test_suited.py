@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.commands.stack_options import StackOptions
 from swarmsim.compose import reader
 from swarmsim.scenario.loader import Scenario, load_stack_file
+from swarmsim.scenario.run_spec import RunSpec
 
 SERVICE = "{image: 'nginx:1', deploy: {replicas: REPLICAS, placement: {constraints: [CONSTRAINTS]}}}"
 
@@ -92,7 +92,7 @@ def test_what_was_assumed_can_be_copied_as_options(asked: str, tmp_path: Path) -
         one = flag.removeprefix("--")
         given[one] = value if one in ("managers", "workers") else (*given.get(one, ()), value)
 
-    again = StackOptions(**given).load(file, [])
+    again = RunSpec(file).adding(**given).load()
 
     assert assumed.assumed
     assert again.hosts == assumed.hosts

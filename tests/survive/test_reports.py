@@ -7,7 +7,6 @@ import shlex
 import sys
 import tempfile
 from contextlib import chdir
-from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
@@ -16,15 +15,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.commands.run_options import RunOptions
-from swarmsim.commands.stack_options import StackOptions
-from swarmsim.explore.failures import Group, chosen, failures
 from swarmsim.explore.survive import branch
 from swarmsim.explore.survive.findings import Survey, Surveyor
 from swarmsim.explore.survive.report import Report
 from swarmsim.explore.survive.trial import Policy
 from swarmsim.report.summary import services
 from swarmsim.runner.run import run as run_scenario
+from swarmsim.scenario.failure_cases import Group, chosen, failures
+from swarmsim.scenario.run_spec import RunSpec
 from tests.survive.conftest import Survive, on, write_stack
 
 ROOT = Path(__file__).parents[2]
@@ -52,11 +50,7 @@ SERVICES = st.fixed_dictionaries(
 
 
 def surveyed(stack: dict[str, Any], seed: int) -> Survey:
-    load = StackOptions().load
-    scenario = load(write_stack(stack), [])
-    return Surveyor([seed], Policy(), failures, jobs=1).survey(
-        partial(load, scenario.file, []), lambda *_: "", scenario
-    )
+    return Surveyor([seed], Policy(), failures, jobs=1).survey(RunSpec(write_stack(stack)).load, lambda *_: "")
 
 
 @pytest.mark.slow
@@ -69,7 +63,7 @@ def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dic
 
         assert cells
         for name, impact, trial in cells:
-            result = run_scenario(RunOptions(failure=trial.failure).load("site.yml", StackOptions()), seed)
+            result = run_scenario(RunSpec("site.yml").adding(failure=trial.failure).load(), seed)
             rows = [line.text for line in services(result.history)]
             row = next((re.split(" {2,}", text) for text in rows if text.startswith(f"{name}  ")), ["-"] * 6)
             state, _, figure = str(impact).partition(" ")
@@ -131,9 +125,7 @@ def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(branch, "_can_fork", lambda: True)  # other tests may have left threads
-    scenario = StackOptions().load(
-        write_stack({"db": {"x-sim": {"listen": "3s"}}, "app": {"x-sim": {"needs": "db"}}}), []
-    )
+    scenario = RunSpec(write_stack({"db": {"x-sim": {"listen": "3s"}}, "app": {"x-sim": {"needs": "db"}}})).load()
     failing = scenario.then(chosen(scenario, [name])[0].entries)
 
     digest = branch.Deployment(scenario).branch(failing, 4, lambda result: result.digest)

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.explore.failures import MAX_TRIED, failures
+from swarmsim.scenario.failure_cases import MAX_TRIED, failures
 from swarmsim.scenario.loader import load_stack_file
 from tests.survive.conftest import Survive, on, write_stack
 

@@ -1,6 +1,6 @@
 """`swarmsim survive`: what can take each service of a stack down, for how long, and what fixes it (docs/survive.md).
 
-The failure cases are in `explore/failures.py`. From there:
+The failure cases are in `scenario/failure_cases.py`. From there:
 
     trial.py      one failure under one seed, and one failure under all seeds
     impact.py     what a run did to each service, read from `History.downtime`

@@ -17,9 +17,9 @@ from ...report.outages import killed_while_starting, lacks_address, main_part
 from ...report.phrases import both
 from ...report.summary import writers_said
 from ...runner.run import Result
+from ...scenario.failure_cases import LATE_CRASH, Group, kind_of
 from ...sim.engine import KILLED, STOP_GRACE
 from ...trace.events import ContainerExited, ContainerFailing, RestartRefused
-from ..failures import LATE_CRASH, Group, kind_of
 from .facts import Facts
 from .impact import LONG_DELAY, Impact, rejection, wanted_tasks
 from .trial import Problem

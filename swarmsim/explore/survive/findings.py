@@ -10,8 +10,8 @@ from ...api.values import Micros
 from ...compose.findings import Category, Cause
 from ...history.services import is_wanted
 from ...runner.run import Result
+from ...scenario.failure_cases import Failure, Placement, kind_of
 from ...scenario.loader import Scenario
-from ..failures import Failure, Placement, kind_of
 from .impact import refusal
 from .runs import judge, run_patiently, try_all
 from .trial import Policy, Problem, Row, Trial

@@ -19,8 +19,8 @@ from ...compose import origin
 from ...compose.findings import Category, Cause
 from ...compose.source import KeyPath
 from ...report.phrases import both
+from ...scenario.failure_cases import LATE_CRASH
 from ...scenario.loader import Scenario
-from ..failures import LATE_CRASH
 from .experiment import Experiment
 from .facts import Facts
 from .impact import LONG_DELAY

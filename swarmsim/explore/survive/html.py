@@ -10,7 +10,7 @@ from html import escape
 from urllib.parse import quote
 
 from ...errors import printable
-from ..failures import Group, kind_of
+from ...scenario.failure_cases import Group, kind_of
 from .findings import Finding
 from .impact import Impact
 from .report import Report, change, counts, effect, requests, trade_off, verb

@@ -5,10 +5,10 @@ from __future__ import annotations
 from ...api.states import UpdateState
 from ...api.values import Micros
 from ...checks.convergence import UNDER_WAY
+from ...scenario.failure_cases import is_starting_state
 from ...scenario.loader import Scenario
 from ...trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from ...trace.recorder import Recorded
-from ..failures import is_starting_state
 from .impact import PAUSED
 
 #: Once this long has passed since the last fault or step, a run is stopped after `MAX_LATE_EVENTS` more events. So a

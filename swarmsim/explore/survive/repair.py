@@ -17,8 +17,8 @@ from typing import NamedTuple
 from ...compose import origin
 from ...compose.findings import Category, Cause
 from ...errors import SwarmsimError
+from ...scenario.failure_cases import Failure, Placement, failures, kind_of
 from ...scenario.loader import Scenario
-from ..failures import Failure, Placement, failures, kind_of
 from .experiment import Experiment
 from .findings import Hit, Key, Survey, Surveyor
 from .fixes import Fix, proposals

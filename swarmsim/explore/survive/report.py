@@ -11,9 +11,9 @@ from ...checks.verdict import seconds
 from ...compose import origin
 from ...compose.findings import Cause
 from ...report.phrases import both
+from ...scenario.failure_cases import Group, kind_of
 from ...scenario.words import count_of
 from .. import suite
-from ..failures import Group, kind_of
 from .facts import Facts
 from .findings import Finding, Hit, Survey
 from .impact import Impact

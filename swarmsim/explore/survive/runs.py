@@ -12,8 +12,8 @@ from ...errors import SwarmsimError
 from ...history.traffic import SERVED
 from ...report.summary import left_behind
 from ...runner.run import Result, run
+from ...scenario.failure_cases import Failure, kind_of
 from ...scenario.loader import Scenario
-from ..failures import Failure, kind_of
 from ..in_order import DIED, InOrder
 from .branch import Deployment
 from .diagnose import diagnose

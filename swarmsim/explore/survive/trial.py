@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from ...api.values import Micros
 from ...compose.findings import Category, Cause
-from ..failures import Failure
+from ...scenario.failure_cases import Failure
 from ..suite import Outcome
 from .impact import Impact
 

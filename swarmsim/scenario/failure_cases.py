@@ -20,10 +20,10 @@ from ..api.mounts import local_data, shared_data
 from ..api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob
 from ..api.values import Micros, format_duration
 from ..errors import SwarmsimError
-from ..scenario.loader import Scenario
-from ..scenario.placeable import unmet
-from ..scenario.words import did_you_mean, listed
 from ..sim.registry import repository
+from .loader import Scenario
+from .placeable import unmet
+from .words import did_you_mean, listed
 
 #: When a failure begins if no service is slow to start, and how long one lasts that ends.
 AT, FOR, FOR_SAID = "steady + 5s", "30s", "30 s"

@@ -1,0 +1,281 @@
+"""The options that change a run, as the command line writes them (docs/running.md, docs/stacks.md).
+
+Each is one field of `Overrides`, which declares it for every command, for `swarmsim.load`, and for the command that
+repeats a run. `run_spec.py` applies them. `swarmsim --help` imports this module, so it imports little itself.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping
+from dataclasses import Field, dataclass, field, fields, replace
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from ..errors import SwarmsimError, shell_word
+
+if TYPE_CHECKING:
+    from .settings import Setting
+
+
+def _option(default: Any, metavar: str | None, text: str, *flags: str) -> Any:
+    """The default says what the option is: False is a switch, and () can be repeated."""
+    return field(default=default, metadata={"metavar": metavar, "help": text, "flags": flags})
+
+
+def _stack_option(default: Any, metavar: str | None, text: str, *flags: str) -> Any:
+    """An option for what a stack file lacks. A scenario has keys for these instead."""
+    return field(default=default, metadata={"metavar": metavar, "help": text, "flags": flags, "stack": True})
+
+
+@dataclass(frozen=True)
+class Overrides:
+    """The options of a run, in the order in which they are printed. A field that has its default was not given."""
+
+    crash: tuple[str, ...] = _option((), "NODES@AT[+FOR]", "Add a crash, such as w1@10s+30s.")
+    request: tuple[str, ...] = _option(
+        (), "SERVICE@RATE", "Add a client that sends requests, such as web@50/s or traefik:web@50/s."
+    )
+    managers: str | None = _stack_option(
+        None, "N|NAMES", "Managers for a stack file: a number, or names such as m1,m2,m3."
+    )
+    workers: str | None = _stack_option(None, "N|NAMES", "Workers for a stack file: a number, or names such as nas,w2.")
+    label: tuple[str, ...] = _stack_option(
+        (), "NODES:KEY=VALUE", "Label nodes for a stack file, such as w1..w2:zone=a."
+    )
+    node: tuple[str, ...] = _stack_option(
+        (), "NODES:KEY=VALUE", "Describe nodes for a stack file, such as w1:memory=32GiB."
+    )
+    nodes: str | None = _stack_option(
+        None, "FILE", "Read the nodes from a file: output of `docker node inspect`, or a `cluster:` section."
+    )
+    env: tuple[str, ...] = _stack_option(
+        (), "NAME=VALUE", "Set a variable for a stack file; the shell's environment is never used."
+    )
+    env_file: tuple[str, ...] = _stack_option((), "FILE", "Read variables for a stack file from a file such as .env.")
+    stand_in: bool = _stack_option(False, None, "Treat missing env, secret and config files as empty.")
+    over: tuple[str, ...] = _stack_option((), "FILE", "Merge another stack file over the first.", "-c", "--over")
+    stack: str = _stack_option("", "NAME", "Name of the stack; default: the file's name without its extension.")
+    deploy: tuple[str, ...] = _stack_option((), "FILE@AT", "Redeploy the stack, such as shop.v2.yml@30s.")
+    prune: bool = _stack_option(False, None, "On redeploy, remove services that are no longer in the file.")
+    with_stack: tuple[str, ...] = _stack_option(
+        (), "[NAME=]FILE", "Deploy another stack on the same cluster, such as proxy.yml."
+    )
+    depends_on_as_needs: bool = _stack_option(
+        False, None, "Make a service exit while a service that it depends on is down."
+    )
+    private_image: tuple[str, ...] = _stack_option(
+        (), "PREFIX", "Images that need credentials, such as registry.example.com."
+    )
+    with_registry_auth: bool = _stack_option(False, None, "Send registry credentials to the nodes when deploying.")
+    set: tuple[str, ...] = _option(
+        (), "PATH=VALUE", "Override a key of the scenario or stack, such as cluster.managers=5."
+    )
+    failure: tuple[str, ...] = _option((), "NAME", "Apply one of the failures of `survive`, such as gone:w1.")
+    missing: tuple[str, ...] = _option(
+        (), "IMAGE", "Treat this image as missing from the registry; all other images exist."
+    )
+    without: tuple[str, ...] = _option((), "RULE", "Disable a rule; `swarmsim list rules` shows them all.")
+    with_: tuple[str, ...] = _option((), "RULE", "Re-enable a rule that the file disables.")
+    with_component: tuple[str | type, ...] = _option(
+        (), "MODULE:CLASS", "Replace a SwarmKit component with your own class, such as mine:BinPack."
+    )
+
+    def adding(self, **options: Any) -> Overrides:
+        """A copy with more options, given as Python values. An option that can be repeated keeps its earlier values."""
+        changed: dict[str, Any] = {}
+        for name, value in options.items():
+            if name not in OPTIONS:
+                from .words import did_you_mean, listed
+
+                close = did_you_mean(name, OPTIONS)
+                instead = f"did you mean `{close}`?" if close else f"there are {listed(list(OPTIONS))}"
+                raise SwarmsimError(f"there is no option `{name}`; {instead}")
+            if value is None:
+                continue
+            if OPTIONS[name].default == ():
+                changed[name] = (*getattr(self, name), *_repeated(name, value))
+            elif isinstance(value, list | tuple):  # names of nodes
+                changed[name] = ",".join(map(str, value)) or "0"
+            else:
+                changed[name] = bool(value) if OPTIONS[name].default is False else str(value)
+        return replace(self, **changed)
+
+    def given(self) -> dict[str, Any]:
+        return {name: getattr(self, name) for name, option in OPTIONS.items() if getattr(self, name) != option.default}
+
+    def dropping(self, *names: str) -> Overrides:
+        return replace(self, **{name: OPTIONS[name].default for name in names})  # type: ignore[arg-type]
+
+    def arguments(self) -> list[str]:
+        """Each given option with its value, quoted for a shell."""
+        out = []
+        for name, value in self.given().items():
+            flag = flags(name)[0]
+            values = value if isinstance(value, tuple) else [value]
+            out += [flag] if value is True else [f"{flag} {shell_word(_text(one))}" for one in values]
+        return out
+
+    def stack_flags(self) -> list[str]:
+        """The given options that only a stack file takes."""
+        return [flags(name)[0] for name in self.given() if name in STACK_OPTIONS]
+
+    def check_no_stack_options(self) -> None:
+        if given := self.stack_flags():
+            subject = f"{', '.join(given)} {'are' if len(given) > 1 else 'is'}"
+            raise SwarmsimError(f"{subject} for stack files; in a scenario, use the `cluster` and `stack` keys")
+
+    def files(self) -> list[str]:
+        """The files that these options name."""
+        later = [text.rpartition("@")[0] for text in self.deploy]
+        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *later]
+
+    def settings(self) -> list[Setting]:
+        from .settings import Setting
+
+        return [Setting.parse(text) for text in self.set]
+
+    def entries(self) -> list[dict[str, Any]]:
+        """The timeline entries of `--crash` and `--request`."""
+        return [*map(crash_entry, self.crash), *map(request_entry, self.request)]
+
+    def node_keys(self) -> dict[str, Any]:
+        """`--label` and `--node`, by the nodes that they name."""
+        found: dict[str, dict[str, Any]] = {}
+        for option, texts in (("label", self.label), ("node", self.node)):
+            for text in texts:
+                where, colon, rest = text.partition(":")
+                key, equals, value = rest.partition("=")
+                if not (where.strip() and colon and key.strip() and equals):
+                    example = "w1..w2:zone=a" if option == "label" else "w1:memory=32GiB"
+                    raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
+                keys = found.setdefault(where.strip(), {})
+                part, dot, label = ("labels", ".", key.strip()) if option == "label" else key.strip().partition(".")
+                if dot and not isinstance(keys.get(part, {}), dict):
+                    raise SwarmsimError(f"--{option}: {where.strip()} is given both `{part}` and `{part}.{label}`")
+                if dot:
+                    _label(keys.setdefault(part, {}), label, value, f"--{option}: {where.strip()}")
+                else:
+                    keys[part] = _value(part, value)
+        return found
+
+    def variables(self) -> dict[str, str]:
+        from ..compose.env_file import shell_variables
+
+        found: dict[str, str] = {}
+        for file in self.env_file:
+            found |= shell_variables(file)
+        for text in self.env:
+            name, equals, value = text.partition("=")
+            if not name.strip() or not equals:
+                raise SwarmsimError(f"--env: `{text}` is not NAME=VALUE; for example, write TAG=1.4")
+            found[name.strip()] = value
+        return found
+
+
+OPTIONS: dict[str, Field[Any]] = {option.name: option for option in fields(Overrides)}
+STACK_OPTIONS = tuple(name for name, option in OPTIONS.items() if "stack" in option.metadata)
+
+
+class Origin(NamedTuple):
+    """How a scenario was loaded. If it `is_changed`, the file and the overrides no longer give its keys."""
+
+    file: str  # as the user named it
+    overrides: Overrides = Overrides()
+    is_changed: bool = False
+
+
+def flags(name: str) -> tuple[str, ...]:
+    """The flags of a field. The first is the one that is printed."""
+    return OPTIONS[name].metadata["flags"] or (f"--{name.rstrip('_').replace('_', '-')}",)
+
+
+def _repeated(name: str, value: Any) -> list[Any]:
+    """The values of an option that can be repeated, from one value, a mapping, or a list of values or of `Setting`s."""
+    if isinstance(value, Mapping):
+        from .settings import Setting
+
+        return [
+            f"{key}={Setting.of(key, one).text if name == 'set' else plain_text(one)}" for key, one in value.items()
+        ]
+    values = [value] if isinstance(value, str | os.PathLike | type) else value
+    return [one if isinstance(one, type) else "=".join(one) if isinstance(one, tuple) else str(one) for one in values]
+
+
+def plain_text(value: Any) -> str:
+    """The value of a variable as text."""
+    if value is None:
+        return ""
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _text(value: str | type) -> str:
+    if isinstance(value, str):
+        return value
+    from ..components.named import name_of
+
+    return name_of(value)
+
+
+def request_entry(text: str) -> dict[str, Any]:
+    """`web@50/s`: the service, and how often it is asked, once all nodes know its tasks. `api:db@5/s`: by whom."""
+    service, at, rate = text.partition("@")
+    if not at:
+        raise SwarmsimError(f"--request: `{text}` is not SERVICE@RATE; for example, write web@50/s")
+    source, _, service = service.rpartition(":")
+    return {"at": "steady + 1s", "request": service, "rate": rate, **({"from": source} if source else {})}
+
+
+def crash_entry(text: str) -> dict[str, Any]:
+    """`w1@10s+30s`: the nodes, the moment, and how long; after an anchor the first plus belongs to the moment."""
+    nodes, at, moment = text.partition("@")
+    parts = [part.strip() for part in moment.split("+")]
+    takes = 1 if moment[:1].isdigit() else 2
+    if not nodes.strip() or not at or not all(parts) or len(parts) > takes + 1:
+        raise SwarmsimError(f"--crash: `{text}` is not NODES@AT+FOR; for example, write w1@10s+30s")
+    entry: dict[str, Any] = {"at": " + ".join(parts[:takes]), "crash": _nodes(nodes)}
+    if len(parts) > takes:
+        entry["for"] = parts[takes]
+    return entry
+
+
+def _nodes(text: str) -> str | list[str]:
+    names = [name.strip() for name in text.split(",")]
+    return names[0] if len(names) == 1 else names
+
+
+def count_or_names(option: str, text: str | None) -> int | list[str] | None:
+    if text is None:
+        return None
+    names = [name.strip() for name in text.split(",")]
+    if re.fullmatch(r"[+-]?\d+", text.strip()):
+        return int(text)
+    if not all(names):
+        raise SwarmsimError(f"--{option}: `{text}` is not a number or a list of names; write 3, or nas,w2,w3")
+    return names
+
+
+def _label(labels: dict[str, str], label: str, value: str, where: str) -> None:
+    before = labels.setdefault(label, value)
+    if before != value:
+        raise SwarmsimError(f"{where} is given both {label}={before} and {label}={value}; keep only one")
+
+
+def _value(key: str, text: str) -> Any:
+    """A property of a node, as a scenario has it."""
+    from .schema import NodeWords
+    from .words import did_you_mean, listed
+
+    if key not in NodeWords.model_fields:
+        known = [*NodeWords.model_fields, "labels.NAME", "engine_labels.NAME"]
+        close = did_you_mean(key, NodeWords.model_fields)
+        instead = f"did you mean `{close}`?" if close else f"a node has {listed(known)}"
+        raise SwarmsimError(f"--node: unknown property `{key}`; {instead}")
+    if key in ("generic_resources", "plugins", "images"):
+        return [part.strip() for part in text.split(",")]
+    if key == "cpus":
+        try:
+            return float(text)
+        except ValueError:
+            raise SwarmsimError(f"--node: `{text}` is not a valid number of CPUs; for example, write cpus=8") from None
+    return text
