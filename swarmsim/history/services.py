@@ -24,6 +24,7 @@ from ..trace.events import (
     ContainerRecovered,
     ContainerStarted,
     EndpointDropped,
+    EndpointLearned,
     ServiceChanged,
     TaskChanged,
 )
@@ -245,6 +246,7 @@ class Services:
             ContainerFailing: self._fails,
             ContainerRecovered: self._recovered,
             EndpointDropped: self._dropped,
+            EndpointLearned: self._learned,
             TaskChanged: self._task,
         }
 
@@ -304,10 +306,17 @@ class Services:
             self._update(recorded)
 
     def _task(self, recorded: Recorded) -> None:
-        """A task that shall stop before it was healthy is never put into the load balancers."""
+        """A task that shall stop before it was healthy is not put into the load balancers, if its node knows that."""
         e: TaskChanged = recorded.event
         if e.desired >= task_state.SHUTDOWN:
             self._unproven.pop(e.task, None)
+
+    def _learned(self, recorded: Recorded) -> None:
+        """A node that is cut off from the managers announces a task that they have already shut down."""
+        e: EndpointLearned = recorded.event
+        if e.task not in self._routed and e.task in self._running and self._running[e.task].node == e.node:
+            self._routed.add(e.task)
+            self._update(recorded)
 
     def _dropped(self, recorded: Recorded) -> None:
         """Other nodes' load balancers follow within moments, by gossip."""

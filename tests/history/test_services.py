@@ -2,9 +2,17 @@
 
 from __future__ import annotations
 
+import pytest
+
 from swarmsim.api.states import TaskState
 from swarmsim.history import History
-from swarmsim.trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted, EndpointDropped
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerHealthChanged,
+    ContainerStarted,
+    EndpointDropped,
+    EndpointLearned,
+)
 from tests.plots.story import Story, us
 
 
@@ -60,7 +68,10 @@ def test_a_task_that_never_gets_healthy_never_serves() -> None:
     assert web((1, health("starting")), (1, STARTS), (31, health("unhealthy")), (33, ENDS)) == [(0, 0)]
 
 
-def test_a_task_that_shall_stop_before_it_is_healthy_never_serves() -> None:
+@pytest.mark.parametrize(("node", "serving"), [("m1", [0]), ("w1", [0, 1])])
+def test_a_task_that_shall_stop_before_it_is_healthy_serves_only_if_its_node_announces_it(
+    node: str, serving: list[int]
+) -> None:
     story = Story()
     story.service(0, "web", 1)
     story.task(1, "web.1", now=TaskState.STARTING, node="w1")
@@ -69,8 +80,9 @@ def test_a_task_that_shall_stop_before_it_is_healthy_never_serves() -> None:
         story.add(1, event._replace(task=task))
     story.task(30, "web.1", desired=TaskState.SHUTDOWN)
     story.add(31, health("healthy")._replace(task=task))
+    story.add(31, EndpointLearned(node, task, "web.1", "ingress"))
 
-    assert History(story.end(60)).services.get("web").serving.values == [0]
+    assert History(story.end(60)).services.get("web").serving.values == serving
 
 
 def test_a_task_serves_no_more_once_its_own_node_takes_it_out_of_the_load_balancers() -> None:
