@@ -11,5 +11,6 @@ step of the simulation (`workload/api_writes.py`), so it is part of the saved sc
     logs.py       logs of services and tasks                 control.py    `swarmsim inject`
     discovery.py  how `env` and `inject` find a server       start.py      the scenario that a server starts from
     containers.py `docker ps` and `docker images`            connection.py workarounds for the docker CLI
+    state.py      what routes and `control.py` share         event_log.py  the events of a daemon
     testing.py    the object behind the pytest fixture
 """

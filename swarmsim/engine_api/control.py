@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from starlette.requests import ClientDisconnect, Request
 from starlette.types import Receive, Scope, Send
@@ -17,9 +17,7 @@ from ..scenario.schema import TEN_YEARS
 from ..scenario.words import did_you_mean, listed
 from ..scenario.writer import as_file
 from .protocol import error_response, json_response, read_body
-
-if TYPE_CHECKING:
-    from .server import Server
+from .state import ServerState
 
 COMMANDS = ("endpoint", "inject", "heal", "pause", "resume", "step", "speed", "status", "export", "report")
 #: `settle` gives up after this much simulated time.
@@ -29,7 +27,7 @@ MAX_SETTLE: Micros = 3_600_000_000
 class Control:
     """Also the ASGI application of the control socket: `POST /NAME` with the arguments as a JSON object."""
 
-    def __init__(self, server: Server) -> None:
+    def __init__(self, server: ServerState) -> None:
         self.server = server
         self.simulation = server.simulation
         self.pacer = server.pacer

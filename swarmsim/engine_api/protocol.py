@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
@@ -21,10 +21,8 @@ from ..loopback import is_own
 from ..workload.api_filters import invalid
 from ..workload.base import CLIENT_TIMEOUT
 from ..workload.daemon import Daemon, View, deadline_exceeded
-
-if TYPE_CHECKING:
-    from .connection import Connection
-    from .server import Server
+from .connection import Connection
+from .state import ServerState
 
 API_VERSION, MIN_API_VERSION = "1.50", "1.24"
 #: The largest valid body is a config of 1,000 KiB in base64.
@@ -54,7 +52,7 @@ _VERSION = re.compile(r"/v([0-9.]{1,20})(/.*)", re.DOTALL)
 class Call:
     """A request to the daemon of one host."""
 
-    def __init__(self, server: Server, request: Request) -> None:
+    def __init__(self, server: ServerState, request: Request) -> None:
         self.server = server
         self.request = request
         self.pacer = server.pacer
@@ -98,7 +96,7 @@ Routes = Mapping[str, Handler]
 class EngineApi:
     """The ASGI application of all hosts. The state of a connection names its host, and its port if it is TCP."""
 
-    def __init__(self, server: Server, routes: Routes) -> None:
+    def __init__(self, server: ServerState, routes: Routes) -> None:
         self.server = server
         table: list[Any] = []
         for line, handler in routes.items():

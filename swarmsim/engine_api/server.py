@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from starlette.routing import Router
 
-from ..bugs import bug_said
 from ..errors import SwarmsimError
 from ..loopback import HOST
 from ..runner.live import Simulation
@@ -23,9 +22,11 @@ from ..trace.recorder import Recorded
 from . import containers, events, logs, reads, system, writes
 from .control import Control
 from .discovery import CONTROL, answers, runtime_folder
+from .event_log import EventLog
 from .pacer import Pacer
 from .protocol import EngineApi
 from .sockets import Listener, allow_open_files, configure
+from .state import ServerState
 
 if TYPE_CHECKING:
     from ..play.viewer import Viewer
@@ -43,7 +44,7 @@ ROUTES = {
 }
 
 
-class Server:
+class Server(ServerState):
     """Make it, then `await run(...)`.
 
     Hosts listen on `socket_dir/NAME.sock`, or with `port` on that port and the following ones (0: any free ports).
@@ -65,19 +66,13 @@ class Server:
         view: bool = False,
         images: Mapping[str, Mapping[str, Any]] | None = None,
     ) -> None:
-        self.warn = warn
-        self.images = {image: dict(settings) for image, settings in (images or {}).items()}
-        self.simulation = Simulation(scenario, seed)
-        self._viewer = _viewer_of(self.simulation) if view else None
-        self.view_url = ""
-        self.pacer = Pacer(self.simulation, speed, warn)
+        simulation = Simulation(scenario, seed)
+        self._viewer = _viewer_of(simulation) if view else None
+        by_image = {image: dict(settings) for image, settings in (images or {}).items()}
+        super().__init__(simulation, Pacer(simulation, speed, warn), warn, by_image)
         self.pacer.paused = paused
+        self.view_url = ""
         self.control = Control(self)
-        self.stand_ins = writes.StandIns()
-        self.service_lists: dict[object, bytes] = {}  # the latest answers to `GET /services`
-        self.bugs: list[Exception] = []  # raised by routes
-        self.listeners: dict[str, Listener] = {}
-        self.events: dict[str, events.EventLog] = {}
         self.folder = Path(os.path.abspath(socket_dir)) if socket_dir else None
         self._port = port
         self._listed = listed
@@ -100,13 +95,6 @@ class Server:
                 for task in (pacing, work):
                     task.cancel()
                 await asyncio.wait([pacing, work])
-
-    def report_bug(self, error: Exception, where: str) -> str:
-        """A request raised an unexpected error. The server goes on; returns the message for the client."""
-        text = f"a bug in swarmsim, in {where}: {bug_said(error)}"
-        self.bugs.append(error)
-        self.warn(text)
-        return text
 
     async def _started(self, meanwhile: Callable[[], Awaitable[T]]) -> T:
         """The scenario's own services exist before anybody is told that the server is ready."""
@@ -177,7 +165,7 @@ class Server:
             if self._port is not None:
                 where = self._port and self._port + len(self.listeners)
             self.listeners[name] = self._listen(Listener(where, self._config, host=name))
-            self.events[name] = events.EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
+            self.events[name] = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
             if not cluster.hosts[name].up:
                 self._down[name] = False
         for name, closed in list(self._down.items()):

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
-from collections import Counter
 from functools import partial
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -26,21 +24,6 @@ SETTLE: Micros = 30_000
 
 _ADJECTIVES = ("brave", "calm", "eager", "gentle", "happy", "keen", "lucid", "modest", "quirky", "serene", "witty")
 _SURNAMES = ("babbage", "curie", "dijkstra", "euler", "hopper", "knuth", "lamport", "liskov", "noether", "turing")
-
-
-class StandIns:
-    """Keeps the contents of secrets out of the simulation, which needs only their size and whether they are equal."""
-
-    def __init__(self) -> None:
-        self._numbers: dict[bytes, int] = {}
-        self._count: Counter[int] = Counter()
-
-    def of(self, data: bytes) -> dict[str, int]:
-        key = hashlib.sha256(data).digest()
-        if key not in self._numbers:
-            self._numbers[key] = self._count[len(data)]
-            self._count[len(data)] += 1
-        return {"secret_size": len(data), "secret_number": self._numbers[key]} if data else {}
 
 
 async def write(route: str, call: Call) -> Response:
