@@ -20,40 +20,17 @@ VERBS: dict[str, type[BaseModel]] = {**workload.BY_VERB, **faults.BY_VERB}
 KEYS_NOT_YET = ("sometime",)
 GROUPS = ("nodes", "managers", "workers", "followers")
 
-#: What neither a host nor an entry may be called, for it would mean something else in a selector or a moment.
-_OTHERS = [
-    "leader",
-    "node",
-    "running",
-    "of",
-    "one",
-    "target",
-    "end",
-    "steady",
-    "any",
-    "none",
-    "all",
-    "others",
-    "minority",
-    "majority",
-    "at",
-    "when",
-    "wait",
-    "every",
-    "times",
-    "parallel",
-    "for",
-    "via",
-    "name",
-    "peers",
-]
-#: Verbs that the first release did not know: hosts and entries may have such names since then.
-_FREE = (
-    "ca", "eavesdrop", "create_network", "remove_network", "create_volume", "update_volume", "remove_volume",
-    "init_swarm", "join_token", "push", "registry", "request", "rotate_ca", "stop_engine", "unlock_key", "unlock_swarm",
-    "memory", "oom", "unhealthy",
-)  # fmt: skip
-LANGUAGE = frozenset([*VERBS, *KEYS_NOT_YET, *GROUPS, *_OTHERS]) - {*_FREE}
+#: What neither a host nor an entry may be called: words of selectors and times, and the verbs of the first release.
+#: Never add to it. A file may already use any other word as a name, including a verb that is added later.
+RESERVED = frozenset({
+    "all", "any", "at", "end", "every", "followers", "for", "leader", "majority", "managers", "minority", "name",
+    "node", "nodes", "none", "of", "one", "others", "parallel", "peers", "running", "sometime", "steady", "target",
+    "times", "via", "wait", "when", "workers",
+    "activate", "api", "campaign", "change_members", "clock", "corrupt", "crash", "create", "delay", "demote", "deploy",
+    "disk", "drain", "drop_message", "duplicate", "freeze", "join", "kill", "label", "leave", "loss", "partition",
+    "pause", "promote", "propose", "read", "remove", "remove_node", "remove_stack", "reorder", "rollback", "scale",
+    "set_timer", "slow", "update", "update_swarm", "wipe",
+})  # fmt: skip
 
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_-]*")
 _HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)*")
@@ -64,7 +41,7 @@ def check_name(value: object) -> str:
     """A `name:` of an entry: letters, digits, `-`, `_`, and no word of the language."""
     if not isinstance(value, str) or not _NAME.fullmatch(value):
         raise ValueError(f"`{value}` is not a valid name; use letters, digits, - and _, starting with a letter")
-    if value in LANGUAGE:
+    if value in RESERVED:
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a name; for example, write `my-{value}`")
     return value
 
@@ -73,7 +50,7 @@ def check_host(value: object) -> str:
     """A node's name: a hostname, and no word of the language."""
     if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
         raise ValueError(f"`{value}` is not a valid hostname; use letters, digits, -, _ and single dots")
-    if value in LANGUAGE or value.isdigit() or value.endswith((".target", ".end")):
+    if value in RESERVED or value.isdigit() or value.endswith((".target", ".end")):
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a node name; write `node-{value}`")
     return value
 
