@@ -1,4 +1,4 @@
-"""What services ask of their nodes and no node has: said before the run, with what to write."""
+"""Which nodes fit a service, worked out before the run, and a warning with what to write if none does."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from ..api.constraints import Constraint, ConstraintError, Subject, is_known, matches, parse_constraints
-from ..api.specs import ServiceSpec
+from ..api.specs import PublishMode, ServiceSpec
 from ..api.states import NodeRole
 from .schema import HostWords
 
@@ -29,16 +29,38 @@ def unmet(services: Iterable[ServiceSpec], hosts: Sequence[HostWords], options: 
     subjects = [subject_of(host) for host in hosts]
     found = []
     for spec in services:
-        texts = spec.task.placement.constraints if spec.task.placement else ()
-        try:
-            constraints = parse_constraints(texts)
-        except ConstraintError:
-            continue
-        if not any(matches(constraints, subject) for subject in subjects):
-            found.append(
-                f"{spec.name} fits no node of this cluster: {', '.join(texts)}{_advice(constraints, hosts, options)}"
-            )
+        constraints = constraints_of(spec)
+        if constraints is not None and not any(matches(constraints, subject) for subject in subjects):
+            texts = ", ".join(spec.task.placement.constraints if spec.task.placement else ())
+            found.append(f"{spec.name} fits no node of this cluster: {texts}{_advice(constraints, hosts, options)}")
     return found
+
+
+def constraints_of(spec: ServiceSpec) -> tuple[Constraint, ...] | None:
+    """None if one of them is invalid, in which case the API refuses the service."""
+    try:
+        return parse_constraints(spec.task.placement.constraints if spec.task.placement else ())
+    except ConstraintError:
+        return None
+
+
+def satisfies(host: HostWords, constraints: Sequence[Constraint]) -> bool:
+    return matches(constraints, subject_of(host))
+
+
+def eligible(hosts: Iterable[HostWords], constraints: Sequence[Constraint]) -> list[HostWords]:
+    """The hosts that satisfy the constraints and accept tasks."""
+    return [host for host in hosts if host.availability == "active" and satisfies(host, constraints)]
+
+
+def has_host_port(spec: ServiceSpec) -> bool:
+    ports = spec.endpoint.ports if spec.endpoint is not None else ()
+    return any(port.publish_mode is PublishMode.HOST and port.published_port for port in ports)
+
+
+def tasks_per_node(spec: ServiceSpec) -> int:
+    """How many of its tasks fit on one node, given its host ports and `max_replicas_per_node`; 0 if unlimited."""
+    return 1 if has_host_port(spec) else spec.task.placement.max_replicas if spec.task.placement else 0
 
 
 def subject_of(host: HostWords) -> Subject:
@@ -81,7 +103,7 @@ def _advice(constraints: Sequence[Constraint], hosts: Sequence[HostWords], optio
         return f"; {'; '.join(wrong)}"
     labels = [c for c in constraints if c.equal and c.key.lower().startswith(LABEL)]
     others = [c for c in constraints if c not in labels]
-    fitting = [host for host in hosts if matches(others, subject_of(host))]
+    fitting = [host for host in hosts if satisfies(host, others)]
     if not labels or not fitting:
         return ""
     node = next((host for host in fitting if host.role == "worker"), fitting[0])

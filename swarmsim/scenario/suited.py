@@ -17,11 +17,11 @@ from dataclasses import dataclass, field, replace
 from itertools import count
 from typing import Any
 
-from ..api.constraints import Constraint, ConstraintError, matches, parse_constraints
+from ..api.constraints import Constraint
 from ..api.mounts import local_data
 from ..api.objects import BUILT_IN, LINUX
-from ..api.specs import GenericResource, Global, NetworkSpec, Platform, PublishMode, Replicated, ServiceSpec
-from .placeable import ENGINE_LABEL, LABEL, subject_of
+from ..api.specs import GenericResource, Global, NetworkSpec, Platform, Replicated, ServiceSpec
+from .placeable import ENGINE_LABEL, LABEL, constraints_of, eligible, satisfies, tasks_per_node
 from .schema import MAX_MANAGERS, HostWords
 from .words import check_host
 
@@ -93,33 +93,22 @@ class Wish:
 
 def wishes(services: Sequence[ServiceSpec]) -> list[Wish]:
     """Those that leave least choice first: a hostname, then a role, then more constraints."""
-    found = []
-    for spec in services:
-        placement = spec.task.placement
-        try:
-            constraints = parse_constraints(placement.constraints if placement else ())
-        except ConstraintError:
-            continue  # the API refuses the service
-        found.append(_wish(spec, constraints, placement.max_replicas if placement else 0))
+    found = [_wish(spec, constraints) for spec in services if (constraints := constraints_of(spec)) is not None]
     return sorted(found, key=lambda w: (not w.equal(_HOSTNAME), not w.for_managers, -len(w.constraints)))
 
 
-def _wish(spec: ServiceSpec, constraints: tuple[Constraint, ...], at_most: int) -> Wish:
+def _wish(spec: ServiceSpec, constraints: tuple[Constraint, ...]) -> Wish:
     replicas = spec.mode.replicas if isinstance(spec.mode, Replicated) else 1
-    least = -(-replicas // at_most) if at_most else 1
-    if _host_ports(spec):
-        least = max(least, replicas)
+    per_node = tasks_per_node(spec)
+    # A service that is scaled to zero needs no node only if it sets `max_replicas_per_node`.
+    is_limited = bool(spec.task.placement and spec.task.placement.max_replicas)
+    least = max(-(-replicas // per_node) if per_node else 0, 0 if is_limited else 1)
     spread = max(least, min(replicas, SPREAD))
     if isinstance(spec.mode, Global):
         spread = 2
     if any(c.equal and c.key.lower() == _HOSTNAME for c in constraints):
         spread = least = 1
     return Wish(spec, constraints, spread, least)
-
-
-def _host_ports(spec: ServiceSpec) -> bool:
-    ports = spec.endpoint.ports if spec.endpoint is not None else ()
-    return any(port.publish_mode is PublishMode.HOST and port.published_port for port in ports)
 
 
 # ---- names -----------------------------------------------------------------------------------------------
@@ -181,7 +170,7 @@ class Suiting:
         self.relied: dict[str, list[tuple[Constraint, ...]]] = {name: [] for name in self.hosts}
 
     def fits(self, wish: Wish) -> list[str]:
-        return [name for name, host in self.hosts.items() if _takes(host) and _suits(wish.constraints, host)]
+        return [host.name for host in eligible(self.hosts.values(), wish.constraints)]
 
     def fulfil(self, wish: Wish) -> None:
         fitting = self.fits(wish)
@@ -228,14 +217,14 @@ class Suiting:
         """With what these ask; None where the host cannot have it, or where it would fail those who rely on it."""
         before = host
         for c in constraints:
-            if _suits((c,), host):
+            if satisfies(host, (c,)):
                 continue
             changed = self._with(host, before, c) if c.equal else None
             if changed is None:
                 return None
             host = changed
         others = self.relied[host.name]
-        fits = _suits(constraints, host) and all(_suits(one, host) for one in others)
+        fits = satisfies(host, constraints) and all(satisfies(host, one) for one in others)
         return host if fits else None
 
     def _with(self, host: HostWords, before: HostWords, c: Constraint) -> HostWords | None:
@@ -339,10 +328,6 @@ def _doubled(value: float, until: float) -> float:
 
 def _takes(host: HostWords) -> bool:
     return host.availability == "active"
-
-
-def _suits(constraints: Sequence[Constraint], host: HostWords) -> bool:
-    return matches(constraints, subject_of(host))
 
 
 def suit(

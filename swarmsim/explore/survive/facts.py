@@ -5,14 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import cached_property
 
-from ...api.constraints import ConstraintError, matches, parse_constraints
 from ...api.health import Health, first_verdict, health_check
 from ...api.mounts import local_data, shared_data
 from ...api.specs import (
     DEFAULT_MONITOR,
     GlobalJob,
     Placement,
-    PublishMode,
     Replicated,
     ReplicatedJob,
     RestartPolicy,
@@ -21,7 +19,7 @@ from ...api.specs import (
 )
 from ...api.values import Micros
 from ...scenario.loader import Scenario
-from ...scenario.placeable import subject_of
+from ...scenario.placeable import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from ...scenario.schema import HostWords
 from ...sim.registry import repository
 
@@ -132,8 +130,7 @@ class Facts:
 
     @property
     def has_host_port(self) -> bool:
-        ports = self.spec.endpoint.ports if self.spec.endpoint is not None else ()
-        return any(port.publish_mode is PublishMode.HOST and port.published_port for port in ports)
+        return has_host_port(self.spec)
 
     @property
     def uses_host_network(self) -> bool:
@@ -143,16 +140,13 @@ class Facts:
     @cached_property
     def matching(self) -> list[HostWords]:
         """The nodes that satisfy its constraints."""
-        try:
-            constraints = parse_constraints(self.placement.constraints)
-        except ConstraintError:
-            return []
-        return [host for host in self.scenario.hosts if matches(constraints, subject_of(host))]
+        constraints = constraints_of(self.spec)
+        return [] if constraints is None else [host for host in self.scenario.hosts if satisfies(host, constraints)]
 
     @cached_property
     def eligible(self) -> list[HostWords]:
         """Those of them that are active."""
-        return [host for host in self.matching if host.availability == "active"]
+        return eligible(self.matching, ())
 
     @property
     def is_confined(self) -> bool:
@@ -162,5 +156,5 @@ class Facts:
     @property
     def capacity(self) -> int | None:
         """How many of its tasks fit on the eligible nodes at once, if host ports or a limit per node restrict that."""
-        per_node = 1 if self.has_host_port else self.placement.max_replicas
+        per_node = tasks_per_node(self.spec)
         return per_node * len(self.eligible) if per_node else None
