@@ -103,11 +103,6 @@ class Result:
         """The text of the violations that ended the run early."""
         return () if self.observer is None else tuple(problem.text for problem in self.observer.violations)
 
-    @property
-    def wrong_event(self) -> int:
-        """The `seq` of the event at which a violation ended the run; 0 if none did."""
-        return self.observer.violations[0].cause if self.observer and self.observer.violations else 0
-
     @cached_property
     def limits(self) -> Limits:
         return limits_of(self.scenario)

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from swarmsim.api.specs import Replicated
+from swarmsim.compose import interpolation
 from swarmsim.compose.interpolation import interpolate, substitute
 from tests.compose.stack import load, one, problems, text_of, words
 
@@ -108,10 +110,15 @@ def test_no_text_is_too_strange(text: str) -> None:
         assert str(error)
 
 
-def test_a_long_text_takes_no_longer_than_it_must() -> None:
-    """A brace that is never closed is not looked for from every $ on."""
+def test_a_long_text_takes_no_longer_than_it_must(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Looking for a closing brace from every $ takes quadratic time, so it must stop at the last brace of the text."""
+    pattern = Mock(wraps=interpolation._VARIABLE)
+    monkeypatch.setattr(interpolation, "_VARIABLE", pattern)
+
     with pytest.raises(ValueError):
-        replaced("${a-" * 250_000)
+        replaced("${S}" + "${a-" * 2_000)
+
+    assert sum(len(call.args[1]) for call in pattern.sub.call_args_list) == len("${S}")
 
 
 def test_all_texts_are_looked_through_but_no_keys() -> None:

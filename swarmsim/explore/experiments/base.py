@@ -158,13 +158,9 @@ def template(name: str) -> Scenario:
     return load(path)
 
 
-def millis(micros: float) -> str:
-    return f"{micros / 1000:.0f}"
-
-
 def off_by(ours: float, theirs: float) -> str:
     """`+1.2%`."""
     return f"{ours / theirs - 1:+.1%}"
 
 
-__all__ = ["Curve", "Demand", "Experiment", "Samples", "Table", "Trial", "millis", "off_by", "template"]
+__all__ = ["Curve", "Demand", "Experiment", "Samples", "Table", "Trial", "off_by", "template"]
