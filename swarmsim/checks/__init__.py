@@ -104,7 +104,7 @@ def _verdicts(
     for e in expectations:
         if e.subject == "violates":
             verdict = by_name[str(e.wanted)]
-            out.append(_violates(e, verdict))
+            out.append(replace(_violates(e, verdict), violates=verdict.name))
             found = [_excused(v) if v is verdict else v for v in found]
         elif e.subject != "convergence":
             out.append(evaluate(e, history, end))

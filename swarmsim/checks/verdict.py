@@ -71,10 +71,16 @@ class Verdict:
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
     undisturbed: bool = field(default=False, repr=False)
+    violates: str = field(default="", repr=False)  # of a `violates` expectation: the check that must fail
 
     @property
     def text(self) -> str:
         return self.name
+
+    @property
+    def is_quiet(self) -> bool:
+        """Is it a check of every run that passed and has nothing to add?"""
+        return self.always and self.passed and self.seen == NOTHING_SEEN
 
     @property
     def passed(self) -> bool:

@@ -9,7 +9,7 @@ from array import array
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from math import inf, isinf
+from math import inf, isinf, isnan, nan
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from ..history.metrics import METRICS
@@ -62,6 +62,7 @@ class Row(NamedTuple):
     never: int  # runs that count as infinite
     worst: float
     again: str  # repeats the worst run
+    not_measured: int = 0  # runs that are left out of the statistics
 
 
 class PassRate(NamedTuple):
@@ -93,7 +94,7 @@ class Grid:
         return [one.text for one in variant.settings if one.path in self.axes]
 
     def sample(self, variant: Variant, measure: str) -> list[float]:
-        """One value for each seed. A time that had not ended with its run is infinite."""
+        """One value for each seed. A time that had not ended with its run is infinite; NaN means not measured."""
         column = slice(self.measures.index(measure), None, len(self.measures))
         pairs = zip(variant.values[column], variant.open_ended[column], strict=True)
         return [inf if is_open else value for value, is_open in pairs]
@@ -104,13 +105,14 @@ class Grid:
 
     def _row(self, variant: Variant, measure: str) -> Row:
         values = self.sample(variant, measure)
-        changes = differences(values, self.sample(self.variants[0], measure))
-        difference = None if variant is self.variants[0] else quantile_of(changes, 0.5)
+        changes = _measured(differences(values, self.sample(self.variants[0], measure)))
+        difference = None if variant is self.variants[0] or not changes else quantile_of(changes, 0.5)
         higher, lower = sum(change > 0 for change in changes), sum(change < 0 for change in changes)
-        worst = max(values)
-        again = variant.again(self.seeds[values.index(worst)])
-        median, p95 = quantile_of(values, 0.5), quantile_of(values, 0.95)
-        return Row(median, p95, difference, higher, lower, values.count(inf), worst, again)
+        known = _measured(values)
+        worst = max(known, default=nan)
+        again = variant.again(self.seeds[values.index(worst) if known else 0])
+        median, p95 = (quantile_of(known, p) if known else Estimate(nan, None, None) for p in (0.5, 0.95))
+        return Row(median, p95, difference, higher, lower, values.count(inf), worst, again, len(values) - len(known))
 
     @cached_property
     def pass_rates(self) -> list[PassRate]:
@@ -133,7 +135,7 @@ class Grid:
             settings = {one.path: _cell(one) for one in variant.settings}
             for n, seed in enumerate(self.seeds):
                 about = seed, STATES[variant.states[n]], bool(variant.recovered[n])
-                values = (int(one) if one.is_integer() else one for one in variant.values[n * width : (n + 1) * width])
+                values = map(_number, variant.values[n * width : (n + 1) * width])
                 yield settings | dict(zip((*self.COLUMNS, *self.measures), (*about, *values), strict=True))
 
     def to_dataframe(self) -> Any:
@@ -191,6 +193,14 @@ def title(measure: str) -> str:
     return measure if metric is None else metric.title + (f" ({metric.unit})" if metric.unit else "")
 
 
+def _measured(values: Sequence[float]) -> list[float]:
+    return [value for value in values if not isnan(value)]
+
+
+def _number(value: float) -> float | None:
+    return None if isnan(value) else int(value) if value.is_integer() else value
+
+
 def plain(value: Any) -> Any:
     """As JSON can hold it."""
     if hasattr(value, "_asdict"):
@@ -199,6 +209,8 @@ def plain(value: Any) -> Any:
         return {key: plain(item) for key, item in value.items()}
     if isinstance(value, list):
         return [plain(item) for item in value]
+    if isinstance(value, float) and isnan(value):
+        return None
     return str(value) if isinstance(value, float) and isinf(value) else value
 
 

@@ -4,7 +4,7 @@
     history.nodes.by_name["m1"].role.at(at)      # a StepFunction for everything that changes over time
     history.services.by_name["web"].serving.now
     history.nodes.leader.at(at)
-    outages(history.services.by_name["web"], history.end)
+    history.downtime["web"].outages
 
     nodes           on or off, part in the Raft group, term, state in the store, links; who leads
     services        wanted, listed by the store, running, serving; updates, tasks by state
@@ -15,8 +15,8 @@
     elections       which candidacies began with an election timeout
     reachability    who can reach whom on which port, as a networkx graph; who is cut off by a partition
     entries         faults and steps: when, and whom they hit
-    short           when fewer tasks of a service served than it owes: the only definition
-    downtime        how long each service was down or degraded: the figures that reports and sweeps show
+    short           when fewer tasks of a service served than it had before; `starts` finds interrupted starts
+    downtime        how long each service was down or degraded: the figures that every report shows
     images          versions of images that have the same name
     data            volumes and paths that stayed behind when a task moved; `writers` finds two tasks on one
     requests        clients, and how their requests fared; `traffic` has what decides about that
@@ -34,10 +34,10 @@ from collections.abc import Callable
 from functools import cached_property
 
 from ..api.values import Micros
-from ..trace.events import ClusterChanged, FaultEnded, FaultStarted, HostsReady, StepSent, SwarmReady
+from ..trace.events import ClusterChanged, FaultEnded, FaultStarted, HostsReady, StepAnswered, StepSent, SwarmReady
 from ..trace.recorder import Recorded, Trace
 from .data import Data, read_data
-from .downtime import Downtime, read_downtime
+from .downtime import Downtime, read_downtime, read_unreachable
 from .elections import Timeout, read_timeouts
 from .entries import Entries
 from .images import Images, read_images
@@ -128,13 +128,30 @@ class History:
 
     @cached_property
     def outages(self) -> dict[str, list[Outage]]:
-        """Of each service, the times in which it was short."""
+        """When each service had lost serving tasks, as the first baseline files measured it. See `downtime`."""
         return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
 
     @cached_property
     def downtime(self) -> dict[str, Downtime]:
         """For each service, how long it was down and how long it was degraded."""
-        return read_downtime(self)
+        return read_downtime(self, self.end)
+
+    @cached_property
+    def unreachable(self) -> dict[str, StepFunction[int]]:
+        """For each service, how many of its serving tasks are on nodes that a partition has cut off."""
+        return read_unreachable(self)
+
+    @cached_property
+    def why_not_measured(self) -> str:
+        """Why the absence of an outage proves nothing in this run; "" if it does."""
+        for entry in self.entries.not_fired:
+            return f"`{entry}` did not fire"
+        accepted = {one.cause for one in self.trace.of(StepAnswered) if not one.event.error}
+        for one in self.trace.of(StepSent):
+            e: StepSent = one.event
+            if e.verb in ("create", "deploy") and one.seq not in accepted and e.target not in self.services.by_name:
+                return f"`{e.verb} {e.target}` did not succeed"
+        return ""
 
     @cached_property
     def data(self) -> Data:

@@ -16,7 +16,7 @@ from ..trace.events import ContainerExited, ContainerStarted, FaultEnded, FaultS
 from .services import Level, Service
 from .short import Outage, outages_of_levels, whole_microseconds
 from .starts import FOREVER, interruptions
-from .step_function import together
+from .step_function import StepFunction, together
 
 if TYPE_CHECKING:
     from . import History
@@ -90,13 +90,9 @@ class Correction(NamedTuple):
     change: int
 
 
-def read_downtime(history: History) -> dict[str, Downtime]:
-    """The downtime of every service, by name."""
-    corrections: dict[str, list[Correction]] = {}
-    isolated = _isolated(history)
-    for name, correction in (*_partitioned(history, isolated), *_finished(history)):
-        corrections.setdefault(name, []).append(correction)
-    started = _started(history)
+def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
+    """The downtime of every service, by name, as if the run ended at `end`."""
+    isolated, started = _isolated(history), _started(history)
 
     @cache
     def interrupted() -> dict[str, list[Micros]]:
@@ -104,18 +100,42 @@ def read_downtime(history: History) -> dict[str, Downtime]:
         return interruptions(history, {node: [one[1::2] for one in periods] for node, periods in isolated.items()})
 
     found = {}
+    for name, service, levels in _available(history, isolated, end):
+        outages = _outages(levels, lambda: interrupted().get(name, ()), started, end)  # noqa: B023
+        found[name] = _downtime(service, levels, list(outages), end)
+    return found
+
+
+def previous_recovery(history: History) -> dict[str, Micros]:
+    """Recovery times as baseline files had them before interrupted starts were counted."""
+    started, found = _started(history), {}
+    for name, service, levels in _available(history, _isolated(history), history.end):
+        outages = [one for one in outages_of_levels(levels, history.end) if not one.is_over or one.until > started]
+        found[name] = _downtime(service, levels, outages, history.end).longest
+    return found
+
+
+def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
+    """For every service, how many of its serving tasks are on nodes that are cut off."""
+    counts = {name: StepFunction(0) for name in history.services.by_name}
+    for name, one in sorted(_partitioned(history, _isolated(history)), key=lambda pair: pair[1].at):
+        counts[name].put(one.at, counts[name].now - one.change)
+    return counts
+
+
+def _available(history: History, isolated: Isolated, end: Micros) -> Iterator[tuple[str, Service, list[Level]]]:
+    corrections: dict[str, list[Correction]] = {}
+    for name, correction in (*_partitioned(history, isolated), *_finished(history, end)):
+        corrections.setdefault(name, []).append(correction)
     for name, service in history.services.by_name.items():
         levels = whole_microseconds(_levels(service, corrections.get(name, [])))
-        outages = _outages(levels, lambda: interrupted().get(name, ()), started, history.end)  # noqa: B023
-        found[name] = _downtime(service, levels, list(outages), history.end)
-    return found
+        yield name, service, [level for level in levels if level.at < end]
 
 
 def _outages(
     levels: Sequence[Level], interrupted: Callable[[], Sequence[Micros]], started: Micros, end: Micros
 ) -> Iterator[Outage]:
     """At most one for each time below the desired number: from the first loss until all replicas are available."""
-    levels = [level for level in levels if level.at < end]
     for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].wanted):
         if not is_below:
             continue
@@ -247,8 +267,10 @@ def _isolated(history: History) -> Isolated:
     return found
 
 
-def _finished(history: History) -> Iterator[tuple[str, Correction]]:
+def _finished(history: History, end: Micros) -> Iterator[tuple[str, Correction]]:
     """Slots between a container that exited by itself with code 0 and the next one."""
+    if not any(one.event.ends_alone for service in history.services.by_name.values() for one in service.events):
+        return
     resting: dict[str, tuple[str, Correction, Micros]] = {}  # task name -> service, the exit, when the next is due
     for recorded in history.trace.of(ContainerStarted, ContainerExited):
         e = recorded.event
@@ -264,5 +286,5 @@ def _finished(history: History) -> Iterator[tuple[str, Correction]]:
                 resting[e.name] = e.service, Correction(recorded.at, recorded.seq, 1), recorded.at + wait
                 yield resting[e.name][:2]
     for service, exited, due in resting.values():
-        if due < history.end:
+        if due < end:
             yield service, Correction(due, exited.seq, -1)

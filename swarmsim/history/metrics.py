@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from math import nan
 from typing import NamedTuple
 
 from ..api.states import NodeState
+from ..api.values import Micros
 from ..trace.events import ContainerStarted
-from . import History
+from . import Downtime, History
 from .traffic import SERVED
 
 
 class Reading(NamedTuple):
-    """A value of one run. `open_ended`: the time was still growing when the run ended, so the true value is larger."""
+    """A value of one run, NaN if it was not measured. `open_ended`: the time was still growing when the run ended."""
 
     value: float
     open_ended: bool = False
@@ -26,23 +28,17 @@ class Metric(NamedTuple):
     read: Callable[[History, Sequence[str]], Reading]
 
 
-def _worst(readings: list[Reading]) -> Reading:
-    return Reading(max((one.value for one in readings), default=0) / 1e6, any(one.open_ended for one in readings))
+def _outage(read: Callable[[Downtime], tuple[Micros, bool]]) -> Callable[[History, Sequence[str]], Reading]:
+    """The highest value among the services."""
 
+    def reading(history: History, services: Sequence[str]) -> Reading:
+        times = [history.downtime[name] for name in services]
+        if history.why_not_measured and not any(one.outages for one in times):
+            return Reading(nan)
+        values, open_ended = zip((0, False), *map(read, times), strict=True)
+        return Reading(max(values) / 1e6, any(open_ended))
 
-def _down(history: History, services: Sequence[str]) -> Reading:
-    times = [history.downtime[name] for name in services]
-    return _worst([Reading(one.total_down, one.ends_down) for one in times])
-
-
-def _degraded(history: History, services: Sequence[str]) -> Reading:
-    times = [history.downtime[name] for name in services]
-    return _worst([Reading(one.total_degraded, not one.recovered and not one.ends_down) for one in times])
-
-
-def _recovery(history: History, services: Sequence[str]) -> Reading:
-    times = [history.downtime[name] for name in services]
-    return _worst([Reading(one.longest, not one.recovered) for one in times])
+    return reading
 
 
 def _leaderless(history: History, services: Sequence[str]) -> Reading:
@@ -73,10 +69,12 @@ def _false_downs(history: History, services: Sequence[str]) -> Reading:
 
 
 METRICS = {
-    "down": Metric("time down", "s", _down),
-    "degraded": Metric("time degraded", "s", _degraded),
-    "recovery": Metric("recovery time", "s", _recovery),
-    "leaderless": Metric("time without a leader", "s", _leaderless),
+    "down": Metric("total time down", "s", _outage(lambda one: (one.total_down, one.ends_down))),
+    "degraded": Metric(
+        "total time degraded", "s", _outage(lambda one: (one.total_degraded, not (one.recovered or one.ends_down)))
+    ),
+    "recovery": Metric("longest recovery time", "s", _outage(lambda one: (one.longest, not one.recovered))),
+    "leaderless": Metric("total time without a leader", "s", _leaderless),
     "lost": Metric("requests lost", "", _lost),
     "starts": Metric("container starts", "", _starts),
     "false-downs": Metric("running nodes marked DOWN", "", _false_downs),

@@ -1,4 +1,4 @@
-"""When a service was short: the only definition of "below what was wanted".
+"""When a service was short of serving tasks. `downtime` builds the outages that users see on this.
 
 A service is short while fewer of its tasks serve than it owes; `services` says when a task serves. It owes as many as
 are wanted; but while it is being created or scaled up, no more than it has had already, for nothing has been lost then.

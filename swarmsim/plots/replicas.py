@@ -1,21 +1,22 @@
 """A strip for each service: tasks that serve against how many are desired, and what the store says meanwhile.
 
 The store's number (`docker service ls` shows it) is often wrong for a while, in both directions: a dead node's tasks
-stay RUNNING in the store until that node comes back and reports them. A service is short while fewer of its tasks
-serve than it owes: as many as are desired, but while it is being created or scaled up no more than it has
-had already. Of many services those are shown that were short, or changed; the others are counted.
+stay RUNNING in the store until that node comes back and reports them. Outages are those of `history.downtime`.
+Of many services those are shown that were short, or changed; the others are counted.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import compress
 from typing import Any, NamedTuple
 
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
 from ..api.values import Micros
-from ..history import History, Outage, outages, read
+from ..history import History, Outage, StepFunction, read
+from ..history.downtime import read_downtime
 from ..history.services import Service
 from ..history.step_function import together
 from ..trace.recorder import Trace
@@ -25,6 +26,7 @@ from .style import (
     BLACK,
     GREEN,
     INK,
+    ORANGE,
     PURPLE,
     SMALL,
     SOFT,
@@ -46,6 +48,7 @@ from .time_axis import end_of, said, time_axis
 MAX_STRIPS = 6  # services that get a strip
 MAX_LABELS = 8  # shortfalls that are told one by one
 FILL = "#BFE5D8"  # of what runs: a pale green
+CUT_FILL = "#F7DFAA"  # of what serves on a node that is cut off: a pale orange
 TOP = 0.16  # of a strip stays free above the highest number
 LABEL, SCALE = SMALL + 0.5, SMALL - 0.5
 DOTTED, DASHED = (0, (1, 0.7)), (0, (3, 2))
@@ -55,22 +58,25 @@ KEYS = (
     Key("desired", BLACK, line=DASHED),
     Key("RUNNING in the store", PURPLE, line=DOTTED),
     Key("under-replicated", "white", VERMILLION, hatch="//////"),
+    Key("unreachable", CUT_FILL, ORANGE),
 )
 
 
 class Numbers(NamedTuple):
-    serving: int
+    serving: int  # without those that are unreachable
     wanted: int
     listed: int  # tasks whose state in the store is RUNNING
+    unreachable: int = 0
 
 
+Outages = Mapping[str, Sequence[Outage]]  # by service
 Span = tuple[Micros, Micros, Numbers]
 Height = Callable[[float], float]  # of a number, in the row of its service
 
 
-def levels(service: Service, end: Micros) -> list[Span]:
-    found = together(0, end, service.serving, service.wanted, service.listed)
-    return [(start, until, Numbers(*numbers)) for start, until, numbers in found]
+def levels(service: Service, unreachable: StepFunction[int], end: Micros) -> list[Span]:
+    found = together(0, end, service.serving, service.wanted, service.listed, unreachable)
+    return [(a, b, Numbers(serving - cut, wanted, listed, cut)) for a, b, (serving, wanted, listed, cut) in found]
 
 
 def label(outage: Outage) -> str:
@@ -79,23 +85,23 @@ def label(outage: Outage) -> str:
     return number if outage.is_over else f"{number}, until the end"
 
 
-def chosen(services: Sequence[Service], end: Micros, most: int = MAX_STRIPS) -> list[Service]:
+def chosen(services: Sequence[Service], outages: Outages, most: int = MAX_STRIPS) -> list[Service]:
     """The services that get a strip: all, or of too many those that were short longest, then those that changed."""
     if len(services) <= most:
         return list(services)
-    missed = {s.name: sum(x.length * (x.wanted - x.lowest) for x in outages(s, end)) for s in services}
+    missed = {s.name: sum(x.length * (x.wanted - x.lowest) for x in outages[s.name]) for s in services}
     ranked = sorted(services, key=lambda s: (-missed[s.name], -len(s.wanted.values)))
     kept = {s.name for s in ranked[: most - 1]}
     return [s for s in services if s.name in kept]
 
 
-def rest(services: Sequence[Service], shown: Sequence[Service], end: Micros) -> str:
+def rest(services: Sequence[Service], shown: Sequence[Service], outages: Outages) -> str:
     """`24 other services: never under-replicated`."""
     names = {s.name for s in shown}
     others = [s for s in services if s.name not in names]
     if not others:
         return ""
-    short = sum(bool(outages(s, end)) for s in others)
+    short = sum(bool(outages[s.name]) for s in others)
     plural = "s" if len(others) > 1 else ""
     so = f"{short} under-replicated at some time" if short else "never under-replicated"
     return f"{len(others)} other service{plural}: {so}"
@@ -120,17 +126,21 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     axes = panel(axes, replicas_height(len(services)))
     time_axis(axes, history, until, labels)
     shade(axes, windows(history, until))
-    shown = chosen(services, until)
+    outages = {name: downtime.outages for name, downtime in read_downtime(history, until).items()}
+    shown = chosen(services, outages)
     if not shown:
         nothing(axes, "no services in this run")
         head(axes, "Services")
         return axes
     rows(axes, [s.name for s in shown], max(text_width(str(_top(s)), SCALE) for s in shown) + 0.04)
     row_lines(axes, len(shown))
-    short = [_strip(axes, row, service, until) for row, service in enumerate(shown)]
-    _others(axes, rest(services, shown, until), len(shown))
+    spans = [levels(service, history.unreachable[service.name], until) for service in shown]
+    for row, service in enumerate(shown):
+        _strip(axes, row, service, spans[row], outages[service.name], until)
+    _others(axes, rest(services, shown, outages), len(shown))
     lying = any(_lies(service, until) for service in shown)
-    keys = [*KEYS[:2], *([KEYS[2]] if lying else []), *([KEYS[3]] if any(short) else [])]
+    cut = any(level.unreachable for strip in spans for _, _, level in strip)
+    keys = list(compress(KEYS, (True, True, lying, any(outages[s.name] for s in shown), cut)))
     head(axes, "Services: serving and desired tasks", keys)
     return axes
 
@@ -150,17 +160,16 @@ def _others(axes: Axes, text: str, count: int) -> None:
         axes.text(0.005, count + below / 2, text, transform=axes.get_yaxis_transform(), size=LABEL, va="center")
 
 
-def _strip(axes: Axes, row: int, service: Service, end: Micros) -> bool:
-    """Draws one service; was it short?"""
-    spans = levels(service, end)
-    peak = max(1, *(max(level) for _, _, level in spans))
+def _strip(axes: Axes, row: int, service: Service, spans: list[Span], found: Sequence[Outage], end: Micros) -> None:
+    peak = max(1, *(max(*level, level.serving + level.unreachable) for _, _, level in spans))
 
     def y(number: float) -> float:
         return row + 1 - 0.06 - (1 - TOP - 0.06) * number / peak
 
     spans = coarse(spans, end)
-    found = outages(service, end)
     _fill(axes, [Slab(a, b, y(0), y(level.serving)) for a, b, level in spans], FILL, "none")
+    cut = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
+    _fill(axes, cut, CUT_FILL, "none")
     _fill(axes, list(_gaps(spans, found, y)), "none", VERMILLION, "//////")
     if _lies(service, end):
         _line(axes, [(a, b, y(level.listed)) for a, b, level in spans], PURPLE, DOTTED, 2.4)
@@ -169,7 +178,6 @@ def _strip(axes: Axes, row: int, service: Service, end: Micros) -> bool:
         _line(axes, [(a, b, y(level.wanted)) for a, b, level in spans], BLACK, DASHED, 0.9)
     _scale(axes, y, service)
     _say(axes, row, service, found, end)
-    return bool(found)
 
 
 def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "") -> None:
@@ -182,8 +190,9 @@ def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "") 
 def _gaps(spans: Sequence[Span], found: Sequence[Outage], y: Height) -> Iterator[Slab]:
     """What was missing while the service was short."""
     for a, b, level in spans:
-        if level.serving < level.wanted and any(s.since < b and a < s.until for s in found):
-            yield Slab(a, b, y(level.serving), y(level.wanted))
+        during = [outage for outage in found if outage.since < b and a < outage.until]
+        if during and level.serving < level.wanted:
+            yield Slab(max(a, during[0].since), min(b, during[-1].until), y(level.serving), y(level.wanted))
 
 
 def _line(axes: Axes, levels: list[tuple[Micros, Micros, float]], colour: str, style: Any, width: float) -> None:

@@ -171,7 +171,9 @@ def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None
             axes.text(n % width, n // width, "\n".join(filter(None, lines)), ha="center", va="center", **look)
     else:
         never = any(map(_never, panel.samples))
-        axes.figure.colorbar(image, ax=axes, label="median" + " (orange: never; ×: some runs never)" * never)
+        axes.figure.colorbar(
+            image, ax=axes, label="median" + " (orange: never, or not measured; ×: some runs never)" * never
+        )
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
         axes.plot([n % width for n in marked], [n // width for n in marked], "x", color=VERMILLION, markersize=3)
     step = ceil(width / 10)
@@ -194,12 +196,14 @@ def _finite(value: float | None) -> float:
 
 
 def _number(value: float) -> str:
+    if isnan(value):
+        return ""
     return "never" if value == inf else f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
 def _never(sample: Sequence[float], space: str = " ") -> str:
-    count = sample.count(inf)
-    return f"{count} not{space}recovered" if count else ""
+    counts = {"recovered": sample.count(inf), "measured": sum(map(isnan, sample))}
+    return "\n".join(f"{count} not{space}{what}" for what, count in counts.items() if count)
 
 
 __all__ = ["Dimension", "Panel", "sweep_figure"]

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from itertools import zip_longest
+from math import isnan
 from typing import NamedTuple
 
 from ..api.values import Micros
@@ -153,6 +154,8 @@ def _outcome(side: Side) -> dict[str, str]:
 
 
 def _reading(reading: Reading, unit: str) -> str:
+    if isnan(reading.value):
+        return "not measured"
     return (f"{reading.value:.1f} {unit}" if unit else f"{reading.value:.0f}") + ", not recovered" * reading.open_ended
 
 

@@ -1,4 +1,4 @@
-"""Of what the time consists in which a service was short, and why it still is at the end (`history.short` finds it).
+"""Of what the time consists in which a service was short, and why it still is at the end (see `history.downtime`).
 
 The parts are read from the chain of causes that ends at the task which made up the number: detection, restart delay,
 pull, start, health check, and so on.
@@ -143,7 +143,10 @@ def _part(recorded: Recorded, history: History) -> str | None:
     if type(event) is TaskChanged:
         return _task_part(event, history)
     if type(event) is NodeChanged:
-        return "registration" if event.state is NodeState.READY else "detection"
+        if event.state is not NodeState.READY:
+            return "detection"
+        was_ready = history.nodes.by_name[event.node].state.at(recorded.at - 1) is NodeState.READY
+        return None if was_ready else "registration"  # otherwise only its labels or its availability changed
     if type(event) is FaultEnded and not event.off:
         return event.kind
     if type(event) is ContainerExited:

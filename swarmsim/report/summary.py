@@ -21,6 +21,7 @@ from ..scenario.words import count_of
 from ..trace.events import TaskChanged
 from . import tables
 from .columns import WIDTH, Line, wrap
+from .end_states import end_states
 from .images import mixed
 from .outages import parts, why_still
 from .phrases import both, comma
@@ -39,21 +40,32 @@ def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -
     """How long each service was down or degraded, and of what that time consists; the others in one line."""
     short = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in short]
-    well = [name for name in others if not history.outages[name]]
+    at_end = end_states(history)
+    uncounted = [name for name in others if history.outages[name]]
+    well = [name for name in others if not history.outages[name] and name not in at_end]
     shown = sorted(short, key=lambda name: -short[name].longest)[:MAX_SHORT]
     rows = [_short_row(history, name, downtime) for name, downtime in short.items() if name in shown]
     heads = ("service", "desired", "lowest", "down", "degraded", "recovery")
     out: list[str] = []
     if rows:
-        widths = [max(len(row[i]) for row in [heads, *rows]) for i in range(len(heads))]
-        out += [_aligned(heads, widths), *(line for row in rows for line in _with_parts(row, widths))]
+        above = ("", "", "", "longest", "longest", "longest")
+        widths = [max(len(row[i]) for row in [above, heads, *rows]) for i in range(len(heads))]
+        out += [_aligned(above, widths), _aligned(heads, widths)]
+        out += [line for row in rows for line in _with_parts(row, widths)]
     if len(short) > len(shown):
         low, high = (seconds(pick(short[name].longest for name in short if name not in shown)) for pick in (min, max))
         out.append(f"and {count_of(len(short) - len(shown), 'more service')}, recovered after {low} to {high}")
-    if len(others) > len(well):
-        names = comma([name for name in others if name not in well], MAX_DATA)
+    if uncounted:
+        names = comma(uncounted, MAX_DATA)
         out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
-    if well:
+    for name in list(at_end)[:MAX_SHORT]:
+        out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
+    if len(at_end) > MAX_SHORT:
+        out.append(f"and {count_of(len(at_end) - MAX_SHORT, 'more service')} in such a state")
+    if history.why_not_measured and (well or not history.services.by_name) and not history.only_raft:
+        who = f" for {comma(well, MAX_DATA)}" if well else ""
+        out += wrap(f"outages not measured{who}: {history.why_not_measured}", WIDTH, then="    ")
+    elif well:
         named = f": {', '.join(well)}" if short and len(well) <= 3 else ""
         out.append(f"{count_of(len(well), 'service')} unaffected{named}")
     return [Line(text) for text in [*out, *_data(history, specs or {})]]

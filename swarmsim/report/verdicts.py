@@ -28,7 +28,7 @@ class Judged:
 
 def verdicts(found: Sequence[Verdict], file: str) -> list[Line]:
     """Aligned: state, name, what was seen. What is always checked and holds shares one line."""
-    quiet = [v for v in found if v.always and v.passed and v.seen == "always checked"]
+    quiet = [v for v in found if v.is_quiet]
     judged = [_judged(v, file) for v in found if v not in quiet]
     if quiet:
         judged.append(Judged("PASS", ", ".join(v.name for v in quiet), quiet[0].seen))

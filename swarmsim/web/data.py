@@ -109,7 +109,10 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         },
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.marks],
-        "services": [service_data(one, history.outages[name]) for name, one in history.services.by_name.items()],
+        "services": [
+            service_data(one, history.downtime[name].outages, history.unreachable[name])
+            for name, one in history.services.by_name.items()
+        ],
         "clients": [_client(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
         "acts": [act_data(act, history) for act in history.entries.acts],
@@ -225,7 +228,7 @@ def links_data(reachability: Reachability, since: int = 0) -> Plain:
 # ---- services and tasks -----------------------------------------------------------------------------------
 
 
-def service_data(service: Service, outages: Iterable[Outage], since: int = 0) -> Plain:
+def service_data(service: Service, outages: Iterable[Outage], unreachable: StepFunction[int], since: int = 0) -> Plain:
     held = StepFunction[Any](None)
     for recorded in service.events:
         e = recorded.event
@@ -237,6 +240,7 @@ def service_data(service: Service, outages: Iterable[Outage], since: int = 0) ->
         "serving": steps(service.serving, None, since),
         "wanted": steps(service.wanted, None, since),
         "listed": steps(service.listed, None, since),
+        "unreachable": steps(unreachable, None, since),
         "short": [[outage.since, outage.until] for outage in outages],
     }
 
@@ -314,6 +318,8 @@ def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
             "state": str(v.state),
             "name": v.name,
             "seen": v.seen,
+            "quiet": v.is_quiet,
+            "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
             "link": wrong.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
             "more": [[text, wrong.get(text, "")] for text in v.details],
         }

@@ -176,14 +176,13 @@ def _headline(state: str, verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
     A scenario that expects a violation passes when a check is violated. Its page says what happened to that check, and
     has the run's state too if something else is wrong.
     """
-    expected = [one for one in verdicts if one.name.startswith("violates ") and one.state != "UNKNOWN"]
+    expected = [one for one in verdicts if one.violates and one.state != "UNKNOWN"]
     badges = []
     for one in expected:
-        check = one.name.removeprefix("violates ")
         if one.state == "PASS":
-            badges.append(("FAIL", f"VIOLATED: {check}, as expected"))
+            badges.append(("FAIL", f"VIOLATED: {one.violates}, as expected"))
         else:
-            badges.append(("PASS", f"SAFE: {check} is not violated"))
+            badges.append(("PASS", f"SAFE: {one.violates} is not violated"))
     rest = {str(one.state) for one in verdicts if one not in expected} - {"PASS"}
     return badges if expected and not rest else [*badges, (state, state)]
 
@@ -210,7 +209,7 @@ def _legend(raft: bool) -> str:
 
 def _gathered(verdicts: Sequence[Plain]) -> list[Plain]:
     """What is always checked, and holds, shares one line."""
-    quiet = [v for v in verdicts if v["state"] == "PASS" and v["seen"] == NOTHING_SEEN]
+    quiet = [v for v in verdicts if v["quiet"]]
     named = {"state": "PASS", "name": ", ".join(v["name"] for v in quiet), "seen": NOTHING_SEEN, "more": [], "link": ""}
     return [v for v in verdicts if v not in quiet] + ([named] if quiet else [])
 
@@ -219,7 +218,7 @@ def _verdict(verdict: Plain) -> str:
     text = _linked(f"{verdict['name']}: {verdict['seen']}", verdict["link"])
     more = "".join(f'<div class="more">{_linked(*one)}</div>' for one in verdict["more"])
     broken = verdict["link"] or any(link for _, link in verdict["more"])
-    is_wanted = verdict["state"] == "PASS" and verdict["name"].startswith(("violates ", "raft safety")) and broken
+    is_wanted = verdict["state"] == "PASS" and broken and verdict["of_violation"]
     return f'<li class="{verdict["state"]}"><b>{"EXPECTED" if is_wanted else verdict["state"]}</b>{text}{more}</li>'
 
 

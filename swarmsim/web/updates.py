@@ -7,7 +7,8 @@ what has happened since the last piece, and hardly on the length of the run.
 from __future__ import annotations
 
 from ..api.values import Micros
-from ..history import History, outages
+from ..history import Downtime, History, StepFunction
+from ..history.downtime import read_downtime, read_unreachable
 from ..history.elections import read_timeouts
 from ..history.reachability import Reachability
 from ..history.stages import ActionReader
@@ -29,6 +30,23 @@ class Updates:
         self._actions = ActionReader(trace)
         self._actions.read(trace)
         self._heard = len(trace)
+        self._measured_at = (-1, -1)
+        self._downtime: dict[str, Downtime] = {}
+        self._unreachable: dict[str, StepFunction[int]] = {}
+
+    def _services(self, since: Micros) -> list[Plain]:
+        """Outages are measured again only after a count has changed, or an entry has begun or ended."""
+        history = self._history
+        services = history.services.by_name
+        acts = sum(1 + (act.over_at is not None) for act in history.entries.acts)
+        changes = sum(1 + len(one.levels) for one in services.values()), acts
+        if changes != self._measured_at:
+            self._measured_at = changes
+            self._downtime, self._unreachable = read_downtime(history, OPEN), read_unreachable(history)
+        return [
+            service_data(one, self._downtime[name].outages, self._unreachable[name], since)
+            for name, one in services.items()
+        ]
 
     def after(self, seq: int) -> Plain | None:
         """What the events after that one have changed; None if there are none."""
@@ -50,7 +68,7 @@ class Updates:
             "stall": STALL,
             "leader": steps(history.nodes.leader, None, since),
             "nodes": [node_data(node, since) for node in history.nodes.by_name.values()],
-            "services": [service_data(one, outages(one, OPEN), since) for one in history.services.by_name.values()],
+            "services": self._services(since),
             "tasks": [task_data(history.tasks.by_id[id], strings) for id in touched if id in history.tasks.by_id],
             "acts": [act_data(act, history) for act in acts],
             "events": events_data(events, self._actions.found, strings),

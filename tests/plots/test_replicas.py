@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from swarmsim.api.states import TaskState
-from swarmsim.history import History
-from swarmsim.history.services import Service
+from swarmsim.history import History, StepFunction
+from swarmsim.history.downtime import read_downtime
 from swarmsim.plots.replicas import Numbers, chosen, levels, replicas, rest
 from swarmsim.trace.recorder import Trace
 from tests.history.levels import Levels, service_with
@@ -16,13 +16,18 @@ def said(trace: Trace) -> list[str]:
     return [t.get_text() for t in replicas(trace).texts]
 
 
-def service(name: str, *levels: Levels) -> Service:
-    return History(service_with(levels, name)).services.get(name)
+def strips(most: int, **services: tuple[Levels, ...]) -> tuple[list[str], str]:
+    """The services that get a strip, and the line for the others."""
+    histories = {name: History(service_with(one, name)) for name, one in services.items()}
+    found = [history.services.get(name) for name, history in histories.items()]
+    outages = {name: read_downtime(history, us(60))[name].outages for name, history in histories.items()}
+    shown = chosen(found, outages, most)
+    return [one.name for one in shown], rest(found, shown, outages)
 
 
 def test_the_store_counts_the_dead_until_the_node_comes_back() -> None:
     """`docker service ls` says 6, then 8 of 6, while 4 and then 6 run."""
-    found = levels(History(worker_crash()).services.get("web"), us(60))
+    found = levels(History(worker_crash()).services.get("web"), StepFunction(0), us(60))
     at = {round(start / 1e6, 1): level for start, _, level in found}
 
     assert at[8.0] == Numbers(4, 6, 6)
@@ -49,22 +54,17 @@ def test_a_job_says_how_much_is_done() -> None:
 
 
 def test_of_many_services_those_that_were_short_are_shown_in_the_order_of_their_creation() -> None:
-    services = [service(f"s{i}", (0, 2, 2)) for i in range(20)]
-    services.insert(10, service("scaled", (0, 2, 2), (5, 3, 3), (6, 2, 2)))
-    services.append(service("bad", (0, 2, 2), (10, 0, 2), (20, 2, 2)))
+    quiet = {f"s{i}": ((0, 2, 2),) for i in range(20)}
 
-    shown = chosen(services, us(60), most=3)
+    found = strips(3, scaled=((0, 2, 2), (5, 3, 3), (6, 2, 2)), **quiet, bad=((0, 2, 2), (10, 0, 2), (20, 2, 2)))
 
-    assert [s.name for s in shown] == ["scaled", "bad"]
-    assert rest(services, shown, us(60)) == "20 other services: never under-replicated"
+    assert found == (["scaled", "bad"], "20 other services: never under-replicated")
 
 
 def test_what_is_left_out_is_counted_and_said_to_have_been_short() -> None:
-    services = [service(f"s{i}", (0, 2, 2), (10, 0, 2), (20, 2, 2)) for i in range(10)]
+    _, others = strips(3, **{f"s{i}": ((0, 2, 2), (10, 0, 2), (20, 2, 2)) for i in range(10)})
 
-    shown = chosen(services, us(60), most=3)
-
-    assert rest(services, shown, us(60)) == "8 other services: 8 under-replicated at some time"
+    assert others == "8 other services: 8 under-replicated at some time"
 
 
 def test_very_many_outages_are_summed_up() -> None:

@@ -18,14 +18,17 @@ from matplotlib.colors import to_hex
 
 import swarmsim
 from swarmsim.checks.leadership import Leadership
-from swarmsim.history.downtime import Downtime
+from swarmsim.explore.grid import run_grid
 from swarmsim.plots import lanes, replicas
-from swarmsim.plots.replicas import chosen
+from swarmsim.plots.replicas import CUT_FILL, chosen
 from swarmsim.plots.steps import DOTS
 from swarmsim.plots.style import BLUE, ORANGE, SKY
 from swarmsim.report.columns import Grid, Line
 from swarmsim.report.page import lines
+from swarmsim.report.summary import MAX_SHORT
 from swarmsim.trace.events import ContainerExited, ContainerStarted
+from swarmsim.web.data import run_data
+from swarmsim.web.updates import Updates
 
 FILES = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
 LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
@@ -103,17 +106,6 @@ def hatched(axes: Axes, rows: int) -> list[float]:
     return found
 
 
-def staggered(downtime: Downtime) -> int:
-    """Microseconds between replicas that stop or start within 50 ms of each other: neither down nor degraded."""
-    gaps = [
-        gap
-        for outage in downtime.outages
-        for period in downtime.down_periods
-        for gap in (period.since - outage.since, outage.until - period.until)
-    ]
-    return sum(gap for gap in gaps if 0 <= gap < 50_000)
-
-
 class Running:
     """The plain twin: containers on each node and of each service, counted from what started and ended."""
 
@@ -132,7 +124,7 @@ class Running:
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 @pytest.mark.mostly_slow(keep_every=21)
 def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """On who led when, which managers were members, how many containers ran, how long each service was short."""
+    """On who led when, which managers were members, and how many containers ran."""
     result = swarmsim.run(path, seed=seed)
     history, end = result.history, result.ended_at
     page = Page(result, monkeypatch)
@@ -156,16 +148,43 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
         if not history.only_raft:
             assert {n: number for n, (_, number) in cells.items()} == {n: running.by_node.get(n, 0) for n in cells}, at
 
-    strips = [] if history.only_raft else chosen(list(history.services.by_name.values()), end)
-    axes = replicas(result.trace, end=end / 1e6)
-    short = page.short()
-    for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
-        outages, downtime = history.outages[service.name], history.downtime[service.name]
-        below = sum(outage.length for outage in outages) / 1e6
-        assert seconds == pytest.approx(below, abs=0.06 + 4 * end / DOTS / 1e6), service.name
-        printed = short.get(service.name, (0, 0))
-        assert printed == pytest.approx((downtime.down / 1e6, downtime.degraded / 1e6), abs=0.1), service.name
-        if not any(entry.verb == "partition" for entry in result.scenario.timeline) and not service.event.ends_alone:
-            # The report merges outages that are less than a second apart.
-            total = (downtime.total_down + downtime.total_degraded + staggered(downtime)) / 1e6
-            assert total == pytest.approx(below, abs=max(len(outages) - 1, 0.001)), service.name
+
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+@pytest.mark.mostly_slow(keep_every=40)
+def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    result = swarmsim.run(path, seed=1)
+    history, end = result.history, result.ended_at
+    times = history.downtime
+    outages = {name: [[one.since, one.until] for one in downtime.outages] for name, downtime in times.items()}
+
+    printed = Page(result, monkeypatch).short()
+    assert len(printed) == min(MAX_SHORT, sum(map(bool, outages.values())))
+    for name, row in printed.items():
+        assert row == pytest.approx((times[name].down / 1e6, times[name].degraded / 1e6), abs=0.1), name
+
+    strips = chosen(list(history.services.by_name.values()), {name: one.outages for name, one in times.items()})
+    for service, seconds in zip(strips, hatched(replicas(result.trace), len(strips)), strict=True):
+        total = sum(until - since for since, until in outages[service.name]) / 1e6
+        assert seconds == pytest.approx(total, abs=0.06 + 4 * end / DOTS / 1e6), service.name
+
+    assert {one["name"]: one["short"] for one in run_data(history)["services"]} == outages
+    live = Updates(result.trace).after(0)["services"]
+    assert {one["name"]: [[a, min(b, end)] for a, b in one["short"] if a < end] for one in live} == outages
+
+    (swept,) = run_grid(path, {}, seeds=[1], measures=["down", "degraded", "recovery"], jobs=1).runs()
+    for measure, field in {"down": "total_down", "degraded": "total_degraded", "recovery": "longest"}.items():
+        expected = max((getattr(one, field) for one in times.values()), default=0) / 1e6
+        assert swept[measure] == (None if history.why_not_measured and not printed else expected), measure
+
+
+def test_a_partitioned_task_is_shown_as_unreachable() -> None:
+    result = swarmsim.run("partitioned-worker")
+    (outage,) = result.history.downtime["cron"].outages
+
+    axes = replicas(result.trace)
+    (cron,) = (one for one in run_data(result.history)["services"] if one["name"] == "cron")
+
+    assert f"0 of 1 for {outage.length / 1e6:.1f} s" in [text.get_text() for text in axes.texts]
+    assert any(to_hex(colour) == CUT_FILL.lower() for one in axes.collections for colour in one.get_facecolor())
+    assert cron["short"] == [[outage.since, outage.until]]
+    assert result.history.unreachable["cron"].at(outage.since) == 1

@@ -164,7 +164,8 @@ const INSPECTORS = {
     const service = model.services.find((one) => one.name === name);
     if (!service?.held.at(time)) return null;
     const [, mode, , , , image, ports, update] = service.held.at(time);
-    const serving = `${service.serving.at(time)} of ${service.wanted.at(time)}`;
+    const cut = service.unreachable.at(time);
+    const serving = `${service.serving.at(time) - cut} of ${service.wanted.at(time)}${cut ? `, and ${cut} unreachable` : ""}`;
     return [
       `Service ${name}`,
       factList([

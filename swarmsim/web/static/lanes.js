@@ -402,14 +402,17 @@ export class Lanes {
       this.hatch(x, y, Math.max(2, this.x(Math.min(until, this.last)) - x), height, this.ink.fault);
     }
     let free = 0;
-    for (const [from, until, [serving, wanted]] of this.spans(0, service.serving, service.wanted)) {
+    for (const [from, until, [all, wanted, cut]] of this.spans(0, service.serving, service.wanted, service.unreachable)) {
+      const serving = all - cut;
       const x = this.x(from);
       const width = this.x(until) - x;
       c.fillStyle = this.ink.run;
       c.fillRect(x, y + height - tall(serving), Math.max(0.5, width), tall(serving));
       c.fillStyle = this.ink.text;
       if (wanted) c.fillRect(x, y + height - tall(wanted) - 1, Math.max(0.5, width), 1.5);
-      const text = `${serving}/${wanted}${width > 100 ? " serving" : ""}`;
+      const count = `${serving}/${wanted}`;
+      const texts = cut ? [`${count} serving, ${cut} unreachable`, `${count}, ${cut} unreachable`] : width > 100 ? [`${count} serving`] : [];
+      const text = texts.find((one) => width > c.measureText(one).width + 8) ?? count;
       if (x >= free && (serving || wanted) && width > c.measureText(text).width + 8) {
         this.inside(text, x, width, y + height / 2 - 9, 18, this.ink.text, this.ink.paper);
         free = x + c.measureText(text).width + 8;

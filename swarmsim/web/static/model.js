@@ -94,7 +94,7 @@ export class Model {
     const services = new Map(this.services.map((service) => [service.name, service]));
     this.services = data.services.map((service) => {
       const out = { ...services.get(service.name), name: service.name, short: service.short };
-      for (const name of ["held", "serving", "wanted", "listed"]) out[name] = extended(out[name], service[name]);
+      for (const name of ["held", "serving", "wanted", "listed", "unreachable"]) out[name] = extended(out[name], service[name]);
       return out;
     });
     for (const row of data.tasks) {
