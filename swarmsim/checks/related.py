@@ -22,6 +22,8 @@ ABOUT_TASKS = frozenset({"label", "drain", "pause", "activate", "kill", "unhealt
 NEED_CONSTRAINTS = frozenset({"label", "promote", "demote"})
 #: Entries that change nothing about a node, although they name one.
 NEUTRAL = HARMLESS | {"pause", "read"}
+#: Entries that cannot help a waiting task to a node.
+MAKE_NO_ROOM = NEUTRAL | {"join_token", "unlock_key", "push", "request"}
 
 
 class Disturbance(NamedTuple):
@@ -96,11 +98,13 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
     if isinstance(event, FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
-    if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
-        return True
-    nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
     constrained = any(write.event.constraints for write in service.events)
-    if not nodes.isdisjoint(_nodes(disturbance)) and (constrained or _verb(disturbance) not in NEED_CONSTRAINTS):
+    can_matter = constrained or _verb(disturbance) not in NEED_CONSTRAINTS
+    if can_matter and _verb(disturbance) not in MAKE_NO_ROOM:
+        if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
+            return True
+    nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
+    if can_matter and not nodes.isdisjoint(_nodes(disturbance)):
         return True
     watched: list[StepFunction[Any]] = []
     if _affects_a_manager(history, disturbance, change):
@@ -121,9 +125,14 @@ def _with_dependencies(name: str, history: History) -> list[str]:
 
 
 def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
-    """Did it wait for a node before `start`, and stop waiting by `end`? Entries of many kinds can make room."""
+    """Did it wait for a node before `start`, and stop waiting by `end`? Entries of many kinds can make room.
+
+    Every task is NEW and PENDING for a moment. It waits if the scheduler has refused it, or it gets no address.
+    """
     before, after = task.at(start - 1), task.at(end)
     if before is None or before.now > TaskState.PENDING:
+        return False
+    if not (before.error or (before.now is TaskState.NEW and start - task.created_at >= 1_000_000)):
         return False
     return after is None or after.now > TaskState.PENDING
 

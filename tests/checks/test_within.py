@@ -186,3 +186,14 @@ def test_a_partition_of_the_only_manager_is_related_to_its_peers(what: dict[str,
     verdict = first_verdict(timeline, {**what, "within": "1s", "after": "10s"}, cluster=cluster, duration="60s")
 
     assert verdict.state == state
+
+
+@pytest.mark.parametrize("entry", [{"eavesdrop": "nodes"}, {"join_token": "worker"}, {"create_network": "other"}])
+@pytest.mark.parametrize("wait", ["1ms", "30ms"])
+def test_an_entry_is_not_related_because_a_new_task_is_pending_for_a_moment(entry: dict[str, Any], wait: str) -> None:
+    """The update's first new task makes four containers, long after the entry."""
+    update = {"update": "web", "image": "web:2", "deploy": {"update_config": {"order": "start-first"}}}
+    pending = {"at": "10s", "when": {"service": "web", "pending": 1}, "wait": wait}
+    timeline = [{"at": "10s", **update}, pending | entry]
+
+    assert first_verdict(timeline, running(3, "1s", "update")).state == "FAIL"
