@@ -1,0 +1,214 @@
+"""Judges expectations from samples, following docs/scenarios.md#expectations sentence by sentence.
+
+It is slow and plain on purpose. When it disagrees with swarmsim, decide from the manual which of the two is wrong, and
+make the manual more precise if it does not tell. Do not copy swarmsim's code here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import groupby
+from typing import Any
+
+from .sampler import Entry, Observed, Sample, Task
+
+Words = dict[str, Any]
+
+PASS, FAIL, UNKNOWN = "PASS", "FAIL", "UNKNOWN"
+FINISHED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
+FAULTS = ("crash", "stop_engine", "freeze", "partition", "kill", "unhealthy", "eavesdrop")
+NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "kill", "unhealthy", "eavesdrop")
+
+
+def verdict(expect: Words, seen: Observed) -> str:
+    times = {key: moment(expect[key], seen) for key in ("after", "from", "until") if key in expect}
+    if None in times.values() or ("node" in expect and not _nodes(expect["node"], seen)):
+        return UNKNOWN
+    if "node" in expect and len(nodes := _nodes(expect["node"], seen)) > 1:
+        verdicts = [verdict(expect | {"node": node}, seen) for node in nodes]
+        return FAIL if FAIL in verdicts else UNKNOWN if UNKNOWN in verdicts else PASS
+    if "within" in expect:
+        return _within(expect, seen, times["after"])
+    first, until = times.get("from", 0), times.get("until", seen.end + 1)
+    last, cut_short = min(until - 1, seen.end), seen.end < until - 1
+    if first > last:
+        return UNKNOWN
+    if "started" in expect or "leader_changes" in expect:
+        starts = [time for time, service in seen.starts if service == expect.get("service")]
+        count = sum(first <= time <= last for time in (starts if "started" in expect else seen.elections))
+        low, high = _range(expect.get("started", expect.get("leader_changes")))
+        return FAIL if count > high else UNKNOWN if cut_short else FAIL if count < low else PASS
+    if not times:
+        return PASS if holds(expect, seen.at(seen.end), seen) else FAIL
+    if not all(holds(expect, sample, seen) for _, sample in seen.during(first, last)):
+        return FAIL
+    return UNKNOWN if cut_short else PASS
+
+
+def _within(expect: Words, seen: Observed, after: int) -> str:
+    earliest, _, latest = expect["within"].rpartition("..")
+    deadline = after + duration(latest)
+    if after > seen.end:
+        return UNKNOWN
+    periods = list(_periods(expect, seen, after))
+    too_short = seen.end < deadline
+    if holds(expect, seen.at(after), seen):
+        if too_short:
+            return UNKNOWN
+        periods = [(start, end) for start, end in periods if start <= deadline and (end is None or deadline < end)]
+    for start, end in periods:
+        lasts = not too_short if end is None else _excused(expect, seen, start, end)
+        if lasts and start <= deadline:
+            return PASS if start >= after + duration(earliest or "0s") else FAIL
+    return UNKNOWN if too_short else FAIL
+
+
+def _periods(expect: Words, seen: Observed, after: int) -> Iterator[tuple[int, int | None]]:
+    """When the condition was reached, and when it ended; None if it lasted to the end of the run."""
+    runs = groupby(seen.during(after, seen.end), lambda item: holds(expect, item[1], seen))
+    changes = [(next(items)[0], true) for true, items in runs]
+    for (start, true), (end, _) in zip(changes, [*changes[1:], (None, None)], strict=True):
+        if true:
+            yield start, end
+
+
+# -- conditions --
+def holds(expect: Words, sample: Sample, seen: Observed) -> bool:
+    if "leader" in expect:
+        if expect["leader"] in ("any", "none"):
+            return (sample.leader is None) == (expect["leader"] == "none")
+        return sample.leader in _nodes(expect["leader"], seen)
+    if "node" in expect:
+        [node] = _nodes(expect["node"], seen)
+        if "state" in expect:
+            return sample.store.nodes[node] == expect["state"]
+        return _fits([container for container in sample.containers if container.node == node], expect["running"])
+    service = sample.store.services.get(expect["service"])
+    if "update" in expect:
+        return (service.update if service else "none") == expect["update"]
+    containers = [container for container in sample.containers if container.service == expect["service"]]
+    tasks = [task for task in sample.store.tasks if task.service == expect["service"]]
+    counted = {
+        "running": containers,
+        "serving": [container for container in containers if container.serving],
+        "pending": [task for task in tasks if _waits(task) and expect.get("error", "") in task.error],
+        "tasks": [task for task in tasks if task.state == expect.get("state")],
+        "completed": list(service.completed if service else ()),
+    }
+    [key] = counted.keys() & expect.keys()
+    return _fits(counted[key], expect[key])
+
+
+def _waits(task: Task) -> bool:
+    return task.state in ("new", "pending") and task.desired in ("ready", "running", "complete")
+
+
+def _fits(items: list[Any], counts: int | str) -> bool:
+    low, high = _range(counts)
+    return low <= len(items) <= high
+
+
+def _range(counts: int | str) -> tuple[float, float]:
+    if isinstance(counts, int):
+        return counts, counts
+    low, high = counts.split("..")
+    return float(low or 0), float(high or "inf")
+
+
+def _nodes(selector: str | list[str], seen: Observed) -> list[str]:
+    """Generated scenarios never change a role, so the names tell the managers from the workers."""
+    if isinstance(selector, list):
+        return selector
+    if selector.endswith(".target"):
+        entry = seen.entries[selector.removesuffix(".target")]
+        return [] if entry.began is None else list(entry.nodes)
+    prefix = {"nodes": "", "managers": "m", "workers": "w"}.get(selector, selector)
+    return [node for node in seen.at(0).store.nodes if node.startswith(prefix)]
+
+
+# -- related entries --
+def _excused(expect: Words, seen: Observed, start: int, end: int) -> bool:
+    """Did a related entry begin, or a related fault end, after the condition was reached?"""
+    for entry in seen.entries.values():
+        for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None):
+            if time is not None and start < time <= end and not entry.refused:
+                if _related(expect, entry, seen, time, end):
+                    return True
+    return False
+
+
+def _related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -> bool:
+    if "leader" in expect:
+        return _affects_a_manager(entry, seen)
+    if "service" in expect:
+        return _related_to_service(expect["service"], entry, seen, time, end)
+    nodes = _nodes(expect["node"], seen)
+    if "state" in expect:
+        return _affects_a_manager(entry, seen) or _names(entry, nodes) or _cuts_off(entry, nodes, seen)
+    before, now = ({c[:4] for c in seen.at(when).containers if c.node in nodes} for when in (end - 1, end))
+    return any(_related_to_service(service, entry, seen, time, end) for _, service, _, _ in before ^ now)
+
+
+def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, end: int) -> bool:
+    if any(entry.words.get(verb) == service for verb in ("scale", "update", "rollback", "remove")):
+        return True
+    if any(entry.words.get(verb) in (service, f"one of {service}") for verb in ("kill", "unhealthy")):
+        return True
+    samples = [sample for _, sample in seen.during(time - 1, end)]
+    tasks = [task for sample in samples for task in sample.store.tasks if task.service == service]
+    used = {task.node for task in tasks if task.node and task.state not in FINISHED}
+    used |= {container.node for sample in samples for container in sample.containers if container.service == service}
+    stored = samples[0].store.services.get(service)
+    harmless = _is(entry, "pause", "eavesdrop", "join_token")
+    harmless |= _is(entry, "label") and not (stored and stored.constrained)
+    if used.intersection(entry.nodes) and not harmless and not _is(entry, "kill", "unhealthy"):
+        return True
+    states = {(sample.leader, *(sample.store.nodes[node] for node in sorted(used))) for sample in samples}
+    if _affects_a_manager(entry, seen) and len(states) > 1:
+        return True
+    if _cuts_off(entry, [node for node in used if len({s.store.nodes[node] for s in samples}) > 1], seen):
+        return True
+    if any(_related_to_service(needed, entry, seen, time, end) for of, needed in seen.missed if of == service):
+        return True
+    waiting = [{task.id for task in s.store.tasks if task.service == service and _waits(task)} for s in samples]
+    old = {task.id for task in seen.at(time - duration("1s")).store.tasks}
+    stuck = {task.id for task in samples[0].store.tasks if task.error or (task.state == "new" and task.id in old)}
+    return not harmless and any(stuck & waiting[0] - later for later in waiting)
+
+
+def _affects_a_manager(entry: Entry, seen: Observed) -> bool:
+    managers = _nodes("managers", seen)
+    return _cuts_off(entry, managers, seen) if _is(entry, "partition") else _names(entry, managers)
+
+
+def _cuts_off(entry: Entry, nodes: list[str], seen: Observed) -> bool:
+    """Is it a link fault between one of the nodes and a manager?"""
+    if not _is(entry, "partition"):
+        return False
+    managers, named = set(_nodes("managers", seen)), set(entry.nodes)
+    peers = set(_nodes(entry.words.get("peers", "nodes"), seen)) - named
+    return any(one & managers and other.intersection(nodes) for one, other in ((named, peers), (peers, named)))
+
+
+def _names(entry: Entry, nodes: list[str]) -> bool:
+    return not _is(entry, *NOT_ABOUT_MANAGERS) and any(node in nodes for node in entry.nodes)
+
+
+def _is(entry: Entry, *verbs: str) -> bool:
+    return any(verb in entry.words for verb in verbs)
+
+
+# -- times --
+def moment(text: str, seen: Observed) -> int | None:
+    """The microsecond that a MOMENT stands for, or None if its anchor never occurred."""
+    if text[0].isdigit():
+        return duration(text)
+    anchor, _, offset = text.partition(" + ")
+    name, _, end = anchor.partition(".")
+    time = seen.steady if name == "steady" else seen.entries[name].ended if end else seen.entries[name].began
+    return None if time is None else time + duration(offset or "0s")
+
+
+def duration(text: str) -> int:
+    number = text.rstrip("ums")
+    return int(number) * {"us": 1, "ms": 1_000, "s": 1_000_000}[text[len(number) :]]

@@ -1,0 +1,147 @@
+"""Measures time down, time degraded and recovery from samples, following docs/measures.md sentence by sentence.
+
+Left out, because no generated scenario has them: containers of a service that exit with code 0, `loss` and `registry`.
+"""
+
+from __future__ import annotations
+
+from itertools import groupby
+from typing import NamedTuple
+
+from .sampler import Observed, Sample, Task
+
+SECOND = 1_000_000
+MEANT_TO_RUN = ("ready", "running")
+NOT_ACCEPTED = ("new", "pending", "assigned")
+
+Span = tuple[int, int]
+
+
+class Moment(NamedTuple):
+    """The state of a service from `time` until the next moment."""
+
+    time: int
+    desired: int
+    available: int
+    lost: bool  # a replica is lost at this moment
+
+
+def measures(service: str, seen: Observed) -> dict[str, int]:
+    """In microseconds. `down` and `degraded` are totals, as in `sweep`."""
+    moments = _moments(service, seen)
+    ends = [moment.time for moment in moments[1:]] + [seen.end]
+    steps = list(zip(moments, ends, strict=True))
+    outages = []
+    for short, group in groupby(steps, lambda step: step[0].available < step[0].desired):
+        period = list(group)
+        losses = [moment.time for moment, _ in period if moment.lost]
+        if short and period[-1] is steps[-1]:
+            outages.append((period[0][0].time, seen.end))
+        elif short and losses and period[-1][1] > _measured_from(seen):
+            outages.append((losses[0], period[-1][1]))
+    found = {"down": 0, "degraded": 0, "recovery": 0}
+    for start, end in _merged(outages):
+        empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.available]
+        down = _merged([(since, until) for since, until in empty if since < until])
+        edges = [start, *(edge for part in down for edge in part), end]
+        others = [until - since for since, until in zip(edges[::2], edges[1::2], strict=True)]
+        found["down"] += sum(until - since for since, until in down)
+        found["degraded"] += sum(length for length in others if length >= 50_000 or not down)
+        found["recovery"] = max(found["recovery"], end - start)
+    return found
+
+
+def _merged(spans: list[Span]) -> list[Span]:
+    merged: list[Span] = []
+    for start, end in spans:
+        merged.append((merged.pop()[0] if merged and start - merged[-1][1] < SECOND else start, end))
+    return merged
+
+
+def _measured_from(seen: Observed) -> int:
+    """An outage that is over by this time is ignored."""
+    first = min((entry.began for entry in seen.entries.values() if entry.began is not None), default=seen.end)
+    if seen.steady is None or seen.steady > first:
+        return first
+    waiting = set(seen.at(seen.steady).store.services) - {"job"}
+    for time, sample in seen.during(seen.steady, first):
+        waiting = {name for name in waiting if len(_available(name, sample, set())) < _desired(name, sample, True)}
+        if not waiting:
+            return time
+    return first
+
+
+def _moments(service: str, seen: Observed) -> list[Moment]:
+    created: dict[str, int] = {}
+    for time, sample in seen.during(0, seen.end):
+        for task in sample.store.tasks:
+            if task.service == service:
+                created.setdefault(task.id, time)
+    times = {0, *seen.times, *(time + 2 * SECOND for time in created.values())}
+    times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
+    moments: list[Moment] = []
+    was_available: set[str] = set()
+    starting: set[str] = set()
+    running: set[str] = set()
+    for time in sorted(time for time in times if time <= seen.end):
+        sample, cut_off = seen.at(time), _cut_off(seen, time)
+        away = cut_off | _hit(seen, time, "crash", "stop_engine", "freeze")
+        available = _available(service, sample, cut_off)
+        was_available |= available
+        tasks = [task for task in sample.store.tasks if task.service == service and task.id not in was_available]
+        lost = bool(moments) and len(available) < moments[-1].available
+        for task in tasks:
+            if task.id in starting or task.desired in MEANT_TO_RUN:
+                lost |= task.id in running and not any(container.task == task.id for container in sample.containers)
+                lost |= _is_interrupted(task, sample, away, age=time - created[task.id])
+        starting = {task.id for task in tasks if task.desired in MEANT_TO_RUN}
+        running = {container.task for container in sample.containers}
+        desired = _desired(service, sample, had_tasks=any(since <= time for since in created.values()))
+        moments.append(Moment(time, desired, len(available), lost))
+    return moments
+
+
+def _is_interrupted(task: Task, sample: Sample, away: set[str], age: int) -> bool:
+    service = sample.store.services[task.service]
+    return (
+        (task.node in away and task.state not in ("new", "pending"))
+        or task.state in ("failed", "rejected")
+        or any(container.task == task.id and container.failing for container in sample.containers)
+        or (task.desired == "shutdown" and (service.replicas is not None or service.update == "updating"))
+        or (task.state in NOT_ACCEPTED and age >= 2 * SECOND)
+    )
+
+
+def _desired(service: str, sample: Sample, had_tasks: bool) -> int:
+    stored = sample.store.services.get(service)
+    if stored is None or stored.replicas is not None:
+        return stored.replicas if stored else 0
+    nodes = {task.node for task in sample.store.tasks if task.service == service and task.desired in MEANT_TO_RUN}
+    return max(len(nodes), int(had_tasks))
+
+
+def _available(service: str, sample: Sample, cut_off: set[str]) -> set[str]:
+    return {c.task for c in sample.containers if c.service == service and c.serving and c.node not in cut_off}
+
+
+def _active(seen: Observed, time: int, *verbs: str) -> list:
+    return [
+        entry
+        for entry in seen.entries.values()
+        if any(verb in entry.words for verb in verbs)
+        if entry.began is not None and entry.began <= time and (entry.ended is None or time < entry.ended)
+    ]
+
+
+def _hit(seen: Observed, time: int, *verbs: str) -> set[str]:
+    return {node for entry in _active(seen, time, *verbs) for node in entry.nodes}
+
+
+def _cut_off(seen: Observed, time: int) -> set[str]:
+    nodes, found = set(seen.at(0).store.nodes), set()
+    for entry in _active(seen, time, "partition"):
+        named = set(entry.nodes)
+        peers = {entry.words["peers"]} if "peers" in entry.words else nodes - named
+        if named | peers == nodes:
+            found |= named if len(named) <= len(peers) else peers
+    return found

@@ -1,0 +1,216 @@
+"""Looks at the containers, the managers and the store of a running simulation. It never reads the trace.
+
+The grid is the simulator's own clock, so there is a sample for every microsecond and no answer depends on the
+resolution. That is affordable because nothing changes between two events, except that a program begins to listen. A
+sample is therefore taken only at those times, and is kept only if it differs from the previous one.
+
+The runner supplies the anchors: when `steady` came, when each entry began and ended, and which nodes it hit.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+from unittest.mock import patch
+
+import swarmsim
+from swarmsim.agent.service_binding import ServiceBinding
+from swarmsim.api.health import Health, health_check
+
+STOPPED = ("shutdown", "remove")
+
+
+class Container(NamedTuple):
+    task: str
+    service: str
+    slot: int
+    node: str
+    serving: bool
+    unproven: bool  # it waits to become healthy
+    failing: bool  # it hangs, or misses a service that it needs
+
+
+class Task(NamedTuple):
+    id: str
+    service: str
+    state: str
+    desired: str
+    node: str
+    error: str
+
+
+class Service(NamedTuple):
+    replicas: int | None  # None unless it is replicated; 0 once it is removed
+    update: str
+    iteration: int | None
+    completed: frozenset[str]  # the tasks of this iteration that have been seen COMPLETE
+    constrained: bool
+
+
+class Store(NamedTuple):
+    nodes: dict[str, str]
+    services: dict[str, Service]
+    tasks: list[Task]
+
+
+class Sample(NamedTuple):
+    containers: list[Container]  # those that run
+    leader: str | None
+    store: Store
+
+
+class Entry(NamedTuple):
+    words: dict[str, Any]
+    began: int | None
+    ended: int | None
+    nodes: tuple[str, ...]
+    refused: bool
+
+
+@dataclass
+class Observed:
+    """`samples[i]` is the state at the end of every microsecond from `times[i]` until the next of the `times`."""
+
+    times: list[int] = field(default_factory=list)
+    samples: list[Sample] = field(default_factory=list)
+    starts: list[tuple[int, str]] = field(default_factory=list)  # when a container started, and of which service
+    elections: list[int] = field(default_factory=list)  # when a manager became leader
+    entries: dict[str, Entry] = field(default_factory=dict)
+    missed: set[tuple[str, str]] = field(default_factory=set)  # a service, and one without which it has failed
+    steady: int | None = None
+    end: int = 0  # the last microsecond of the run
+
+    def at(self, time: int) -> Sample:
+        return self.samples[max(0, bisect_right(self.times, time) - 1)]
+
+    def during(self, first: int, last: int) -> list[tuple[int, Sample]]:
+        """The samples from `first` to `last`, both included, each with the time from which it applies."""
+        later = [(time, sample) for time, sample in zip(self.times, self.samples, strict=True) if first < time <= last]
+        return [(first, self.at(first)), *later] if first <= last else []
+
+
+def observe(words: dict[str, Any], gossip: bool = False) -> tuple[swarmsim.Result, Observed]:
+    """Run a scenario whose entries all have names. Returns the product's result and what the sampler saw."""
+    balanced: dict[str, bool] = {}
+
+    def spy(method: Any, value: bool) -> Any:
+        def call(binding: ServiceBinding, task: Any, out: Any) -> None:
+            balanced[task.id] = value
+            method(binding, task, out)
+
+        return patch.object(ServiceBinding, method.__name__, call)
+
+    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False):
+        simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=gossip)
+        sampler = _Sampler(simulation.cluster, balanced)
+        simulation.env.after_each_microsecond(sampler.look)
+        result = simulation.run_to_end()
+    sampler.sample(result.ended_at)
+    seen, timeline = sampler.seen, simulation.timeline
+    seen.end, seen.steady = result.ended_at, timeline.steady_at
+    for entry in words.get("timeline", ()):
+        life = timeline.lives[entry["name"]]
+        nodes = timeline.targets.get(entry["name"], ())
+        seen.entries[entry["name"]] = Entry(entry, life.begun_at, life.ended_at, nodes, bool(life.error))
+    return result, seen
+
+
+class _Sampler:
+    def __init__(self, cluster: Any, balanced: dict[str, bool]) -> None:
+        self.cluster = cluster
+        self.balanced = (
+            balanced  # by task: True once its node adds it to the load balancers, False once it takes it out
+        )
+        self.stopped_early: set[str] = set()  # tasks that were shut down while they waited to become healthy
+        self.stores: dict[str, Any] = {}  # by manager; one that crashes may have applied a commit in that microsecond
+        self.seen = Observed()
+        self.listens_at: dict[str, int] = {}  # by task, for every container that has started
+        self.terms = {(name, node.raft.term) for name, node in cluster.nodes.items() if name == cluster.leader()}
+        self.index = -1
+        self.store = Store({}, {}, [])
+
+    def look(self) -> None:
+        now, next_event = self.cluster.env.now, self.cluster.env.peek()
+        self.sample(now)
+        for time in sorted(time for time in self.listens_at.values() if now < time < next_event):
+            self.sample(time)
+
+    def sample(self, now: int) -> None:
+        containers = []
+        for engine in self.cluster.engines.values():
+            for container in engine.containers.values():
+                if container.started_at is None:
+                    continue
+                if container.task not in self.listens_at:
+                    listen = engine.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
+                    self.listens_at[container.task] = container.started_at + listen
+                    self.seen.starts.append((now, container.service))
+                if container.exit_code is None:
+                    containers.append(self._describe(container, now))
+        leaders = []
+        for name, node in self.cluster.nodes.items():
+            if node.raft is None or not node.host.up:
+                continue
+            if node.raft.is_raft_leader:
+                leaders.append((node.raft.term, name))
+                if (name, node.raft.term) not in self.terms:
+                    self.terms.add((name, node.raft.term))
+                    self.seen.elections.append(now)
+            self.stores[name] = node.store
+        for store in self.stores.values():
+            if store.index > self.index:
+                self.index, before, self.store = store.index, self.store, _copy(store, self.store)
+                changed = {task.id for task in set(self.store.tasks) - set(before.tasks) if task.desired in STOPPED}
+                self.stopped_early |= changed & {container.task for container in containers if container.unproven}
+        sample = Sample(containers, max(leaders)[1] if leaders else None, self.store)
+        seen = self.seen
+        if not seen.samples or (sample != seen.samples[-1] and now >= seen.times[-1]):
+            seen.times.append(now)
+            seen.samples.append(sample)
+
+    def _describe(self, container: Any, now: int) -> Container:
+        problems = container.program._problems if container.program else ()
+        self.seen.missed.update((container.service, needed) for needed in problems)
+        checked = health_check(container.spec.spec.container) is not None
+        serving = (
+            now >= self.listens_at[container.task]
+            and not problems
+            and (container.health is Health.HEALTHY or not checked)
+            and self.balanced.get(container.task, container.task not in self.stopped_early)
+        )
+        unproven = checked and container.health is Health.STARTING
+        return Container(
+            container.task, container.service, container.slot, container.node, serving, unproven, bool(problems)
+        )
+
+
+def _copy(store: Any, before: Store) -> Store:
+    nodes = {node.description.hostname: node.status.state.name.lower() for node in store.nodes.values()}
+    services = {name: service._replace(replicas=0) for name, service in before.services.items()}
+    for service in store.services.values():
+        known, placement = before.services.get(service.name), service.spec.task.placement
+        completed = {
+            task.id
+            for task in store.tasks_of_service(service.id)
+            if task.status.state.name == "COMPLETE" and task.job_iteration == service.job_iteration
+        }
+        services[service.name] = Service(
+            getattr(service.spec.mode, "replicas", None),
+            service.update_status.state.name.lower() if service.update_status else "none",
+            service.job_iteration,
+            frozenset(completed).union(known.completed if known and known.iteration == service.job_iteration else ()),
+            bool(placement and placement.constraints),
+        )
+    tasks = [
+        Task(
+            task.id,
+            task.service_name,
+            task.status.state.name.lower(),
+            task.desired_state.name.lower(),
+            task.node_id,
+            task.status.err,
+        )
+        for task in store.tasks.values()
+    ]
+    return Store(nodes, services, tasks)

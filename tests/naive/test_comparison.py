@@ -1,0 +1,78 @@
+"""swarmsim and the naive judge give the same answers (docs/checks.md#how-the-checks-are-tested)."""
+
+from __future__ import annotations
+
+import ast
+from collections import Counter
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from swarmsim.checks import related
+from swarmsim.history import downtime
+
+from . import judge
+from .compare import answers, case, disagreements
+from .sampler import observe
+
+QUICK, MORE = range(1, 26), range(26, 126)
+
+
+@pytest.mark.parametrize("seeds", [QUICK, pytest.param(MORE, marks=pytest.mark.slow)], ids=["quick", "more"])
+def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
+    found = {seed: answers(case(seed)) for seed in seeds}
+
+    assert [line for seed in seeds for line in disagreements(seed, found[seed])] == []
+    counts = Counter(one.naive for seed in seeds for one in found[seed])
+    assert min(counts["PASS"], counts["FAIL"], 3 * counts["UNKNOWN"]) > 3 * len(seeds)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("module", "name", "wrong"),
+    [
+        (related, "last_related", lambda *_: None),
+        (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change)),
+        (downtime, "interruptions", lambda *_: {}),
+    ],
+    ids=["no entry is related", "a condition need not last", "outages before steady are missed"],
+)
+def test_the_comparison_finds_a_wrong_rule(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, name, wrong)
+
+    assert any(disagreements(seed, answers(case(seed))) for seed in (*QUICK, *MORE))
+
+
+@pytest.mark.parametrize(
+    ("first", "expect", "stop_at", "verdict"),
+    [
+        ({"drain": "nodes"}, {"service": "web", "running": 2}, "60s", "FAIL"),
+        ({"drain": "w1"}, {"service": "web", "running": 2}, "60s", "PASS"),
+        ({"partition": "w1"}, {"node": "w1", "state": "ready"}, "60s", "FAIL"),
+        ({"partition": "w1"}, {"node": "w1", "state": "ready"}, "12s", "UNKNOWN"),
+    ],
+)
+def test_the_naive_judge_is_not_satisfied_by_the_state_before_an_entry(
+    first: dict[str, str], expect: dict[str, Any], stop_at: str, verdict: str
+) -> None:
+    words = {
+        "cluster": {"managers": 1, "workers": 1},
+        "services": {"web": {"image": "web:1", "deploy": {"replicas": 2}}},
+        "timeline": [{"at": "8s", **first, "name": "e1"}, {"at": "9s", "join_token": "worker", "name": "e2"}],
+        "stop_at": stop_at,
+    }
+
+    assert judge.verdict(expect | {"within": "25s", "after": "e1"}, observe(words)[1]) == verdict
+
+
+@pytest.mark.parametrize("file", ["sampler.py", "judge.py", "outages.py"])
+def test_the_naive_judge_uses_neither_the_checks_nor_the_trace(file: str) -> None:
+    nodes = list(ast.walk(ast.parse(Path(__file__).with_name(file).read_text(encoding="utf-8"))))
+
+    modules = [node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)]
+    modules += [node.name for node in nodes if isinstance(node, ast.alias)]
+    names = {part for module in modules for part in module.split(".")}
+    names |= {node.attr for node in nodes if isinstance(node, ast.Attribute)}
+    assert not names & {"checks", "history", "trace", "verdicts"}
