@@ -20,11 +20,14 @@ from ..store import MemoryStore
 from ..trace.events import StepSent
 from ..trace.recorder import Recorded
 from .allocation import Allocation
+from .attempts import Attempts
+from .backlog import Backlog
 from .conduct import Conduct
 from .elections import Elections
 from .monitor import Monitor
 from .own import OwnInvariant
 from .placement import Placements
+from .reasons import StopReasons
 from .recovery import Recovery
 from .refusals import Refusals
 from .rest import REST
@@ -32,6 +35,7 @@ from .restarts import Restarts
 from .restless import Restless
 from .roles import Roles
 from .scope import Scope
+from .stability import Stability
 from .stored import Stored
 from .timers import Timers
 from .troubles import Troubles
@@ -73,6 +77,10 @@ class Observer:
                 Allocation(stored),
                 Volumes(stored),
                 Refusals(scope.spreads and "unlevelled-batches" not in scenario.without),
+                Stability(stored),
+                Backlog(self._cluster, stored, troubles, scope.spreads),
+                *([] if scope.moves else [StopReasons(stored)]),
+                *([Attempts(stored)] if scope.by_policy and not scope.moves else []),
             ]
         self._checks = [RaftSafety(), TaskTransitions()]
         self._hears = listen([stored, *self._monitors, *self._checks, troubles])

@@ -1,0 +1,127 @@
+"""Restart attempts are counted for each slot and version of a spec, within the policy's window, and across leaders."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+from ..api.objects import Task
+from ..api.specs import RestartCondition, RestartPolicy
+from ..api.states import TaskState
+from ..api.values import Micros
+from ..store.memory_store import SlotKey, slot_key
+from ..trace.events import FaultStarted, LeadershipGained, NewClusterForced, RestartRefused, RestartScheduled
+from ..trace.recorder import Recorded
+from .conduct import QUEUED
+from .monitor import Monitor
+from .stored import Stored
+
+INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
+WINDOW = "a task ends under a restart policy with a window"
+GIVEN_UP = "a slot uses up its restart attempts"
+
+
+class Attempts(Monitor):
+    """Jobs are left out, because SwarmKit does not count their attempts reliably."""
+
+    situations = (INHERITED, WINDOW, GIVEN_UP)
+
+    def __init__(self, stored: Stored) -> None:
+        super().__init__()
+        self._stored = stored
+        self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # all that a slot has had, as created
+        self._counted: dict[SlotKey, list[Task]] = {}  # those that the leader must take for restarts
+        self._inherited: set[str] = set()  # those of them that an earlier leader created
+        self._successors: set[str] = set()
+        self._ended: dict[str, Task] = {}  # as they were when they were shut down
+        self._in_doubt = False
+        self.handlers = {
+            LeadershipGained: self._led,
+            RestartScheduled: self._restarted,
+            RestartRefused: self._refused,
+            FaultStarted: self._fault,
+            NewClusterForced: self._fault,
+        }
+        stored.watchers[Task].append(self._task)
+
+    def _fault(self, recorded: Recorded) -> None:
+        """The timestamps of tasks, or the tasks themselves, no longer tell what happened first."""
+        self._in_doubt = self._in_doubt or type(recorded.event) is NewClusterForced or recorded.event.kind == "clock"
+
+    def _led(self, recorded: Recorded) -> None:
+        """taskinit/init.go: of the tasks with the highest spec version of a slot, all but the first were restarts."""
+        self._counted = {}
+        for slot, tasks in self._tasks.items():
+            kept = [task for task in tasks if task.id in self._stored.tasks]
+            newest = max((task.spec_version or 0 for task in kept), default=0)
+            self._counted[slot] = [task for task in kept if task.spec_version == newest][1:]
+        self._inherited = {task.id for tasks in self._counted.values() for task in tasks}
+
+    def _task(self, old: Task | None, new: Task | None) -> None:
+        if new is None or new.job_iteration is not None:
+            return
+        if old is None:
+            self._refills(new)
+            self._tasks[slot_key(new)].append(new)
+        elif old.desired_state < TaskState.SHUTDOWN <= new.desired_state:
+            self._ended[new.id] = new
+
+    def _refills(self, new: Task) -> None:
+        """Nothing but an update or a rollback gives a slot another task if its restart condition forbids one."""
+        stored = self._stored
+        service, condition = stored.services.get(new.service_id), (new.spec.restart or RestartPolicy()).condition
+        if service is None or service.update_status is not None or condition is RestartCondition.ANY or self._in_doubt:
+            return
+        before = [stored.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in stored.tasks]
+        if len(before) != 1 or ((last := before[0]).spec, last.endpoint_spec) != (new.spec, new.endpoint_spec):
+            return
+        has_ended = last.state is TaskState.COMPLETE or (
+            last.state > TaskState.RUNNING and condition is RestartCondition.NONE
+        )
+        if has_ended and last.desired_state is TaskState.SHUTDOWN and last.updated_at < stored.now - QUEUED:
+            if service.previous_spec is None or service.previous_spec.task == new.spec:
+                self.report("restart-against-policy", "{name} was started again, against its restart condition", new)
+
+    def _restarted(self, recorded: Recorded) -> None:
+        task, successor = self._ended.pop(recorded.event.task, None), self._stored.tasks.get(recorded.event.replacement)
+        self._successors.add(recorded.event.replacement)
+        if task is None or successor is None or self._in_doubt:
+            return
+        slot, policy = slot_key(task), task.spec.restart or RestartPolicy()
+        counted = self._attempts(task, self._counted.get(slot, []))
+        if 0 < policy.max_attempts <= len(counted):
+            self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", task)
+        same = [one for one in self._counted.get(slot, []) if one.spec_version == successor.spec_version]
+        self._counted[slot] = [*same, successor]
+
+    def _refused(self, recorded: Recorded) -> None:
+        task = self._ended.pop(recorded.event.task, None)
+        if task is None or self._in_doubt:
+            return
+        policy = task.spec.restart or RestartPolicy()
+        is_final = task.state is TaskState.COMPLETE and policy.condition is RestartCondition.ON_FAILURE
+        if is_final or policy.condition is RestartCondition.NONE:
+            return
+        self.reach(GIVEN_UP)
+        self._attempts(task, self._counted.get(slot_key(task), []))
+        possible = [one for one in self._tasks[slot_key(task)] if one.spec_version == task.spec_version]
+        possible = [one for i, one in enumerate(possible) if i or one.id in self._successors]
+        if sum(_is_within(one.created_at, task) for one in possible) < policy.max_attempts:
+            self.report("restart-refused", "{name} was not restarted, though its restart policy asks for it", task)
+
+    def _attempts(self, task: Task, restarts: list[Task]) -> list[Task]:
+        """Those restarts that count against the task. One that the reaper deleted may be unknown to a new leader."""
+        policy = task.spec.restart or RestartPolicy()
+        same = [one for one in restarts if one.spec_version == task.spec_version]
+        self.reach(INHERITED, policy.max_attempts and any(one.id in self._inherited for one in same))
+        self.reach(WINDOW, policy.max_attempts and policy.window)
+        known = [one for one in same if one.id not in self._inherited or one.id in self._stored.tasks]
+        return [one for one in known if _is_within(one.created_at, task)]
+
+
+def _is_within(restarted_at: Micros, task: Task) -> bool:
+    """Is that time in the window of the task's policy, which ends when the task got its last state?"""
+    window, ended_at = (task.spec.restart or RestartPolicy()).window, task.status.applied_at or task.status.timestamp
+    return not window or ended_at - window < restarted_at < ended_at
+
+
+__all__ = ["Attempts"]

@@ -1,0 +1,198 @@
+"""A leader that has been idle for a few seconds has done everything that does not wait for a timer or a node.
+
+This is checked just before each command and fault, because a later one often repairs the mistake by chance.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from ..api.objects import Node, Service, Task
+from ..api.specs import Global, PublishMode, Replicated, ResolutionMode
+from ..api.states import Availability, NodeState, TaskState
+from ..api.values import Micros
+from ..checks.violation import Violation, violation
+from ..cluster import Cluster
+from ..faults import BY_VERB
+from ..manager.allocator.allocator import Allocator
+from ..manager.scheduler import Scheduler
+from ..manager.scheduler.volumes import cluster_mounts
+from ..store import MemoryStore
+from ..trace import events
+from ..trace.recorder import Recorded
+from .conduct import MOMENT
+from .monitor import Monitor
+from .placement import nodes_that_fit
+from .records import allocator_records, scheduler_records
+from .stored import Stored
+from .troubles import Troubles
+
+#: Longer than the scheduler, the dispatcher and the task reaper gather their work.
+IDLE: Micros = 3_000_000
+#: On a network or disk that is slower than this, a write may still be under way after that time.
+SLOW: Micros = 200_000
+
+#: After any of these the leader may be unable to write.
+_UPSETS = (
+    events.BecameCandidate,
+    events.HostCrashed,
+    events.LeadershipEnded,
+    events.ManagerStopped,
+    events.MembershipChanged,
+    events.NodeLeft,
+    events.RoleTaken,
+)
+
+IS_IDLE = "a leader is idle before a command or fault"
+NEW_LEADER = "a new leader has rebuilt its records while ended tasks are in the store"
+WAITING = "a task waits for a node while the leader is idle"
+SERVICE_GONE = "a service that has tasks is removed"
+NODE_GONE = "a node that has global tasks is removed"
+
+
+class Backlog(Monitor):
+    situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
+
+    def __init__(self, cluster: Cluster, stored: Stored, troubles: Troubles, spreads: bool) -> None:
+        super().__init__()
+        self._cluster = cluster
+        self._stored = stored
+        self._troubles = troubles
+        self._spreads = spreads
+        self._upset: Micros = -MOMENT
+        self._led_from = 0  # the index of the last write before this leader's
+        self._checked = 0  # the index at which the store was last checked
+        network = cluster.network
+        self._in_doubt = bool(network.lossy or network.ways) or max(*network.latency, *cluster.spec.fsync) > SLOW
+        self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
+        self._spec_index: dict[str, int] = {}  # at which the spec of each service was written
+        self._abandoned: set[str] = set()  # global tasks whose node was removed under this leader
+        self.handlers = {
+            events.StepSent: self._check,
+            events.FaultStarted: self._fault_started,
+            events.FaultEnded: self._fault_ended,
+            events.LeadershipGained: self._led,
+            events.NewClusterForced: self._doubt,
+            **dict.fromkeys(_UPSETS, self._upsets),
+        }
+        stored.watchers[Service].append(self._service)
+        stored.watchers[Node].append(self._node)
+
+    def _upsets(self, recorded: Recorded) -> None:
+        self._upset = recorded.at
+
+    def _doubt(self, recorded: Recorded) -> None:
+        self._in_doubt = True
+
+    def _led(self, recorded: Recorded) -> None:
+        self._upset, self._led_from = recorded.at, self._stored.index
+        self._abandoned.clear()
+
+    def _fault_started(self, recorded: Recorded) -> None:
+        self._check(recorded)
+        fault = BY_VERB[recorded.event.kind]
+        self._in_doubt = self._in_doubt or fault.holds_messages or fault.delays_work
+        if not recorded.event.tasks:
+            self._upsets(recorded)
+
+    def _fault_ended(self, recorded: Recorded) -> None:
+        self._check(recorded)
+        self._upsets(recorded)
+
+    def _service(self, old: Service | None, new: Service | None) -> None:
+        if new is None:
+            self.reach(
+                SERVICE_GONE, old is not None and any(t.service_id == old.id for t in self._stored.tasks.values())
+            )
+        elif old is None or old.spec_version != new.spec_version:
+            self._newest[new.id] = max(self._newest[new.id], new.spec_version)
+            self._spec_index[new.id] = self._stored.index
+
+    def _node(self, old: Node | None, new: Node | None) -> None:
+        if old is not None and new is None:
+            services = {id for id, service in self._stored.services.items() if isinstance(service.spec.mode, Global)}
+            tasks = {t.id for t in self._stored.tasks.values() if t.node_id == old.id and t.service_id in services}
+            self.reach(NODE_GONE, tasks)
+            self._abandoned |= tasks
+
+    def _check(self, recorded: Recorded) -> None:
+        """A write that came well after the last upset shows that the leader has had a majority since."""
+        stored, leader = self._stored, self._cluster.leader()
+        is_idle = self._upset + MOMENT <= stored.now <= recorded.at - IDLE
+        if not is_idle or leader is None or self._in_doubt or self._troubles.cuts or self._checked == stored.index:
+            return
+        self._checked = stored.index
+        self.reach(IS_IDLE)
+        store = self._cluster.store()
+        self.reach(NEW_LEADER, self._led_from and any(task.state > TaskState.RUNNING for task in store.tasks.values()))
+        for task in store.tasks.values():
+            self.found += self._undone(task, store)
+        for driver in self._cluster.hosts[leader].drivers.values():
+            if isinstance(driver.machine, Scheduler) and self._spreads:
+                self.found += scheduler_records(driver.machine, store)
+            elif isinstance(driver.machine, Allocator):
+                self.found += allocator_records(driver.machine, store)
+                allocated = (s for s in store.services.values() if s.id not in driver.machine.unallocated_services)
+                self.found += (problem for service in allocated for problem in _wrong_endpoint(service, store))
+
+    def _undone(self, task: Task, store: MemoryStore) -> Iterator[Violation]:
+        service, node = store.services.get(task.service_id), store.nodes.get(task.node_id)
+        is_with_agent = TaskState.ASSIGNED <= task.state <= TaskState.RUNNING
+        if task.desired_state is TaskState.REMOVE:
+            if not is_with_agent:
+                yield violation(
+                    "task-not-deleted", "{name} was removed and does not run, but is still in the store", task
+                )
+        elif service is None:
+            if task.service_id:
+                yield violation("task-outlives-service", "{name} was kept, though its service was removed", task)
+        elif task.id in self._abandoned:
+            yield violation("task-outlives-node", "{name} was kept, though its node was removed", task)
+        elif task.state is TaskState.PENDING:
+            yield from self._unscheduled(task, service, store) if self._spreads else ()
+        elif task.desired_state is TaskState.RUNNING and task.state > TaskState.RUNNING:
+            yield violation("ended-task-ignored", "{name} has ended, and was neither restarted nor given up", task)
+        elif task.desired_state is TaskState.RUNNING and is_with_agent and isinstance(service.spec.mode, Replicated):
+            if node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN:
+                yield violation("task-not-moved", "{name} was left on {node}, which is drained, DOWN or removed", task)
+
+    def _unscheduled(self, task: Task, service: Service, store: MemoryStore) -> Iterator[Violation]:
+        """scheduler.go `noSuitableNode`: a task of an older spec is not tried again, but may be shut down."""
+        version = task.spec_version or 0
+        if task.desired_state > TaskState.COMPLETE:
+            is_seen = self._stored.written[task.id] > max(self._led_from, self._spec_index[service.id])
+            if is_seen and not task.node_id and version < service.spec_version and task.updated_at > self._upset:
+                yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
+        elif version >= self._newest[service.id] and not cluster_mounts(task):
+            self.reach(WAITING)
+            for node in nodes_that_fit(task, store):
+                # A task that is told to stop counts no more for `max_replicas`, but only its end wakes the scheduler.
+                if all(one.desired_state <= TaskState.COMPLETE for one in self._stored.on_node[node.id].values()):
+                    yield violation(
+                        "task-not-scheduled", "{name} is PENDING, though it fits {free}", task, free=node.hostname
+                    )
+                    return
+
+
+def _wrong_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]:
+    """A service has the ports of its spec, and a virtual IP on no other networks than those that it needs."""
+    spec, endpoint = service.spec.endpoint, service.endpoint
+    asked, has = spec.ports if spec is not None else (), endpoint.ports if endpoint is not None else ()
+    numbers = {(port.protocol, port.published_port) for port in has}
+    is_renumbered = any(port.published_port and (port.protocol, port.published_port) not in numbers for port in asked)
+    lacks = {(p.publish_mode, p.target_port) for p in asked} - {(p.publish_mode, p.target_port) for p in has}
+    if len(asked) != len(has) or lacks or is_renumbered:
+        yield violation("wrong-ports", "{service} does not publish the ports of its spec", service=service.name)
+    targets = {one.target for one in service.spec.task.networks}
+    is_routed = any(port.publish_mode is PublishMode.INGRESS for port in asked)
+    for network in (store.networks.get(id) for id, _ in (endpoint.virtual_ips if endpoint is not None else ())):
+        if network is None:
+            continue
+        is_used = bool(targets & {network.id, network.name}) or (network.spec.ingress and is_routed)
+        if not is_used or (spec is not None and spec.mode is ResolutionMode.DNSRR):
+            template = "{service} keeps a virtual IP on {network}, which it does not need"
+            yield violation("virtual-ip-leaked", template, service=service.name, network=network.name)
+
+
+__all__ = ["Backlog"]

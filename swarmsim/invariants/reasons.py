@@ -1,0 +1,221 @@
+"""A task is stopped or evicted only for a reason, and a scale-down stops the tasks that are needed least.
+
+A write may have been decided long before it is committed, so a reason counts if it has held at any time since the task
+was created. The reasons are worked out here, not by the code that acts on them.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from dataclasses import replace
+
+from ..api.constraints import node_matches
+from ..api.objects import Node, Service, Task
+from ..api.specs import NO_RESOURCES, Replicated, UpdateOrder
+from ..api.states import Availability, Component, NodeState, TaskState, UpdateState
+from ..api.values import Micros
+from ..manager.orchestrator.task import constraints_of
+from ..manager.scheduler.node_info import reservations
+from ..store.memory_store import SlotKey, slot_key
+from ..trace.events import LeadershipGained, TaskChanged
+from ..trace.recorder import Recorded
+from .conduct import QUEUED
+from .monitor import Monitor
+from .stored import Stored
+
+STOPPED = "a task that has not ended is told to stop"
+EVICTED = "a task is evicted from a node that no longer suits it"
+PLACEMENT_CHANGED = "an update changes only the placement of a task whose node still suits it"
+SCALED_DOWN = "a scale-down chooses among tasks on several nodes"
+SCALED_DOWN_EARLY = "a scale-down chooses between running tasks and others"
+NEVER_RAN = "the new task of a start-first update fails before it runs"
+
+
+class StopReasons(Monitor):
+    situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
+
+    def __init__(self, stored: Stored) -> None:
+        super().__init__()
+        self._stored = stored
+        self._wanted: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service
+        self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks
+        self._on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # those of them that have not ended
+        self._may_stop: set[str] = set()
+        self._may_evict: set[str] = set()
+        self._changed_at: dict[str, Micros] = {}  # when the spec of a service last changed
+        self._shrunk: set[str] = set()  # services that have been scaled down
+        self._scaling: dict[str, list[Task]] = {}  # what a scale-down has removed, while no other task has changed
+        self._evicted: Task | None = None  # as it was, if this write has changed its state
+        self._unproven: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
+        self.handlers = {TaskChanged: self._written, LeadershipGained: lambda recorded: self._unproven.clear()}
+        stored.watchers[Service].append(self._service)
+        stored.watchers[Node].append(self._node)
+        stored.watchers[Task].append(self._task)
+
+    def _service(self, old: Service | None, new: Service | None) -> None:
+        if new is not None and not _is_still_updating(old, new):  # the next updater may use any task that is current
+            self._unproven = {slot: task for slot, task in self._unproven.items() if task.service_id != new.id}
+        if old is None or (new is not None and (old.spec, old.job_iteration) == (new.spec, new.job_iteration)):
+            return
+        self._changed_at[old.id] = self._stored.now
+        self._scaling.pop(old.id, None)
+        tasks = self._wanted[old.id]
+        if new is not None and _replicas(new) < _replicas(old):
+            self._shrunk.add(new.id)
+            self._scaling[new.id] = []
+        for task in tasks.values():
+            self._note_reasons(task, new, self._stored.nodes.get(task.node_id))
+
+    def _node(self, old: Node | None, new: Node | None) -> None:
+        if old is None:
+            return
+        there = self._on_node[old.id]
+        if new is not None and old.description != new.description:
+            self._may_evict.update(there)
+        for task in there.values():
+            self._note_reasons(task, self._stored.services.get(task.service_id), new)
+
+    def _note_reasons(self, task: Task, service: Service | None, node: Node | None) -> None:
+        placement = (task.spec if service is None else service.spec.task).placement
+        suits = node is not None and node_matches(constraints_of(placement), node)
+        if task.node_id and not suits:
+            self._may_evict.add(task.id)
+        if service is None or (task.node_id and (_is_lost(node) or not suits)):
+            self._may_stop.add(task.id)
+            return
+        is_outdated = service.spec.task != task.spec
+        if is_outdated and suits and replace(service.spec.task, placement=task.spec.placement) == task.spec:
+            self.reach(PLACEMENT_CHANGED)
+            is_outdated = False
+        is_of_earlier_run = task.job_iteration is not None and task.job_iteration != service.job_iteration
+        if is_outdated or is_of_earlier_run or service.spec.endpoint != task.endpoint_spec:
+            self._may_stop.add(task.id)
+
+    def _task(self, old: Task | None, new: Task | None) -> None:
+        task = new or old
+        assert task is not None
+        wanted, slot = self._wanted[task.service_id], self._in_slot[slot_key(task)]
+        self._evicted = old if old is not None and new is not None and old.state is not new.state else None
+        self._start_first(old, task)
+        if new is not None and new.node_id and new.state < TaskState.COMPLETE >= new.desired_state:
+            self._on_node[task.node_id][task.id] = new
+        else:
+            self._on_node[task.node_id].pop(task.id, None)
+        if new is not None and new.desired_state <= TaskState.COMPLETE:
+            wanted[task.id] = new
+            slot.add(task.id)
+            self._scaling.pop(task.service_id, None)
+            if old is None or old.node_id != new.node_id:
+                self._arrives(new, slot, is_created=old is None)
+        elif old is not None and wanted.pop(task.id, None) is not None:
+            slot.discard(task.id)
+            self._stops(old, new)
+        elif new is None or new.desired_state is TaskState.REMOVE:
+            self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted takes part in the choice
+
+    def _start_first(self, old: Task | None, task: Task) -> None:
+        """updater.go `updateTask`: if the new task fails without having run, the old one stays."""
+        slot, service = slot_key(task), self._stored.services.get(task.service_id)
+        if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
+            return
+        new = self._unproven.get(slot)
+        if old is None:
+            is_updating = service.update_status is not None and service.update_status.state is UpdateState.UPDATING
+            if (
+                new is None
+                and is_updating
+                and len(self._in_slot[slot]) == 1
+                and task.spec_version == service.spec_version
+            ):
+                self._unproven[slot] = task
+        elif new is not None and task.id == new.id:
+            self.reach(NEVER_RAN, old.state < TaskState.RUNNING < task.state)
+            if task.state is TaskState.RUNNING:
+                del self._unproven[slot]
+        elif new is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new.spec:
+            node, failed = self._stored.nodes.get(task.node_id), self._stored.tasks.get(new.id)
+            is_left_alone = node is not None and not _is_lost(node) and node.updated_at < new.created_at - QUEUED
+            has_failed = failed is not None and failed.state > TaskState.RUNNING
+            if task.desired_state is TaskState.SHUTDOWN and is_left_alone and has_failed:
+                template = "the old {name} was stopped, though the new one failed to start, despite start-first"
+                self.report("start-first-ignored", template, task)
+
+    def _arrives(self, task: Task, slot: set[str], is_created: bool) -> None:
+        """The task was created or assigned. An orchestrator may still be at work on the spec before the last."""
+        stored = self._stored
+        if len(slot) > 1 or (is_created and stored.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
+            self._may_stop.update(slot)
+        node, there = stored.nodes.get(task.node_id), self._on_node[task.node_id]
+        if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(there.values())):
+            self._may_evict.update(there)  # the enforcer also counts global tasks that the scheduler has not accepted
+        self._note_reasons(task, stored.services.get(task.service_id), node)
+
+    def _stops(self, old: Task, new: Task | None) -> None:
+        self.reach(STOPPED, old.state <= TaskState.RUNNING)
+        is_removed = new is not None and new.desired_state is TaskState.REMOVE
+        is_surplus = is_removed and old.service_id in self._shrunk
+        if old.state <= TaskState.RUNNING and old.id not in self._may_stop and not is_surplus:
+            template = "{name} was stopped, though it is up to date and its node suits it"
+            self.report("stopped-without-reason", template, old)
+        removed = self._scaling.get(old.service_id)
+        if removed is None or not is_removed:
+            self._scaling.pop(old.service_id, None)
+            return
+        removed.append(old)
+        if len(self._wanted[old.service_id]) == _replicas(self._stored.services[old.service_id]):
+            del self._scaling[old.service_id]
+            kept = list(self._wanted[old.service_id].values())
+            if len({task.slot for task in (*kept, *removed)}) == len(kept) + len(removed):
+                self._scaled_down(kept, removed)
+
+    def _scaled_down(self, kept: list[Task], removed: list[Task]) -> None:
+        """replicated/services.go `reconcile`: tasks without a node go first, then those of the most crowded nodes.
+
+        Then one that does not run goes before one that does. Within a node, the highest slot number goes first.
+        """
+        self.reach(SCALED_DOWN, kept and len({task.node_id for task in (*kept, *removed)}) > 1)
+        self.reach(SCALED_DOWN_EARLY, kept and len({task.state is TaskState.RUNNING for task in (*kept, *removed)}) > 1)
+        on_node: Counter[str] = Counter()
+        rank = {}
+        for task in sorted((*kept, *removed), key=lambda task: (task.state is not TaskState.RUNNING, task.slot)):
+            on_node[task.node_id] += bool(task.node_id)
+            rank[task.id] = not task.node_id, on_node[task.node_id], task.state is not TaskState.RUNNING
+        gone = min(removed, key=lambda task: rank[task.id])
+        stays = max(kept, key=lambda task: rank[task.id], default=gone)
+        if rank[stays.id] > rank[gone.id]:
+            template = "a scale-down removed {name} and kept {other}, which should have gone first"
+            self.report("wrong-task-scaled-down", template, gone, other=stays.name)
+
+    def _written(self, recorded: Recorded) -> None:
+        task, self._evicted = self._evicted, None
+        if task is None or recorded.event.component is not Component.ENFORCER or task.volumes:
+            return
+        self.reach(EVICTED)
+        if task.id not in self._may_evict:
+            template = "{name} was evicted from {node}, which meets its constraints and has room for it"
+            self.report("evicted-without-reason", template, task)
+
+
+def _is_still_updating(old: Service | None, new: Service) -> bool:
+    """Is it the same update as before, at work or paused?"""
+    state = new.update_status.state if new.update_status is not None else None
+    return old is not None and old.spec == new.spec and state in (UpdateState.UPDATING, UpdateState.PAUSED)
+
+
+def _replicas(service: Service) -> int:
+    return service.spec.mode.replicas if isinstance(service.spec.mode, Replicated) else 0
+
+
+def _is_lost(node: Node | None) -> bool:
+    return node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN
+
+
+def _is_overcommitted(node: Node, there: list[Task]) -> bool:
+    has = node.description.resources if node.description is not None else NO_RESOURCES
+    reserved = [reservations(task) for task in there]
+    return (
+        sum(r.nano_cpus for r in reserved) > has.nano_cpus or sum(r.memory_bytes for r in reserved) > has.memory_bytes
+    )
+
+
+__all__ = ["StopReasons"]

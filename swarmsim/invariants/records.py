@@ -1,0 +1,80 @@
+"""The scheduler and the allocator of an idle leader have in memory exactly what the store says.
+
+A wrong record does harm only when a node or a subnet is nearly full, which most runs never reach.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from ..api.specs import NO_RESOURCES, PublishMode
+from ..api.states import TaskState
+from ..checks.violation import Violation, violation
+from ..manager.allocator.allocator import Allocator
+from ..manager.scheduler import Scheduler
+from ..manager.scheduler.node_info import reservations
+from ..store import MemoryStore
+
+
+def scheduler_records(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
+    for node in store.nodes.values():
+        info = scheduler.nodes.infos.get(node.id)
+        if info is None:
+            yield violation("wrong-node-record", "the scheduler does not know {node}", node=node.hostname)
+            continue
+        there = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.state <= TaskState.RUNNING]
+        has = node.description.resources if node.description is not None else NO_RESOURCES
+        active = Counter(task.service_id for task in there if task.desired_state <= TaskState.COMPLETE)
+        ports = (port for task in there if task.endpoint is not None for port in task.endpoint.ports)
+        taken = {
+            (p.protocol, p.published_port) for p in ports if p.publish_mode is PublishMode.HOST and p.published_port
+        }
+        agrees = {
+            "tasks": info.tasks.keys() == {task.id for task in there},
+            "replicas": info.active_by_service == dict(active) and info.active == active.total(),
+            "free processors": info.nano_cpus == has.nano_cpus - sum(reservations(t).nano_cpus for t in there),
+            "free memory": info.memory_bytes == has.memory_bytes - sum(reservations(t).memory_bytes for t in there),
+            "host ports": info.host_ports == taken,
+        }
+        for what in [what for what, is_right in agrees.items() if not is_right][:1]:
+            template = "the scheduler's record of the {what} of {node} differs from the store"
+            yield violation("wrong-node-record", template, node=node.hostname, what=what)
+
+
+def allocator_records(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
+    """What an object has in the store must be recorded, or it will be given out twice. Anything else is a leak."""
+    live = [task for task in store.tasks.values() if task.state <= TaskState.RUNNING]
+    attached = [("task", t.id, t.networks) for t in live] + [
+        ("node", n.id, n.attachments) for n in store.nodes.values()
+    ]
+    stored = Counter((one.network_id, kind, id) for kind, id, some in attached for one in some if one.addresses)
+    ports = set()
+    for service in store.services.values():
+        if (endpoint := service.endpoint) is not None:
+            stored.update((network, "service", service.id) for network, address in endpoint.virtual_ips if address)
+            ports |= {(p.protocol, p.published_port) for p in endpoint.ports if p.publish_mode is PublishMode.INGRESS}
+    recorded: Counter[tuple[str, str, str]] = Counter()
+    for id, subnets in allocator.networks.networks.items():
+        recorded.update((id, *owner) for pool in (subnets.pools if subnets else ()) for owner in pool.owners())
+    for id, kind, _ in sorted(recorded - stored)[:1]:
+        template = "an address on {network} is still allocated to a {owner} that does not have it"
+        yield violation("address-leaked", template, network=_name(id, store), owner=kind, variant=kind)
+    for id, kind, _ in sorted(key for key in stored - recorded if key[0] in store.networks)[:1]:
+        template = "the allocator takes an address on {network} for free, though a {owner} has it"
+        yield violation("address-not-recorded", template, network=_name(id, store), owner=kind, variant=kind)
+    known = allocator.networks.ports.owners().keys()
+    for protocol, port in sorted(known - ports)[:1]:
+        template = "port {port}/{protocol} is still allocated, though no service publishes it"
+        yield violation("port-leaked", template, port=port, protocol=protocol)
+    for protocol, port in sorted(ports - known)[:1]:
+        template = "the allocator takes port {port}/{protocol} for free, though a service publishes it"
+        yield violation("port-not-recorded", template, port=port, protocol=protocol)
+
+
+def _name(network_id: str, store: MemoryStore) -> str:
+    network = store.networks.get(network_id)
+    return "a network that was removed" if network is None else network.name
+
+
+__all__ = ["allocator_records", "scheduler_records"]

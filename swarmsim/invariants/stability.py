@@ -1,0 +1,64 @@
+"""What an object has been given stays the same, whoever leads: addresses, subnets, ports, and the spec of a version."""
+
+from __future__ import annotations
+
+from ..api.objects import Network, Service, Task
+from ..api.specs import ServiceSpec
+from ..api.states import TaskState
+from .monitor import Monitor
+from .stored import Stored
+
+VERSION_RESTORED = "a rollback restores an earlier version of a spec"
+REALLOCATED = "the endpoint of a service that has addresses or ports is written again"
+
+
+class Stability(Monitor):
+    situations = (VERSION_RESTORED, REALLOCATED)
+
+    def __init__(self, stored: Stored) -> None:
+        super().__init__()
+        self._specs: dict[tuple[str, int], ServiceSpec] = {}  # by service and version
+        stored.watchers[Network].append(self._network)
+        stored.watchers[Service].append(self._service)
+        stored.watchers[Task].append(self._task)
+
+    def _network(self, old: Network | None, new: Network | None) -> None:
+        if old is not None and new is not None and old.subnet and (old.subnet, old.vni) != (new.subnet, new.vni):
+            self._changed(new.name, "subnet or VXLAN id")
+
+    def _task(self, old: Task | None, new: Task | None) -> None:
+        if old is None or new is None:
+            return
+        if old.node_id not in ("", new.node_id):
+            self._changed(new.name, "node")
+        if TaskState.PENDING <= old.state <= new.state <= TaskState.RUNNING and old.networks != new.networks:
+            self._changed(new.name, "address")
+
+    def _service(self, old: Service | None, new: Service | None) -> None:
+        if new is None:
+            return
+        self.reach(VERSION_RESTORED, old is not None and new.spec_version < old.spec_version)
+        if self._specs.setdefault((new.id, new.spec_version), new.spec) != new.spec:
+            template = "{service} has another spec under the same version, so outdated tasks look current"
+            self.report("spec-version-reused", template, service=new.name)
+        if old is None or old.endpoint is None or new.endpoint is None or old.endpoint == new.endpoint:
+            return
+        self.reach(REALLOCATED, old.endpoint.virtual_ips or old.endpoint.ports)
+        had, has = dict(old.endpoint.virtual_ips), dict(new.endpoint.virtual_ips)
+        # Without an endpoint spec, SwarmKit gives a service new addresses whenever its endpoint changes in any way.
+        keeps = new.spec.endpoint is not None or (had.keys() == has.keys() and not old.endpoint.ports)
+        if keeps and any(has.get(network, address) != address for network, address in had.items() if address):
+            self._changed(new.name, "virtual IP")
+        is_same = {*old.endpoint.spec.ports} == {*new.endpoint.spec.ports}
+        if (
+            is_same
+            and len(old.endpoint.ports) == len(new.endpoint.ports)
+            and {*old.endpoint.ports} != {*new.endpoint.ports}
+        ):
+            self._changed(new.name, "published port")
+
+    def _changed(self, name: str, what: str) -> None:
+        self.report("allocation-changed", "{owner} was given another {what} without a reason", owner=name, what=what)
+
+
+__all__ = ["Stability"]

@@ -1,0 +1,95 @@
+# For each injected bug, the kind of violation that it causes in a small scenario. The cluster has one manager and two
+# workers unless the case says otherwise, and a command long after the others ends each run.
+
+scale-down-ignores-task-state:
+  kind: wrong-task-scaled-down
+  cluster: {managers: 1}
+  web: {deploy: {replicas: 3}}
+  timeline: [{at: 20s, kill: web.1}, {at: 22s, scale: web, replicas: 2}]
+global-task-on-a-down-node:
+  kind: task-not-running
+  web: {deploy: {mode: global}}
+  timeline: [{at: 10s, crash: w1}, {at: 60s, update: web, image: "web:2"}]
+global-tasks-outlive-their-node:
+  kind: task-outlives-node
+  web: {deploy: {mode: global}}
+  timeline: [{at: 10s, remove_node: w1, force: true}]
+tasks-outlive-their-job:
+  kind: task-outlives-service
+  web: {deploy: {mode: global-job}, x-sim: {run: 2s}}
+  timeline: [{at: 20s, remove: web}]
+attempts-survive-an-update:
+  kind: restart-refused
+  web: {deploy: {restart_policy: {max_attempts: 1}}}
+  timeline: [{at: 10s, kill: web}, {at: 30s, update: web, image: "web:2"}, {at: 60s, kill: web}]
+enforcer-uses-old-constraints:
+  kind: evicted-without-reason
+  web: {deploy: {replicas: 3}}
+  timeline:
+    - {at: 5s, update: web, image: "web:2", deploy: {placement: {constraints: [node.labels.disk != slow]}}}
+    - {at: 40s, update: web, deploy: {placement: {constraints: [node.labels.disk != old]}}}
+    - {at: 50s, label: w1, labels: {disk: slow}}
+evicted-task-is-not-replaced:
+  kind: wrong-replica-count
+  web: {deploy: {replicas: 3, placement: {constraints: [node.labels.disk != slow]}}}
+  timeline: [{at: 30s, label: w1, labels: {disk: slow}}]
+new-leader-forgets-attempts:
+  kind: too-many-restarts
+  cluster: {managers: 3, workers: 1}
+  web: {deploy: {restart_policy: {max_attempts: 1}, placement: {constraints: [node.role == worker]}}}
+  timeline: [{at: 10s, kill: web}, {at: 30s, crash: leader, for: 30s}, {at: 90s, kill: web}]
+start-first-stops-after-a-failure:
+  kind: start-first-ignored
+  web: {deploy: {replicas: 2, update_config: {order: start-first}}}
+  timeline: [{at: 20s, update: web, image: "web:2", x-sim: {fail: start}, deploy: {restart_policy: {max_attempts: 1}}}]
+rollback-keeps-the-version:
+  kind: spec-version-reused
+  web: {deploy: {replicas: 2, update_config: {failure_action: rollback}}}
+  timeline: [{at: 20s, update: web, image: "web:2", x-sim: {fail: start}}]
+rollback-uses-the-update-delay:
+  kind: update-too-fast
+  web: {deploy: {replicas: 2, rollback_config: {delay: 8s}}}
+  timeline: [{at: 20s, update: web, image: "web:2"}, {at: 50s, rollback: web}]
+waiting-tasks-are-not-spread:
+  kind: wrong-node-record
+  web: {deploy: {restart_policy: {delay: 30s}}}
+  timeline: [{at: 20s, kill: web}, {at: 40s, label: w1, labels: {disk: slow}}]
+new-leader-counts-dead-tasks:
+  kind: wrong-node-record
+  cluster: {managers: 3}
+  web: {deploy: {replicas: 2}}
+  timeline: [{at: 10s, kill: web}, {at: 30s, crash: leader, for: 30s}]
+freed-resources-go-unnoticed:
+  kind: task-not-scheduled
+  cluster: {managers: 1}
+  web: &large {deploy: {resources: {reservations: {cpus: "3"}}}}
+  db: *large
+  timeline: [{at: 10s, create: db}, {at: 20s, remove: web}]
+freed-address-goes-unnoticed:
+  kind: task-not-running
+  cluster: {managers: 1}
+  networks: {small: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}
+  web: {deploy: {replicas: 2}, networks: [small]}
+  db: {networks: [small]}
+  timeline: [{at: 10s, create: db}, {at: 20s, remove: web}]
+new-leader-forgets-ports:
+  kind: port-not-recorded
+  cluster: {managers: 3}
+  web: {ports: ["80"]}
+  timeline: [{at: 30s, crash: leader, for: 30s}]
+ended-tasks-are-orphaned:
+  kind: task-transitions
+  web: {deploy: {mode: global}}
+  timeline: [{at: 10s, kill: web}, {at: 30s, crash: w1, for: 25h}]
+assigned-global-task-is-not-sent:
+  kind: task-not-running
+  web: {deploy: {mode: global}}
+complete-tasks-are-not-reaped:
+  kind: task-not-deleted
+  web: {deploy: {mode: global-job}, x-sim: {run: 2s}}
+  timeline: [{at: 20s, remove: web}]
+running-task-is-reaped:
+  kind: task-transitions
+  cluster: {managers: 1, swarm: {task_history_limit: 1}}
+  web: {x-sim: {stop: 3s}}
+  timeline: [{at: 20s, update: web, image: "web:2"}]
