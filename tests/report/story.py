@@ -20,6 +20,7 @@ from swarmsim.checks.outcome import Finding, Judgement
 from swarmsim.checks.verdict import Verdict
 from swarmsim.checks.violation import violation
 from swarmsim.runner.run import Result
+from swarmsim.scenario.overrides import Origin
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
 from tests.entries import fault_ended, fault_started, step_sent
@@ -42,17 +43,18 @@ class FakeScenario:
     warnings: list[str] = field(default_factory=list)
     without: tuple[str, ...] = ()
     components: tuple[type, ...] = ()
-    added: tuple[type, ...] = ()
     restored: tuple[str, ...] = ()
     expectation: str = ""
     timeline: list[Any] = field(default_factory=list)
     expect: list[Any] = field(default_factory=list)
-    options: str = ""
-    called: str = ""
     assumed: tuple[str, ...] = ()
     hosts: tuple[Any, ...] = ()
     cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}))
     stack: Any = field(default_factory=lambda: SimpleNamespace(name=""))
+
+    @property
+    def origin(self) -> Origin:
+        return Origin(self.file)
 
 
 class Story:
