@@ -7,7 +7,7 @@ import json
 import time
 from collections.abc import Callable, Iterator
 from decimal import Decimal
-from math import inf, isinf
+from math import inf, isinf, isnan
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -149,13 +149,14 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
     zero = [measure for measure in grid.measures if grid.is_zero(measure)]
     for measure, rows in grid.rows.items():
         if measure not in zero:
-            head = ["median", "95th percentile", "worst", "not recovered", "difference", "higher/lower"]
+            head = ["median", "95th percentile", "worst", "not recovered", "not measured", "difference", "higher/lower"]
             cells = [
                 [
                     _shown(row.median),
                     _shown(row.p95),
                     _number(row.worst),
                     str(row.never or ""),
+                    str(row.not_measured or ""),
                     _shown(row.difference, "+"),
                     f"{row.higher}/{row.lower}" if row.difference else "",
                 ]
@@ -176,6 +177,8 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
         yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
     if zero:
         yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
+    if any(row.not_measured for rows in grid.rows.values() for row in rows):
+        yield "Not measured: there was no outage, but an entry did not fire or a service could not be created."
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
     if len(grid.variants) > 1:
         yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
@@ -183,26 +186,28 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
 
 def _table(grid: Grid, title: str, head: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:
     """Columns that are empty in every row are left out."""
+    from ..report.columns import aligned
+
     last = [path.rpartition(".")[2] for path in grid.axes]
     names = last if len(set(last)) == len(last) else list(grid.axes)
     rows = [[*names, *head], *([*grid.labels(one), *row] for one, row in zip(grid.variants, cells, strict=True))]
     columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
-    widths = [max(map(len, column)) for column in columns]
     yield title
-    for row in zip(*columns, strict=True):
-        yield ("  " + "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True))).rstrip()
+    yield from (f"  {line}" for line in aligned(list(zip(*columns, strict=True))))
     yield from (f"    {command}" for command in commands)
     yield ""
 
 
 def _shown(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
-    if estimate is None:
+    if estimate is None or isnan(estimate.value):
         return ""
     value, low, high = ("?" if one is None else _number(one * scale, sign) for one in estimate)
     return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
 
 
 def _number(value: float, sign: str = "") -> str:
+    if isnan(value):
+        return ""
     if isinf(value):
         return "never" if value == inf and not sign else f"{value:+}"
     text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"

@@ -39,6 +39,23 @@ def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
     return [line.replace("\u00a0", " ") for line in lines]
 
 
+def aligned(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, least: int = 0) -> list[str]:
+    """A table as lines. `right`: all columns but the first are right-aligned. `least`: a column with its gap."""
+    widths = [max(least - gap, *map(len, column)) for column in zip(*rows, strict=True)]
+    pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
+    cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
+    return [(" " * gap).join(row).rstrip() for row in cells]
+
+
+def with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
+    """A table of numbers whose last column is free text, which goes below its row if it does not fit."""
+    out = []
+    for text, (*_, remark) in zip(aligned([row[:-1] for row in rows], gap, right=True), rows, strict=True):
+        fits = len(text) + 3 + len(remark) <= WIDTH
+        out += [f"{text}   {remark}".rstrip()] if fits else [text, *wrap(remark, WIDTH, "    ", "    ")]
+    return out
+
+
 class Line(NamedTuple):
     """One printed line. `cells`: where the columns end, for those who colour them; 0: it has none."""
 

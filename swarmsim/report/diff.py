@@ -20,7 +20,7 @@ from ..history.metrics import METRICS, Reading
 from ..trace import events as ev
 from ..trace.recorder import Recorded, Trace, plain
 from .chain import chain
-from .columns import WIDTH, wrap
+from .columns import WIDTH, aligned, wrap
 
 TOLERANCE: Micros = 1_000_000
 #: So many causes of an event are shown; the middle of a longer chain is left out.
@@ -159,10 +159,8 @@ def _reading(reading: Reading, unit: str) -> str:
     return (f"{reading.value:.1f} {unit}" if unit else f"{reading.value:.0f}") + ", not recovered" * reading.open_ended
 
 
-def _table(rows: Sequence[tuple[str, str, str]]) -> Iterator[str]:
-    first, second = (max(len(row[column]) for row in rows) + 2 for column in (0, 1))
-    for n, (name, ours, theirs) in enumerate(rows):
-        yield f"{'  ' * bool(n) + name:<{first + 2}}{ours:<{second}}{theirs}"
+def _table(rows: Sequence[tuple[str, str, str]]) -> list[str]:
+    return aligned([rows[0], *((f"  {name}", *values) for name, *values in rows[1:])])
 
 
 __all__ = ["Side", "compared", "first_exact", "first_meaningful"]

@@ -11,7 +11,7 @@ from ..history.requests import Client, Span
 from ..history.traffic import SERVED, Fate
 from ..scenario.words import count_of
 from ..trace.events import ClientStarted
-from .columns import WIDTH, Line, wrap
+from .columns import WIDTH, Line, with_remarks, wrap
 
 #: Times in which requests were lost that are told one by one.
 MAX_TIMES = 3
@@ -19,16 +19,7 @@ MAX_TIMES = 3
 
 def requests(history: History) -> list[Line]:
     """The table as text."""
-    rows = table(history)
-    widths = [max(map(len, column)) for column in zip(*(row[:-1] for row in rows), strict=True)]
-    out = []
-    for *row, lost in rows:
-        cells = [f"{row[0]:<{widths[0]}}", *(f"{cell:>{w}}" for cell, w in zip(row[1:], widths[1:], strict=True))]
-        text = "   ".join(cells)
-        if len(text) + 3 + len(lost) <= WIDTH:
-            out.append(f"{text}   {lost}".rstrip())
-        else:
-            out += [text, *wrap(lost, WIDTH, "    ", "    ")]
+    out = with_remarks(table(history), gap=3)
     notes = (note for client in history.clients for note in _reasons(client, history))
     return [Line(text) for text in [*out, *(line for note in notes for line in wrap(note, WIDTH, then="    "))]]
 

@@ -6,7 +6,7 @@ Docker's tables are those of `tables`, cut to what has news: a page of thousands
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from ..api.specs import ServiceSpec
 from ..api.states import Availability, NodeState, TaskState
@@ -20,7 +20,7 @@ from ..history.writers import TwoWriters, two_writers
 from ..scenario.words import count_of
 from ..trace.events import TaskChanged
 from . import tables
-from .columns import WIDTH, Line, wrap
+from .columns import WIDTH, Line, with_remarks, wrap
 from .end_states import end_states
 from .images import mixed
 from .outages import parts, why_still
@@ -45,13 +45,8 @@ def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -
     well = [name for name in others if not history.outages[name] and name not in at_end]
     shown = sorted(short, key=lambda name: -short[name].longest)[:MAX_SHORT]
     rows = [_short_row(history, name, downtime) for name, downtime in short.items() if name in shown]
-    heads = ("service", "desired", "lowest", "down", "degraded", "recovery")
-    out: list[str] = []
-    if rows:
-        above = ("", "", "", "longest", "longest", "longest")
-        widths = [max(len(row[i]) for row in [above, heads, *rows]) for i in range(len(heads))]
-        out += [_aligned(above, widths), _aligned(heads, widths)]
-        out += [line for row in rows for line in _with_parts(row, widths)]
+    heads = [("", "", "", *["longest"] * 3, ""), ("service", "desired", "lowest", "down", "degraded", "recovery", "")]
+    out = with_remarks([*heads, *rows]) if rows else []
     if len(short) > len(shown):
         low, high = (seconds(pick(short[name].longest for name in short if name not in shown)) for pick in (min, max))
         out.append(f"and {count_of(len(short) - len(shown), 'more service')}, recovered after {low} to {high}")
@@ -133,18 +128,6 @@ def rounded(parts: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
     for name, _ in by_rest[: max(0, whole - sum(shares.values()))]:
         shares[name] += 1
     return [(name, f"{tenths / 10:.1f}") for name, tenths in shares.items() if tenths]
-
-
-def _aligned(cells: Sequence[str], widths: Sequence[int]) -> str:
-    first = f"{cells[0]:<{widths[0]}}"
-    return first + "".join(f"  {cell:>{w}}" for cell, w in zip(cells[1:], widths[1:], strict=True))
-
-
-def _with_parts(row: tuple[str, ...], widths: Sequence[int]) -> list[str]:
-    text = _aligned(row[:-1], widths)
-    if len(text) + 3 + len(row[-1]) <= WIDTH:
-        return [f"{text}   {row[-1]}".rstrip()]
-    return [text, *wrap(row[-1], WIDTH, "    ", "    ")]
 
 
 # ---- docker's tables at the end -----------------------------------------------------------------------------

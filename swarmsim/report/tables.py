@@ -21,6 +21,7 @@ from ..history.services import Service
 from ..history.tasks import Task
 from ..trace.events import NodeChanged, TaskChanged
 from ..trace.recorder import Trace
+from .columns import aligned
 
 Row = tuple[str, ...]
 
@@ -275,9 +276,7 @@ def _chosen(heads: Row, rows: Sequence[Row], keep: list[int]) -> tuple[Row, list
 
 
 def _lines(heads: Row, rows: Sequence[Row], least: int, gap: int) -> list[str]:
-    table = [heads, *rows]
-    widths = [max(least, max(len(row[i]) for row in table) + gap) for i in range(len(heads))]
-    return ["".join(cell.ljust(w) for cell, w in zip(row, widths, strict=True)).rstrip() for row in table]
+    return aligned([heads, *rows], gap, least=least)
 
 
 def human_duration(us: Micros) -> str:

@@ -19,10 +19,12 @@ from matplotlib.colors import to_hex
 import swarmsim
 from swarmsim.checks.leadership import Leadership
 from swarmsim.explore.grid import run_grid
+from swarmsim.history.step_function import together
 from swarmsim.plots import lanes, replicas
 from swarmsim.plots.replicas import CUT_FILL, chosen
 from swarmsim.plots.steps import DOTS
 from swarmsim.plots.style import BLUE, ORANGE, SKY
+from swarmsim.plots.time_axis import said as duration
 from swarmsim.report.columns import Grid, Line
 from swarmsim.report.page import lines
 from swarmsim.report.summary import MAX_SHORT
@@ -163,9 +165,14 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monk
         assert row == pytest.approx((times[name].down / 1e6, times[name].degraded / 1e6), abs=0.1), name
 
     strips = chosen(list(history.services.by_name.values()), {name: one.outages for name, one in times.items()})
-    for service, seconds in zip(strips, hatched(replicas(result.trace), len(strips)), strict=True):
-        total = sum(until - since for since, until in outages[service.name]) / 1e6
-        assert seconds == pytest.approx(total, abs=0.06 + 4 * end / DOTS / 1e6), service.name
+    axes = replicas(result.trace)
+    texts = [text.get_text() for text in axes.texts]
+    for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
+        counts = service.serving, history.unreachable[service.name], service.wanted
+        spans = [span for a, b in outages[service.name] for span in together(a, b, *counts)]
+        missing = sum(b - a for a, b, (serving, cut, wanted) in spans if serving - cut < wanted) / 1e6
+        assert seconds == pytest.approx(missing, abs=0.06 + 4 * end / DOTS / 1e6), service.name
+        assert not spans or any(duration(times[service.name].longest) in text for text in texts), service.name
 
     assert {one["name"]: one["short"] for one in run_data(history)["services"]} == outages
     live = Updates(result.trace).after(0)["services"]

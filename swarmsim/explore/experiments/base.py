@@ -17,6 +17,7 @@ from textwrap import wrap
 from typing import Any, NamedTuple
 
 from ...errors import SwarmsimError
+from ...report.columns import aligned
 from ...scenario import shipped
 from ...scenario.loader import Scenario, load
 from ..sweep import Factory, Progress, spread, sweep, workers_pool
@@ -54,21 +55,12 @@ class Table:
         return all(demand.held for demand in self.demands)
 
     def __str__(self) -> str:
-        widths = [max(len(row[i]) for row in (self.head, *self.rows)) for i in range(len(self.head))]
-        lines = [self.title, ""]
-        lines += [_line(row, widths) for row in (self.head, tuple("-" * w for w in widths), *self.rows)]
+        rule = ["-" * max(map(len, column)) for column in zip(self.head, *self.rows, strict=True)]
+        lines = [self.title, "", *aligned([self.head, rule, *self.rows], right=True)]
         lines += ["", *(f"{'PASS' if d.held else 'FAIL'}  {d.text}" for d in self.demands)]
         for note in self.notes:
             lines += wrap(note, WIDTH, initial_indent="note: ", subsequent_indent="      ")
         return "\n".join(lines)
-
-
-def _line(cells: Sequence[str], widths: Sequence[int]) -> str:
-    """The first column to the left, the others to the right."""
-    first, *others = [
-        f"{c:<{w}}" if i == 0 else f"{c:>{w}}" for i, (c, w) in enumerate(zip(cells, widths, strict=True))
-    ]
-    return "  ".join([first, *others]).rstrip()
 
 
 class Curve(NamedTuple):

@@ -7,7 +7,7 @@ import statistics
 from collections.abc import Sequence
 
 from ...compose.findings import Cause
-from ...report.columns import WIDTH, wrap
+from ...report.columns import WIDTH, aligned, wrap
 from ...report.page import assumptions
 from ...report.phrases import both, comma
 from ...report.summary import MAX_DATA
@@ -142,25 +142,20 @@ def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
 
 
 def _services(report: Report) -> list[str]:
-    table = _aligned(report.service_table())
+    table = aligned(report.service_table())
     if any(len(line) > WIDTH for line in table):
-        table = _aligned(report.service_table(name_kinds=False))
+        table = aligned(report.service_table(name_kinds=False))
     notes = [line for note in report.notes() for line in wrap(note, WIDTH, then="  ")]
     return ["", *table, *notes] if table or notes else []
-
-
-def _aligned(table: Sequence[Sequence[str]]) -> list[str]:
-    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    return ["  ".join(f"{cell:<{width}}" for cell, width in zip(row, widths, strict=True)).rstrip() for row in table]
 
 
 def _failures(report: Report) -> list[str]:
     """A line for each failure with the longest outage of any service, and below it every service that it affects."""
     rows = report.survey.rows
     table = [["--failure", "", "median", "worst"], *([*row.failure[:2], *_times(row)] for row in rows)]
-    head, *aligned = _aligned(table)
+    head, *body = aligned(table)
     out = ["", head]
-    for row, line in zip(rows, aligned, strict=True):
+    for row, line in zip(rows, body, strict=True):
         by_impact: dict[str, list[str]] = {}
         worst = {name: row.worst_for(name)[0] for name in report.services}
         for name, impact in sorted(worst.items(), key=lambda item: item[1].rank, reverse=True):
