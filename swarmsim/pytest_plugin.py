@@ -9,6 +9,7 @@ It also has the fixture `docker_swarm`, a served swarm (docs/serve.md#test-a-scr
 
 from __future__ import annotations
 
+import json
 from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -93,8 +94,21 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
         tally.expected = sum(name == "expected" for name, _ in properties)
         tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
-        for line in tally_lines(tally):
+        for line in [*_warnings(runs), *tally_lines(tally)]:
             terminalreporter.write_line(f"swarmsim {line}")
+
+
+def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
+    """For each file, what had no effect with any seed. It travels in the reports, which xdist sends as plain data."""
+    from .errors import printable
+    from .report.unused import Unused, in_all
+
+    files: dict[str, list[list[Unused]]] = {}
+    for run in runs:
+        if "outcome" in dict(run.user_properties):
+            unused = [Unused(*json.loads(str(value))) for name, value in run.user_properties if name == "unused"]
+            files.setdefault(run.nodeid.partition("::")[0], []).append(unused)
+    return (printable(f"{file}: {one.warning}") for file in sorted(files) for one in in_all(files[file]))
 
 
 def _seeds(config: pytest.Config) -> str:
@@ -141,6 +155,7 @@ class Run(pytest.Item):
             if outcome.judgement.is_expected:
                 self.user_properties.append(("expected", "true"))
             self.user_properties += [("disabled", text) for text in outcome.judgement.disabled]
+            self.user_properties += [("unused", json.dumps(one)) for one in outcome.unused or ()]
         if outcome.state != "PASS":
             raise NotPassed(outcome)
 

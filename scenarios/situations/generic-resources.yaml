@@ -17,15 +17,15 @@ services:
     deploy:
       replicas: 4
       resources: {reservations: {generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}}
-    x-sim: {pull: 0s, start: 0s, stop: 0s}
+    x-sim: {pull: 0s, start: 0s}
   arm:
     image: sensor
     deploy: {placement: {constraints: [node.platform.arch==aarch64]}}
-    x-sim: {pull: 0s, start: 0s, stop: 0s}
+    x-sim: {pull: 0s, start: 0s}
   cache:
     image: cache
     deploy: {mode: global, placement: {constraints: [engine.labels.disk==ssd]}}
-    x-sim: {pull: 0s, start: 0s, stop: 0s}
+    x-sim: {pull: 0s, start: 0s}
 timeline:
   - {at: 10s, kill: one of train}
 expect:

@@ -8,7 +8,7 @@ services:
   web:
     image: nginx:1.27
     deploy: {replicas: 6}
-    x-sim: {pull: 0s, start: 0s, stop: 0s}
+    x-sim: {pull: 0s, start: 0s}
 timeline:
   - {at: 200ms, create: web}
   - {at: 2.5s, demote: m1}

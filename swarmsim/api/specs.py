@@ -295,16 +295,16 @@ class ContainerBehaviour(Spec):
 
     def lacks(self, node: str, source: str) -> bool:
         """Is there no such path on that node? What nobody says of a path is assumed: every node has it."""
-        if _within(source, dict(self.missing).get(node, ())):
+        if is_within(source, dict(self.missing).get(node, ())):
             return True
         known = [path for _, paths in self.paths for path in paths]
-        return _within(source, known) and not _within(source, dict(self.paths).get(node, ()))
+        return is_within(source, known) and not is_within(source, dict(self.paths).get(node, ()))
 
     def shares(self, source: str) -> bool:
-        return _within(source, self.shared)
+        return is_within(source, self.shared)
 
 
-def _within(source: str, paths: Iterable[str]) -> bool:
+def is_within(source: str, paths: Iterable[str]) -> bool:
     """Is it one of the paths, or below one?"""
     return any(PurePosixPath(source).is_relative_to(path) for path in paths)
 

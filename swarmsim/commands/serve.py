@@ -83,6 +83,8 @@ def serve(
     except ModuleNotFoundError as error:
         raise SwarmsimError(f"`swarmsim serve` needs {error.name}; install swarmsim with the extra [serve]") from None
 
+    from ..runner.unused import unused_images
+
     command: list[str] | None = ctx.meta["command"]
     if command == []:
         raise SwarmsimError("a command is missing after --; write for instance: swarmsim serve -- ./deploy.sh")
@@ -109,6 +111,8 @@ def serve(
         raise
     if save is not None:
         _save(server, save)
+    for one in unused_images(server.images, server.simulation.cluster):
+        say(one.warning, sys.stderr)
     return code if command is None else _report(server, command, code)
 
 

@@ -156,7 +156,7 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 
 def _tell(report: FileReport, width: int) -> None:
     say(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
-    for line in report.details():
+    for line in [*report.details(), *(one.warning for one in report.unused)]:
         say(f"  {line}")
 
 

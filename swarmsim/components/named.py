@@ -83,21 +83,30 @@ def _find(named: Any, file: str) -> type:
 # ---- is it one? ------------------------------------------------------------------------------------------
 
 
+def base_of(kind: type) -> type:
+    """The class of swarmsim that it derives from; `object` if there is none."""
+    return next((base for base in (Orchestrator, Invariant) if issubclass(kind, base)), place_of(kind) or object)
+
+
+def hooks_of(place: type) -> list[str]:
+    return [name for name, _ in inspect.getmembers(place, inspect.isfunction) if not name.startswith("_")]
+
+
 def check(kind: type) -> None:
     """Raises `ComponentError` where the class could do nothing, or would fail when it is first asked."""
-    place = next((base for base in (Orchestrator, Invariant) if issubclass(kind, base)), None) or place_of(kind)
-    if place is None or kind is place:
+    place = base_of(kind)
+    if place is object or kind is place:
         bases = "Placement, RestartSupervisor, Orchestrator, Updater, Dispatcher, Invariant or RawNode"
         raise ComponentError.at(
             kind, f"`{kind.__name__}` is not a component; derive it from {bases} of swarmsim.components"
         )
-    written = _written(kind, place)
+    written = written_in(kind, place)
     known = {name: method for name, method in written.items() if hasattr(place, name)}
     needed = NEEDED.get(place)
     if needed and needed not in known:
         raise ComponentError.at(kind, f"`{kind.__name__}` has no method `{needed}`; write {_header(place, needed)}")
     if not known.keys() - {"__init__"} if place is Invariant else not known:
-        methods = [name for name, value in inspect.getmembers(place, inspect.isfunction) if not name.startswith("_")]
+        methods = hooks_of(place)
         close = [found for name in written for found in get_close_matches(name, methods, n=1)]
         instead = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
         raise ComponentError.at(kind, f"`{kind.__name__}` overrides nothing in {place.__name__}; {instead}")
@@ -117,12 +126,17 @@ def check(kind: type) -> None:
 def _misspelt(written: dict[str, Any], place: type) -> tuple[str, str] | None:
     """A method that nothing calls and whose name resembles that of a hook. The invariant would pass without it."""
     hooks = [name for name in vars(place) if not name.startswith("_") and name not in written]
+    unused = [name for name in unreferenced(written) if not name.startswith("_") and not hasattr(place, name)]
+    close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
+    return next(((name, "` or `".join(found)) for name, found in close if found), None)
+
+
+def unreferenced(written: dict[str, Any]) -> list[str]:
+    """The methods that none of the class's methods mentions."""
     methods = {name: one for name, one in written.items() if callable(one) or isinstance(one, classmethod)}
     functions = [one for one in map(inspect.unwrap, methods.values()) if inspect.isfunction(one)]
     used = {name for one in functions for name in _names_in(one.__code__)}
-    unused = [name for name in methods if name not in used and not name.startswith("_") and not hasattr(place, name)]
-    close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
-    return next(((name, "` or `".join(found)) for name, found in close if found), None)
+    return [name for name in methods if name not in used]
 
 
 def _names_in(code: CodeType) -> Iterator[str]:
@@ -132,7 +146,7 @@ def _names_in(code: CodeType) -> Iterator[str]:
             yield from _names_in(inner)
 
 
-def _written(kind: type, place: type) -> dict[str, Any]:
+def written_in(kind: type, place: type) -> dict[str, Any]:
     """What the user's classes have of their own, the nearest one's first."""
     own = kind.__mro__[: kind.__mro__.index(place)]
     return {
@@ -170,7 +184,9 @@ def check_together(kinds: Sequence[type]) -> None:
                 raise ValueError(f"two components are called `{kind.__name__}`; use only one, or rename one of them")
             if place is None or place is not place_of(other):
                 continue
-            both = [name for name in _written(kind, place) if name in _written(other, place) and hasattr(place, name)]
+            both = [
+                name for name in written_in(kind, place) if name in written_in(other, place) and hasattr(place, name)
+            ]
             if both:
                 raise ValueError(
                     f"both `{other.__name__}` and `{kind.__name__}` define `{both[0]}`; use only one of them"

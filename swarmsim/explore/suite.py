@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 
 from ..bugs import bug_said
 from ..errors import ScenarioError, SwarmsimError
+from ..report.unused import Unused, in_all
 from ..scenario.overrides import Overrides
 from ..scenario.problems import MAX_PROBLEMS
 from ..scenario.run_spec import RunSpec
@@ -48,6 +49,7 @@ class Outcome:
     strict: bool = False
     judgement: Judgement | None = None  # None if the run did not finish
     old_services: dict[str, float] = field(default_factory=dict)  # `services`, as older baseline files measured it
+    unused: tuple[Unused, ...] | None = None  # None if the run did not finish
 
     @property
     def test(self) -> str:
@@ -75,6 +77,11 @@ class FileReport:
     def state(self) -> str:
         states = [o.state for o in self.outcomes]
         return next((s for s in ("BUG", "DIFFERED", "ERROR", "FAIL", "UNKNOWN", "SKIPPED") if s in states), "PASS")
+
+    @property
+    def unused(self) -> tuple[Unused, ...]:
+        """What had no effect with any of the seeds."""
+        return in_all(o.unused for o in self.outcomes)
 
     def head(self) -> str:
         """What stands beside the state: seeds, and how long services were short; or what is wrong."""
@@ -156,6 +163,7 @@ def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
     outcome = Outcome(
         file, seed, result.state, lines, history.longest_outage, services, result.digest, judgement=result.judgement
     )
+    outcome.unused = result.unused
     for name, outages in history.outages.items():
         outcome.old_services[short_name(name)] = max((one.length / 1e6 for one in outages), default=0)
     return outcome

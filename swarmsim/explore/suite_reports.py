@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
 from xml.etree import ElementTree
 
 from ..checks.outcome import Tally
@@ -81,6 +82,9 @@ def as_json(outcomes: Sequence[Outcome]) -> str:
     runs = [
         {"file": o.file, "seed": o.seed, "state": o.state, "lines": o.lines, "digest": o.digest}
         | ({} if o.judgement is None else o.judgement.to_json())
+        | {"unused": [one.to_json() for one in o.unused or ()]}
         for o in outcomes
     ]
-    return json.dumps({**tally(outcomes).to_json(), "runs": runs}, indent=2) + "\n"
+    reports = [FileReport(file, list(some)) for file, some in groupby(outcomes, lambda o: o.file)]
+    unused = [{"file": report.file, **one.to_json()} for report in reports for one in report.unused]
+    return json.dumps({**tally(outcomes).to_json(), "unused": unused, "runs": runs}, indent=2) + "\n"

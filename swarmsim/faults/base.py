@@ -21,6 +21,7 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSche
 
 from ..api.values import Micros, format_duration, parse_times
 from ..sim import rng
+from ..sim.links import PORT_GOSSIP
 from ..trace.events import FaultEnded, FaultStarted
 
 if TYPE_CHECKING:
@@ -62,6 +63,7 @@ class Hit:
     #: How many crashes hold each node off; shared by all faults of a run, for faults overlap freely.
     holds: dict[str, int] = field(default_factory=dict)
     started: int = 0  # seq of FaultStarted, once it has begun
+    done: Any = None  # what `Fault.begin` returned
 
 
 class Fault(BaseModel):
@@ -105,6 +107,15 @@ class Fault(BaseModel):
         """Why it cannot befall these nodes now; "" if it can. What is unfit does not fire."""
         return ""
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        """At the end of a run in which it began: why it hit nothing; "" if it hit something."""
+        return ""
+
+    @property
+    def stops_traffic(self) -> bool:
+        """Can it affect the traffic between containers, which is not simulated packet by packet?"""
+        return False
+
     def begin(self, cluster: Cluster, hit: Hit) -> Any:
         """Do it; what this returns is handed to `undo`."""
         raise NotImplementedError
@@ -125,12 +136,24 @@ def _active(fault: Fault, cluster: Cluster, hit: Hit) -> Iterator[None]:
     about = fault.detail(), fault.instant, tasks, fault.stops, fault.off
     started = FaultStarted(hit.entry, fault.verb, nodes, hit.peers, hit.duration, *about)
     hit.started = trace.record(started, int(env.now), hit.cause)
-    done = fault.begin(cluster, hit)
+    done = hit.done = fault.begin(cluster, hit)
     yield  # not in a `try`: a run that is over closes its processes, and undoes nothing
     if fault.instant:
         return
     seq = trace.record(FaultEnded(hit.entry, fault.verb, nodes, fault.off), int(env.now), hit.started)
     fault.undo(cluster, hit, done, seq)
+
+
+def disk_reads(cluster: Cluster, hit: Hit) -> int:
+    return sum(cluster.hosts[name].disk.reads for name in hit.nodes)
+
+
+@dataclass
+class Outage:
+    """`hits` counts the nodes that a fault took away, or was the last to keep away."""
+
+    hits: int = 0
+    is_over: bool = False
 
 
 class HostFault(Fault):
@@ -146,19 +169,30 @@ class HostFault(Fault):
         """A host whose engine does not run."""
         host.stay_off()
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
+    def begin(self, cluster: Cluster, hit: Hit) -> Outage:
+        outage = Outage()
         for name in hit.nodes:
             hit.holds[name] = hit.holds.get(name, 0) + 1
             host = cluster.hosts[name]
+            outage.hits += host.up or hit.holds[name] == 1 or (self.off == "power" and host.refuses)
             if host.up:
                 self.take_away(host, hit)
             else:
                 self.hold(host, hit)
+        return outage
 
-    def undo(self, cluster: Cluster, hit: Hit, done: None, cause: int) -> None:
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        """A node that was off already is hit if this fault keeps it off for longer."""
+        if hit.done.hits or (not hit.done.is_over and any(hit.holds[name] == 1 for name in hit.nodes)):
+            return ""
+        return f"{', '.join(hit.nodes)} {'was' if len(hit.nodes) == 1 else 'were'} already off"
+
+    def undo(self, cluster: Cluster, hit: Hit, done: Outage, cause: int) -> None:
+        done.is_over = True
         for name in hit.nodes:
             hit.holds[name] -= 1
             if not hit.holds[name] and not cluster.hosts[name].up:
+                done.hits += 1
                 cluster.hosts[name].start(cause)
 
 
@@ -198,11 +232,21 @@ class LinkFault(Fault):
 
     def begin(self, cluster: Cluster, hit: Hit) -> LinkRule:
         rule = self.rule(cluster, hit)
+        if not cluster.spec.gossip and rule.port in (0, PORT_GOSSIP) and getattr(self, "share", 1) != 0:
+            rule.may_hit_skipped_gossip = rule.touches([name for name, host in cluster.hosts.items() if host.up])
         cluster.network.install(rule)
         return rule
 
     def undo(self, cluster: Cluster, hit: Hit, done: LinkRule, cause: int) -> None:
         cluster.network.remove(done, cause)
+
+    @property
+    def stops_traffic(self) -> bool:
+        return True
+
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        rule: LinkRule = hit.done
+        return "" if rule.hits or rule.may_hit_skipped_gossip else "it affected no packet"
 
     def way(self) -> str:
         return {"both": "", "in": "in only", "out": "out only"}[self.direction]
@@ -212,6 +256,8 @@ class LinkRule:
     """A rule for `sim.network`: which ways it concerns. With `in`, the nodes hear no peer."""
 
     def __init__(self, hit: Hit, names: list[str], direction: str, port: int = 0, protocol: str = "") -> None:
+        self.hits = 0
+        self.may_hit_skipped_gossip = False  # in a run without gossip, its packets cannot be counted
         self.port = port
         self.protocol = protocol
         self.entry = hit.entry

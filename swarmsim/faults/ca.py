@@ -30,6 +30,9 @@ class ExternalCaFault(SlowFault):
     ca: Aim
     is_: Literal["slow", "unreachable", "endless"] = Field(alias="is")
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if hit.done.hits else "none of its nodes asked an external CA for a certificate"
+
     def begin(self, cluster: Cluster, hit: Hit) -> Trouble:
         trouble = Trouble(frozenset(hit.nodes), self.is_, self.by, rng.stream(hit.seed, "ca", hit.entry))
         cluster.external_cas.troubles.append(trouble)

@@ -53,6 +53,9 @@ class Clock(Fault):
         per = f" per {format_duration(self.per)}" if self.per else ""
         return f"{format_duration(abs(self.offset))} {'ahead' if self.offset >= 0 else 'behind'}{per}"
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if self.offset else "it did not change the time"
+
     def begin(self, cluster: Cluster, hit: Hit) -> Callable[[Micros], Micros]:
         offset, per, since = self.offset, self.per, cluster.env.now
 

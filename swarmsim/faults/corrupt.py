@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from ..sim import rng
-from .base import Aim, Fault, Hit
+from .base import Aim, Fault, Hit, disk_reads
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -40,7 +40,10 @@ class Corrupt(Fault):
                 return f"{name} has no {self.what} on its disk"
         return ""
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if disk_reads(cluster, hit) > hit.done else "a node reads its disk only when it starts again"
+
+    def begin(self, cluster: Cluster, hit: Hit) -> int:
         from ..manager.raft_node.storage import log_places, snapshot_indices
 
         cluster.network.trusted = False
@@ -53,3 +56,4 @@ class Corrupt(Fault):
                 disk.damage("raft", ("snap", snapshot_indices(saved)[-1]))
             else:
                 disk.damage("raft", rng.stream(hit.seed, "corrupt", hit.entry, name).choice(log_places(saved)))
+        return disk_reads(cluster, hit)

@@ -29,6 +29,9 @@ class Disk(SlowFault):
     disk: Aim
     is_: Literal["slow", "stalled", "full"] = Field(alias="is")
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if any(trouble.hits for trouble in hit.done.values()) else "it affected no write"
+
     def begin(self, cluster: Cluster, hit: Hit) -> dict[str, Any]:
         troubles = {}
         for name in hit.nodes:

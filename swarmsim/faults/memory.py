@@ -30,6 +30,10 @@ class MemoryShortage(Fault):
     def detail(self) -> str:
         return f"{format_size(self.free) if self.free else 'nothing'} is left for containers"
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        has_killed = any(hit.started in cluster.engines[node].memory.killed_by for node in hit.nodes)
+        return "" if has_killed else "no container ran out of memory"
+
     def begin(self, cluster: Cluster, hit: Hit) -> None:
         for node in hit.nodes:
             cluster.engines[node].memory.shrink(self.free, hit.started)

@@ -32,6 +32,14 @@ class Partition(LinkFault):
         blocked = "ESP" if self.port == "esp" else f"port {self.port}" if self.port else ""
         return ", ".join(filter(None, (blocked, self.way())))
 
+    @property
+    def stops_traffic(self) -> bool:
+        return self.port in (None, PORT_DATA, "esp")
+
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        reason = super().missed(cluster, hit)
+        return "no container sent a request" if reason and hit.done.port == PORT_DATA else reason
+
     def begin(self, cluster: Cluster, hit: Hit) -> LinkRule:
         if self.port:
             cluster.trace.record(PortBlocked(hit.entry, str(self.port)), int(cluster.env.now), hit.started)

@@ -26,6 +26,9 @@ class RegistryFault(SlowFault):
     registry: Aim
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if hit.done.hits else "it affected no pull of an image"
+
     def begin(self, cluster: Cluster, hit: Hit) -> Trouble | Expiry:
         if self.is_ == "unauthorized":
             expiry = Expiry(frozenset(hit.nodes), int(cluster.env.now), hit.started)

@@ -33,6 +33,9 @@ class Slow(Fault):
     def detail(self) -> str:
         return f"by {format_times(self.by)}"
 
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if any(one.hits and one.by[1] for _, one in hit.done[1]) else "it delayed no message"
+
     def begin(self, cluster: Cluster, hit: Hit) -> tuple[Unsteady, list[tuple[Tempo, Slowness]]]:
         from ..sim.tempo import Tempo
 

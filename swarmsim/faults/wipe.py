@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from ..trace.events import DiskWiped
-from .base import Aim, Fault, Hit
+from .base import Aim, Fault, Hit, disk_reads
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -46,7 +46,10 @@ class Wipe(Fault):
             return "without a log on any disk there is no swarm left to look at"
         return ""
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        return "" if disk_reads(cluster, hit) > hit.done else "a node reads its disk only when it starts again"
+
+    def begin(self, cluster: Cluster, hit: Hit) -> int:
         cluster.network.trusted = False
         wiped = machines(self.what)
         for name in hit.nodes:
@@ -56,3 +59,4 @@ class Wipe(Fault):
             if self.what == "swarm":
                 cluster.nodes[name].forget()
             cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, hit.started)
+        return disk_reads(cluster, hit)

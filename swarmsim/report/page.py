@@ -32,6 +32,7 @@ from .outcomes import outcome_lines
 from .phrases import both, exact
 from .requests import requests
 from .summary import docker, services
+from .unused import Unused
 from .verdicts import STATE_WIDTH, verdicts
 from .wording import mark, words_of
 
@@ -59,6 +60,9 @@ class Result(Protocol):
     def judgement(self) -> Judgement: ...
 
     @property
+    def unused(self) -> Sequence[Unused]: ...
+
+    @property
     def digest(self) -> str: ...
 
     @property
@@ -84,6 +88,7 @@ def lines(result: Result, figure: str | None = None) -> list[Line]:
         [*verdicts(result.verdicts, result.scenario.file), *outcome(result)],
         services(history, result.scenario.services),
         _memory_warning(result),
+        _unused(result),
         requests(history),
         docker(history),
         closing(result, figure),
@@ -96,6 +101,10 @@ def _memory_warning(result: Result) -> list[Line]:
     return [Line(line) for text in found for line in wrap(f"warning: {text}", WIDTH, then="  ")]
 
 
+def _unused(result: Result) -> list[Line]:
+    return [Line(line) for one in result.unused for line in wrap(one.warning, WIDTH, then="  ")]
+
+
 def story(result: Result) -> str:
     """The page down to the end of the run, without verdicts and tables: for notebooks, `swarmsim.story(result)`."""
     return "\n".join(line.text for line in _joined(head_and_timeline(result, result.history)))
@@ -104,7 +113,7 @@ def story(result: Result) -> str:
 def quiet_lines(result: Result, figure: str | None = None) -> list[Line]:
     bad = [v for v in result.verdicts if not v.passed]
     unusual = outcome(result) if result.judgement.findings or result.judgement.disabled else []
-    return [*verdicts(bad, result.scenario.file), *unusual, *closing(result, figure)]
+    return [*verdicts(bad, result.scenario.file), *unusual, *_unused(result), *closing(result, figure)]
 
 
 def outcome(result: Result) -> list[Line]:

@@ -28,6 +28,7 @@ from simpy.events import URGENT
 
 from ..api.values import Micros, format_duration
 from ..cluster import Cluster
+from ..components.calls import counts
 from ..components.named import blaming
 from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
@@ -44,6 +45,7 @@ from .loops import LoopWatch
 from .result import Result
 from .timeline import ANCHOR, END, Fate, Timeline
 from .triggers import Triggers
+from .unused import find_unused
 from .watch import Watch
 
 #: Why a run ended that `until` has ended.
@@ -78,6 +80,7 @@ class Simulation:
         self.scenario = scenario
         self.seed = scenario.seed if seed is None else seed
         self.live = live
+        self._calls = counts(scenario.components)
         self.stopped = ""  # why a live simulation cannot go on
         self.trace = Trace(verbose=verbose)
         if hear is not None:
@@ -120,7 +123,9 @@ class Simulation:
         if observer is not None:
             observer.finish(ended_at)
         took = self._took + time.perf_counter() - began
-        return Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, observer, _run)
+        result = Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, observer, _run)
+        result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
+        return result
 
     def run_until_steady(self) -> bool:
         """Returns False if `steady` does not come within the bound of convergence."""
@@ -293,7 +298,9 @@ class Simulation:
         trace, why = self.trace.copy(), self.stopped or "duration"
         self.timeline.close(self.now, trace)
         trace.record(RunEnded(why), self.now, 0)
-        return Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took, runner=_run)
+        result = Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took, runner=_run)
+        result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
+        return result
 
 
 def _run(

@@ -17,6 +17,7 @@ from ..trace.recorder import Trace
 from .collector import collecting_seldom
 from .comparison import differences
 from .judging import limits_of
+from .unused_settings import unused_settings
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from ..checks.violation import Violation
     from ..history import History
     from ..invariants import Observer
+    from ..report.unused import Unused
     from ..web import Page
     from ..web.recording import Recording
 
@@ -49,6 +51,13 @@ class Result:
     observer: Observer | None = None  # with `checks: invariants`, or with invariants of the user's
     runner: Callable[..., Result] | None = None  # `run`, to repeat it with unmodified SwarmKit or an observer
     strict: bool = False  # a SwarmKit limitation, or a run that was not judged, fails too
+    unused_in_run: tuple[Unused, ...] = ()  # found when the run ended, because a live simulation goes on
+
+    @cached_property
+    def unused(self) -> tuple[Unused, ...]:
+        """The faults, values and methods that had no effect: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
+        found = {one.subject: one for one in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)}
+        return tuple(found.values())
 
     @cached_property
     def sim_events(self) -> int:

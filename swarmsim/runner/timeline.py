@@ -51,7 +51,19 @@ LATE = 9  # after all else of the microsecond
 class Fate:
     """What became of one entry in this run."""
 
-    __slots__ = ("answer", "begun", "begun_at", "ended", "ended_at", "entry", "error", "lifted", "reason", "started")
+    __slots__ = (
+        "answer",
+        "begun",
+        "begun_at",
+        "ended",
+        "ended_at",
+        "entry",
+        "error",
+        "hit",
+        "lifted",
+        "reason",
+        "started",
+    )
 
     def __init__(self, env: Clock, entry: Entry) -> None:
         self.entry = entry
@@ -63,6 +75,7 @@ class Fate:
         self.ended_at: Micros | None = None
         self.reason = ""  # why it did not fire
         self.error = ""  # of a step that was refused
+        self.hit: Hit | None = None  # of a fault that has begun
         self.started = 0  # of a fault: the seq of its FaultStarted
 
     @property
@@ -307,7 +320,7 @@ class Timeline:
         fault = life.entry.what
         assert isinstance(fault, Fault)
         with fault.active(self.cluster, hit):
-            life.started = hit.started
+            life.hit, life.started = hit, hit.started
             self._begun(life)
             if not fault.instant:
                 if hit.duration is None:

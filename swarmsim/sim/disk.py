@@ -12,9 +12,10 @@ checksums sees it when it reads the value.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import partial
 from random import Random
-from typing import Any, NamedTuple
+from typing import Any
 
 import simpy
 
@@ -23,12 +24,14 @@ from ..machine import Garbled, Torn
 from .clock import Clock
 
 
-class Trouble(NamedTuple):
+@dataclass(eq=False)
+class Trouble:
     """What befalls a disk while a fault lasts: `slow` (each sync takes `by` longer), `stalled`, or `full`."""
 
     kind: str
     by: tuple[Micros, Micros]
     rng: Random
+    hits: int = 0  # how often it made a difference
 
 
 Unsynced = tuple[str, Mapping[Any, Any]]  # machine, writes
@@ -47,6 +50,7 @@ class Disk:
         self._told = told
         self.fsync = fsync
         self._rng = rng
+        self.reads = 0
         self._durable: dict[str, dict[Any, Any]] = {}
         self._unsynced: list[Unsynced] = []
         self._troubles: list[Trouble] = []
@@ -60,11 +64,18 @@ class Disk:
 
     @property
     def full(self) -> bool:
-        return bool(self._troubles) and any(trouble.kind == "full" for trouble in self._troubles)
+        """Only a writer asks, so this counts as a write that was refused."""
+        return bool(self._troubles) and self._hit("full")
 
     @property
     def stalled(self) -> bool:
         return any(trouble.kind == "stalled" for trouble in self._troubles)
+
+    def _hit(self, kind: str) -> bool:
+        found = [trouble for trouble in self._troubles if trouble.kind == kind]
+        for trouble in found:
+            trouble.hits += 1
+        return bool(found)
 
     def trouble(self, kind: str, by: tuple[Micros, Micros] | None, dice: Random) -> Trouble:
         """It begins; several may be in force at once."""
@@ -93,7 +104,7 @@ class Disk:
             event.callbacks.append(self._synced)
             return event
         event = simpy.Event(self.env)
-        if self.stalled:
+        if self._hit("stalled"):
             self._held.append((pending, event))
         else:
             self._sync(pending, event)
@@ -108,6 +119,7 @@ class Disk:
         delay = self._draw()
         for trouble in self._troubles:
             if trouble.kind == "slow":
+                trouble.hits += 1
                 delay += trouble.rng.randint(*trouble.by)
         timeout = simpy.Timeout(self.env, delay, pending)
         timeout.callbacks.append(self._synced)
@@ -181,6 +193,7 @@ class Disk:
 
     def read(self, machine: str) -> dict[Any, Any]:
         """What the machine finds when it starts. It opens its files anew: those that were deleted are gone."""
+        self.reads += 1
         self._deleted.pop(machine, None)
         return dict(self._durable.get(machine, {}))
 

@@ -28,7 +28,7 @@ from ..api.csi import CsiError
 from ..api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from ..api.health import Health, first_verdict, health_check
 from ..api.objects import Network, Task
-from ..api.specs import Times
+from ..api.specs import ContainerSpec, Times
 from ..api.values import Micros
 from ..machine import SECOND, Execute
 from ..trace.events import (
@@ -96,6 +96,8 @@ class Engine:
         self.follows: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
         self.memory = Memory(self)
+        #: What it has done, for `runner.unused`: (service, act, identity of the spec) -> the spec.
+        self.acts: dict[tuple[str, str, int], ContainerSpec] = {}
         self._unfollowed: set[str] = set()
         self._pulling: dict[str, Pull] = {}
         self._life = 0  # how often it has ended
@@ -129,7 +131,12 @@ class Engine:
     def _perform(self, driver: Driver, effect: Execute) -> simpy.Event:
         return self._commands[type(effect.command)](driver, effect.command)
 
+    def _note(self, act: str, task: Task) -> None:
+        spec = task.spec.container
+        self.acts[task.service_name, act, id(spec)] = spec
+
     def draw(self, what: str, task: Task, times: Times) -> Micros:
+        self._note(what, task)
         low, high = times
         if low == high:
             return low
@@ -138,6 +145,7 @@ class Engine:
     def _prepare(self, driver: Driver, command: Prepare) -> simpy.Event:
         task = command.task
         done = simpy.Event(self.env)
+        self._note("prepare", task)
         if self._has(task):
             return done.succeed(self._create(task))
         pull = self._pulling.get(task.spec.container.image) or self._pull(task, driver.out.cause)
@@ -202,6 +210,8 @@ class Engine:
             times = (DENIED_AFTER, DENIED_AFTER)
             denied = PullDenied(self.host.name, image, denial.why)
             cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
+        elif reached:
+            self._note("pull", task)
         delay = times[0] + self.registry.slower(self.host.name)
         if times[0] != times[1]:
             delay += rng.stream(self.host.seed, "pull", self.host.name, image).randint(*times) - times[0]
@@ -349,6 +359,7 @@ class Engine:
     def _ran_out(self, event: Any) -> None:
         container, code, cause = event.value
         if container.running:
+            self._note("exit", container.spec)
             self.end(container, code, "exited", cause)
 
     def _wait(self, driver: Driver, command: Wait) -> simpy.Event:

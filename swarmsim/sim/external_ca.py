@@ -20,6 +20,7 @@ class Trouble:
     how: str
     by: Times | None
     dice: Random
+    hits: int = 0  # how often it made a difference
 
 
 class ExternalCas:
@@ -31,6 +32,8 @@ class ExternalCas:
     def takes(self, node: str) -> Micros | None:
         """How long a certificate takes for which that manager asks now; None: the answer is none."""
         troubles = [trouble for trouble in self.troubles if node in trouble.nodes]
+        for trouble in troubles:
+            trouble.hits += 1
         if any(trouble.how == "unreachable" for trouble in troubles):
             return SILENCE
         if any(trouble.how == "endless" for trouble in troubles):

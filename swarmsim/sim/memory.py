@@ -21,6 +21,7 @@ class Memory:
         self.engine = engine
         self.total = 8 << 30
         self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
+        self.killed_by: dict[int, None] = {}  # the seq of each `memory` fault that has killed a container
         self._used = 0  # by the running containers
         self._in_use = False  # has a container said what it uses? Until then only reservations count, and they fit
 
@@ -71,6 +72,8 @@ class Memory:
         return _uses(container) + adjustment * self.total // 1000
 
     def _kill(self, c: Container, scope: str, size: int, cause: int) -> None:
+        if scope == "node":
+            self.killed_by.update({fault: None for fault, free in self._shortages.items() if free == size})
         event = OutOfMemory(c.node, c.task, c.name, c.service, scope, size)
         self.engine.kill(c.task, cause=self.engine.record(event, cause))
 

@@ -45,6 +45,7 @@ class Rule(Protocol):
     cause: int
     port: int  # it concerns packets to this port only; 0: to all
     protocol: str  # of that port: tcp, udp, or "" for both
+    hits: int  # how many packets it has dropped, held up or copied
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
         """Of one packet: None (pass), ("drop", why), ("delay", micros), ("duplicate", micros), ("lose", share).
@@ -285,16 +286,19 @@ class Network:
 
     def _hold_up(self, link: Link) -> Micros:
         """How much later than usual one TCP segment arrives, on a connection that no rule blocks."""
-        loss, extra = link.loss, 0
+        loss, extra, losing = link.loss, 0, []
         for rule in self.rules:
             if not _concerns(rule, link.port):
                 continue
             what, value = rule.verdict(link.src, link.dst, True, self.env.now) or ("", 0)
             if what == "delay":
                 extra += value
+                rule.hits += bool(value)
             elif what == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
-        return extra + link.resends(loss) if loss else extra
+                if value:
+                    losing.append(rule)
+        return extra + _resends(link, loss, losing) if loss else extra
 
     def _blocks(self, rule: Rule, src: str, dst: str, port: int, transport: Transport) -> bool:
         """Does this rule block the connection that a stream's message from `src` to `dst` uses?"""
@@ -310,7 +314,7 @@ class Network:
     def _judge(self, link: Link, packet: Packet, transport: Transport, delay: Micros) -> Micros | None:
         """Extra delay by rules and loss, or None when the packet does not arrive (now)."""
         stream = transport is STREAM or transport is REPLY
-        loss, extra, copies = link.loss, 0, []
+        loss, extra, copies, losing = link.loss, 0, [], []
         if stream and self.lossy and (loss >= 1 or (self.acknowledged and self._way(link.dst, link.src)[1] >= 1)):
             return None  # the network is like that for the whole run, so there is nothing to wait for
         for rule in self.rules:
@@ -324,24 +328,36 @@ class Network:
                 continue
             what, value = verdict
             if what == "drop":
+                rule.hits += self._is_heard(link.dst)
                 self._swallow(link, packet, transport, rule, value)
                 return None
             if what == "delay":
                 extra += value
+                rule.hits += bool(value) and self._is_heard(link.dst)
             elif what == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
+                if value and self._is_heard(link.dst):
+                    losing.append(rule)
             elif what == "duplicate" and not stream:
+                rule.hits += self._is_heard(link.dst)
                 copies.append(value)
         link.blocked = link.blocked and self._closed(link)  # for another protocol, or for other connections
         if loss and stream:
-            return extra + link.resends(loss)
+            return extra + _resends(link, loss, losing)
         for later in copies:  # each copy is lost or not for itself
             if not loss or link.passes(loss):
                 self._bring(packet.copy(), delay + extra + later)
         if loss and not link.passes(loss):
+            for rule in losing:
+                rule.hits += 1
             self.trace.note("datagram lost", self.env.now, link.src, link.dst)
             return None
         return extra
+
+    def _is_heard(self, node: str) -> bool:
+        """A packet for a host without power is lost with or without a rule."""
+        host = self.hosts[node]
+        return host.up or host.refuses
 
     def _swallow(self, link: Link, packet: Packet, transport: Transport, rule: Rule, why: str) -> None:
         now = self.env.now
@@ -504,12 +520,21 @@ class Network:
                 continue
             what, value = rule.verdict(node, name, True, self.env.now) or ("", 0)
             if what == "drop":
+                rule.hits += 1
                 self._unaware[name, node] = cause
                 return
             extra += value if what == "delay" else 0
         delay = link.in_order(self.env.now, link.draw() + extra)
         timeout = simpy.Timeout(self.env, delay, (self.hosts[name], node, cause))
         timeout.callbacks.append(_lost)
+
+
+def _resends(link: Link, loss: float, losing: Sequence[Rule]) -> Micros:
+    """The extra time of a stream's message, counted as a hit of the rules that lose packets."""
+    extra = link.resends(loss)
+    for rule in losing:
+        rule.hits += bool(extra)
+    return extra
 
 
 def _lost(event: Any) -> None:

@@ -36,6 +36,7 @@ class Trouble:
     nodes: frozenset[str]
     by: Times | None
     dice: Random
+    hits: int = 0  # how often it made a difference
 
 
 @dataclass(eq=False)
@@ -45,6 +46,7 @@ class Expiry:
     nodes: frozenset[str]
     at: Micros
     cause: int
+    hits: int = 0  # how often it made a difference
 
 
 class Denial(NamedTuple):
@@ -89,7 +91,10 @@ class Registry:
         return self.digest(image)
 
     def reaches(self, node: str) -> bool:
-        return not any(node in trouble.nodes and trouble.by is None for trouble in self.troubles)
+        blocking = [trouble for trouble in self.troubles if node in trouble.nodes and trouble.by is None]
+        for trouble in blocking:
+            trouble.hits += 1
+        return not blocking
 
     def denies(self, node: str, image: str, credentials: Micros | None) -> Denial | None:
         """`credentials`: when they were sent. If no image is declared private, credentials expire for all images."""
@@ -98,14 +103,18 @@ class Registry:
             return Denial("no credentials")
         for expiry in self.expiries if private or not self.private else ():
             if node in expiry.nodes and (credentials is None or credentials <= expiry.at):
+                expiry.hits += 1
                 return Denial("expired credentials", expiry.cause)
         return None
 
     def slower(self, node: str) -> Micros:
         """How much longer a pull takes that this node begins now."""
-        return sum(
-            trouble.dice.randint(*trouble.by) for trouble in self.troubles if trouble.by and node in trouble.nodes
-        )
+        extra = 0
+        for trouble in self.troubles:
+            if trouble.by and node in trouble.nodes:
+                trouble.hits += 1
+                extra += trouble.dice.randint(*trouble.by)
+        return extra
 
 
 def repository(image: str) -> str:

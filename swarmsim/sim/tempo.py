@@ -6,8 +6,9 @@ What arrives is held back here, between the network and the machines. A host tha
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from random import Random
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 import simpy
 
@@ -19,11 +20,13 @@ if TYPE_CHECKING:
     from .host import Host
 
 
-class Slowness(NamedTuple):
+@dataclass(eq=False)
+class Slowness:
     """Each message is served `by` later while it lasts."""
 
     by: tuple[Micros, Micros]
     rng: Random
+    hits: int = 0  # how often it made a difference
 
 
 class Tempo:
@@ -105,6 +108,8 @@ class Tempo:
             self._held.append(packet)
             return
         now = self.host.env.now
+        for one in self._slow:
+            one.hits += 1
         self._free_at = max(self._free_at, now + sum(one.rng.randint(*one.by) for one in self._slow))
         if self._free_at == now:
             self._serve(packet)

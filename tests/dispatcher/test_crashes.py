@@ -32,6 +32,7 @@ class Cut:
     """All that goes to or comes from a host vanishes."""
 
     entry = "cut"
+    hits = 0
     cause = 0
     port = 0
 

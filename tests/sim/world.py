@@ -101,6 +101,7 @@ class Verdicts:
     """A rule of a function: (src, dst, stream) -> verdict."""
 
     entry = "rule"
+    hits = 0
     port = 0
     protocol = ""
 

@@ -40,7 +40,7 @@ VARIANTS = {
 class Anomaly:
     """A rule of the network: packets from and to the slow nodes arrive at its end."""
 
-    entry, cause, port, protocol = "anomaly", 0, 0, ""
+    entry, cause, port, protocol, hits = "anomaly", 0, 0, "", 0
 
     def __init__(self, slow: dict[str, None], end: Micros) -> None:
         self.slow = slow

@@ -1,0 +1,131 @@
+"""Finds what had no effect on a run: faults, `x-sim` values and methods of components (docs/checks.md#warnings).
+
+Each fault decides for itself whether it hit anything (`Fault.missed`). Engines note what they do with each service's
+containers (`Engine.acts`), and an `x-sim` value is used if the act that reads it took place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import fields
+from typing import TYPE_CHECKING, Any
+
+from ..api.behaviour import JOB_RUN, of_image
+from ..api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
+from ..components.calls import Counts, never_called
+from ..faults.base import Fault
+from ..report.unused import FAULT, METHOD, X_SIM, Unused
+from ..workload.request import Request
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+    from ..scenario.loader import Scenario
+    from .timeline import Timeline
+
+_NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"
+_NO_MOUNT = "no container of the service mounts such a path"
+
+#: For each key of `x-sim`: the acts of an engine that read it, and what it means that none took place.
+READ_BY: dict[str, tuple[tuple[str, ...], str]] = {
+    "pull": (("pull",), "no node pulled the image for this service"),
+    "start": (("start",), _NOT_STARTED),
+    "stop": (("stop",), _NOT_STOPPED),
+    "stop_exit": (("stop",), _NOT_STOPPED),
+    "on_stop": (("stop", "exit"), _NOT_STOPPED),
+    "run": (("exit",), "no container of the service ran for that long"),
+    "exit": (("exit", "needs"), "no container of the service exited by itself"),
+    "health": (("health",), "no container of the service ran with a health check"),
+    "listen": (("listen",), _NOT_STARTED),
+    "fail": (("pull", "start"), "no task of the service got that far"),
+    "paths": (("prepare",), _NO_MOUNT),
+    "missing": (("prepare",), _NO_MOUNT),
+    "shared": (("prepare",), _NO_MOUNT),
+    "needs": (("listen",), _NOT_STARTED),
+    "needs_timeout": (("needs",), "no container of the service waited to exit for lack of another service"),
+    "memory": (("listen",), _NOT_STARTED),
+    "proxy_refresh": (("listen",), "no request was sent through the service"),
+    "starts_on": (("prepare",), "no task of the service reached a node"),
+}
+_KEYS = [field.name for field in fields(ContainerBehaviour)]
+
+#: By service: each act of an engine, with the spec of its container.
+Acts = dict[str, list[tuple[str, ContainerSpec]]]
+
+
+def find_unused(scenario: Scenario, timeline: Timeline, calls: Counts) -> tuple[Unused, ...]:
+    """`calls` are the counts of the components' methods at the start of the run."""
+    has_requests = any(isinstance(entry.what, Request) for entry in scenario.timeline)
+    acts = acts_of(timeline.cluster)
+    has_traffic = has_requests or any(spec.behaviour.needs for some in acts.values() for _, spec in some)
+    methods = (Unused(METHOD, name, hint) for name, hint in never_called(calls))
+    return (*_faults(scenario, timeline, has_traffic), *_values(scenario, timeline, acts, has_requests), *methods)
+
+
+def acts_of(cluster: Cluster) -> Acts:
+    merged = {key: spec for engine in cluster.engines.values() for key, spec in engine.acts.items()}
+    acts: Acts = {}
+    for (service, act, _), spec in merged.items():
+        acts.setdefault(service, []).append((act, spec))
+    return acts
+
+
+def _faults(scenario: Scenario, timeline: Timeline, has_traffic: bool) -> Iterator[Unused]:
+    for fate in timeline.lives.values():
+        entry, fault = fate.entry, fate.entry.what
+        if not isinstance(fault, Fault):
+            continue
+        if fate.hit is None:
+            reason = fate.reason or ("" if scenario.stops_early else "the run ended before it began")
+        elif (has_traffic and fault.stops_traffic) or (fate.ended_at is None and fault.lasts and scenario.stops_early):
+            reason = ""  # traffic between containers has no packets; a fault that `stop_at` cut short may yet hit
+        else:
+            reason = fault.missed(timeline.cluster, fate.hit)
+        if reason:
+            yield Unused(FAULT, entry.label, reason, entry.line)
+
+
+def _values(scenario: Scenario, timeline: Timeline, acts: Acts, has_requests: bool) -> Iterator[Unused]:
+    """Updates bring new values. A key is reported if any of its values was not used."""
+    specs = [*scenario.services.values(), *timeline.book.services.values()]
+    specs += [spec for stack in scenario.deploys.values() for spec in stack.services]
+    given = [(spec.name, spec.task.container) for spec in specs]
+    given += [(service, spec) for service, some in acts.items() for _, spec in some]
+    behaviours = dict.fromkeys((name, spec.behaviour) for name, spec in given if spec.behaviour != DEFAULT_BEHAVIOUR)
+    jobs = {spec.name for spec in specs if isinstance(spec.mode, ReplicatedJob | GlobalJob)}
+    found: dict[tuple[str, str], None] = {}
+    for name, behaviour in behaviours:
+        for key in _KEYS:
+            value = getattr(behaviour, key)
+            if value == getattr(DEFAULT_BEHAVIOUR, key) or (key, value) == ("run", (JOB_RUN, JOB_RUN)):
+                continue  # nobody need have written it
+            if key == "run" and name in jobs and name in acts:
+                continue  # a job needs a run time, and a long one is how a scenario keeps it running
+            is_read = any(_reads(act, spec, key, value) for act, spec in acts.get(name, ()))
+            if not is_read or (key == "proxy_refresh" and not has_requests):
+                found[name, key] = None
+    for name, key in found:
+        yield Unused(X_SIM, f"services.{scenario.stack.short(name)}.x-sim.{key}", READ_BY[key][1])
+
+
+def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:
+    if act not in READ_BY[key][0] or getattr(spec.behaviour, key) != value:
+        return False
+    if key in ("paths", "missing", "shared"):
+        paths = value if key == "shared" else [path for _, some in value for path in some]
+        return any(is_within(mount.source, paths) for mount in spec.mounts)
+    return key != "fail" or act == value
+
+
+def unused_images(images: Mapping[str, Mapping[str, Any]], cluster: Cluster) -> Iterator[Unused]:
+    """The patterns of `serve --x-sim` whose settings no container got."""
+    specs = [spec for some in acts_of(cluster).values() for act, spec in some if act == "prepare"]
+    for pattern, settings in images.items():
+        matched = [(spec, values) for spec in specs if (values := of_image(spec.image, {pattern: settings}))]
+        if not matched:
+            ran = ", ".join(sorted({spec.image.partition("@")[0] for spec in specs})) or "none"
+            yield Unused(X_SIM, f"--x-sim {pattern}", f"no task had such an image; the images were: {ran}")
+        elif not any(getattr(spec.behaviour, key) == values[key] for spec, values in matched for key in values):
+            yield Unused(X_SIM, f"--x-sim {pattern}", "the services with this image have settings of their own")
+
+
+__all__ = ["acts_of", "find_unused", "unused_images"]

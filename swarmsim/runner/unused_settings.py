@@ -1,0 +1,108 @@
+"""Finds the `--set` options that had no effect on a run (docs/checks.md#warnings).
+
+A setting changes nothing if the scenario that is loaded without it is the same. That covers a value that the file has
+already, a default, a variable that nothing refers to, and a Compose key that a swarm ignores. Other settings matter
+only in a situation that the run may never reach, such as an update.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import fields, is_dataclass, replace
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any
+
+from pydantic import BaseModel
+
+from ..api.states import UpdateState
+from ..errors import SwarmsimError
+from ..report.unused import SETTING, Unused
+from ..scenario.run_spec import RunSpec
+from ..scenario.schema import COMPOSE_KEYS
+from ..trace.events import RestartRefused, RestartScheduled, ServiceChanged
+from .unused import acts_of
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+    from ..scenario.loader import Scenario
+
+#: Keys of a service that apply only in one situation, and what it means that the situation did not arise.
+CONDITIONAL = {
+    "deploy.update_config": "the service had no rolling update",
+    "deploy.rollback_config": "the service was not rolled back",
+    "deploy.restart_policy": "no task of the service had to be replaced",
+    "stop_grace_period": "no container of the service was stopped",
+    "healthcheck": "no container of the service ran with a health check",
+}
+
+
+def unused_settings(scenario: Scenario, cluster: Cluster) -> Iterator[Unused]:
+    settings = scenario.origin.overrides.settings()
+    for n, setting in enumerate(settings):
+        if n in _without_effect(scenario):
+            yield Unused(SETTING, setting.path, "the scenario is the same without it")
+            continue
+        for name in scenario.services:
+            rest = setting.path.removeprefix(f"services.{scenario.stack.short(name)}.")
+            key = next((key for key in CONDITIONAL if f"{rest}.".startswith(f"{key}.")), None)
+            if key is not None and not _applied(key, scenario, name, cluster):
+                yield Unused(SETTING, setting.path, CONDITIONAL[key])
+
+
+def _applied(key: str, scenario: Scenario, service: str, cluster: Cluster) -> bool:
+    acts = {act for act, _ in acts_of(cluster).get(service, ())}
+    events = (recorded.event for recorded in cluster.trace)
+    if key == "stop_grace_period":
+        return "stop" in acts
+    if key == "healthcheck":
+        check = scenario.services[service].task.container.healthcheck
+        return "health" in acts or check is None or check.test[:1] == ("NONE",)  # to remove a check is an effect, too
+    if key == "deploy.restart_policy":
+        restarts = (event for event in events if isinstance(event, RestartScheduled | RestartRefused))
+        return any(event.name.startswith(f"{service}.") for event in restarts)
+    states = {event.update for event in events if isinstance(event, ServiceChanged) and event.service == service}
+    return (UpdateState.UPDATING if key == "deploy.update_config" else UpdateState.ROLLBACK_STARTED) in states
+
+
+@lru_cache(maxsize=1)  # a sweep runs one scenario with many seeds
+def _without_effect(scenario: Scenario) -> frozenset[int]:
+    """The positions of the settings that change nothing."""
+    file, overrides, is_changed = scenario.origin
+    if is_changed:
+        return frozenset()  # loading the file again would not give this scenario
+    found, content = set(), _content(scenario)
+    for n, setting in enumerate(overrides.settings()):
+        if setting.keys[0] == "env" and setting.keys[-1] in repr(scenario.words.get("timeline")):
+            continue  # an entry may use the variable when it begins
+        others = replace(overrides, set=overrides.set[:n] + overrides.set[n + 1 :])
+        try:
+            if _content(RunSpec(file, others).load()) == content:
+                found.add(n)
+        except SwarmsimError:
+            pass  # the setting is what makes the scenario valid
+    return frozenset(found)
+
+
+def _content(scenario: Scenario) -> Any:
+    """What a run reads of a scenario. Defaults are filled in for the cluster and the services."""
+    stacks = [scenario.stack, *scenario.deploys.values()]
+    objects = [(stack.services, stack.networks, stack.secrets, stack.configs) for stack in stacks]
+    read = ("cluster", "env", "stack", "depends_on", "seed", *COMPOSE_KEYS)
+    rest = {key: value for key, value in scenario.words.items() if key not in read and value not in (None, [])}
+    stack = scenario.words.get("stack")
+    options = {k: v for k, v in stack.items() if k not in ("file", "set")} if isinstance(stack, Mapping) else {}
+    return _plain([scenario.cluster, scenario.hosts, scenario.seed, objects, rest, options])
+
+
+def _plain(value: Any) -> Any:
+    """With every field, because the `==` of specs leaves out some, such as `x-sim`."""
+    if is_dataclass(value):
+        return type(value), [_plain(getattr(value, field.name)) for field in fields(value)]
+    if isinstance(value, BaseModel):
+        return _plain(vars(value))
+    if isinstance(value, Mapping):
+        return {key: _plain(item) for key, item in value.items()}
+    return [_plain(item) for item in value] if isinstance(value, list | tuple) else value
+
+
+__all__ = ["unused_settings"]
