@@ -54,7 +54,7 @@ def _is_undisturbed(e: Expectation, history: History, end: Micros) -> bool:
     if e.within is None or e.after is None or e.nothing_happens:
         return False
     stop = min(e.after + e.within[1], end) + 1
-    return all(q.right(value) for q in _quantities(e, history) for _, _, value in q.steps.spans(e.after, stop))
+    return all(q.right(value) for q in _quantities(e, history) for _, _, value in q.steps.spans(e.after - 1, stop))
 
 
 def _violation(e: Expectation, seen: str, at: Micros, history: History) -> Violation:
@@ -218,7 +218,7 @@ def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: 
         return UNKNOWN, f"the run ended at {seconds(end)}, before the `after` time"
     deadline = after + high
     stretches = _stretches(q, after, end)
-    held_before = stretches[0].right
+    held_before = _held_before(q, after)
     for stretch in stretches:
         if stretch.since > deadline or (stretch.until is None and end < deadline):
             break
@@ -231,10 +231,15 @@ def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: 
         if took < low:
             text = "already true at the `after` time" if not took else f"already after {seconds(took)}"
             return FAIL, f"{text}, sooner than {seconds(low)}"
-        return PASS, f"after {seconds(took)}, {until}" if took else f"held throughout, {until}"
+        return PASS, f"held throughout, {until}" if held_before and not took else f"after {seconds(took)}, {until}"
     if end < deadline:
         return UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {q.said(q.steps.at(end))}"
     return FAIL, _too_late(stretches, after, deadline, q, end)
+
+
+def _held_before(q: Quantity, after: Micros) -> bool:
+    """What a fault brings about in its own microsecond is not left over from before it."""
+    return q.right(q.steps.at(after - 1)) and q.right(q.steps.at(after))
 
 
 def _until(stretch: Stretch, q: Quantity, history: History) -> str | None:
@@ -254,7 +259,7 @@ def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: 
     late = next((s for s in stretches if s.right and s.since > deadline), None)
     passing = next((s for s in reversed(stretches) if s.right and s.since <= deadline), None)
     if passing is not None and passing.until is not None:
-        if stretches[0].right and passing.until <= deadline:
+        if _held_before(q, after) and passing.until <= deadline:
             text = f"{q.said(q.steps.at(deadline))} at the deadline, {seconds(deadline)}; "
             text += f"it held until {seconds(passing.until)}"
         else:

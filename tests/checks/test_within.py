@@ -197,3 +197,13 @@ def test_an_entry_is_not_related_because_a_new_task_is_pending_for_a_moment(entr
     timeline = [{"at": "10s", **update}, pending | entry]
 
     assert first_verdict(timeline, running(3, "1s", "update")).state == "FAIL"
+
+
+def test_a_condition_that_the_fault_brings_about_at_once_did_not_hold_before() -> None:
+    timeline = [{"at": "10s", "crash": "leader"}]
+
+    ready = first_verdict(timeline, {"node": "w1", "state": "ready", "within": "1s", "after": "crash"}, duration="12s")
+    lost = first_verdict(timeline, {"leader": "none", "within": "1s", "after": "crash"}, duration="12s")
+
+    assert (ready.undisturbed, lost.undisturbed) == (True, False)
+    assert lost.seen == "after 0.0 s, to the end"
