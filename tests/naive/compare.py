@@ -9,8 +9,10 @@ from __future__ import annotations
 import json
 import sys
 from collections import Counter
+from math import isnan
 from typing import NamedTuple
 
+import swarmsim
 from swarmsim.history.metrics import METRICS
 
 from . import judge, outages
@@ -23,7 +25,6 @@ class Answer(NamedTuple):
     question: str
     product: object
     naive: object
-    kind: str
     remark: str = ""
 
 
@@ -33,16 +34,22 @@ def case(seed: int) -> Words:
     return words | {"expect": expectations(words, observe(words)[1])}
 
 
-def answers(words: Words) -> list[Answer]:
-    result, seen = observe(words, gossip=words.get("seed", 1) % 4 == 0)
+def answers(seed: int) -> list[Answer]:
+    words = scenario(seed)
+    seen = observe(words)[1]
+    words["expect"] = expectations(words, seen)
+    if "stop_at" in words:
+        result = swarmsim.run(swarmsim.Scenario(**words), gossip=seed % 4 == 0)
+    else:  # the expectations decide when the run ends
+        result, seen = observe(words)
     found = []
     for expect, verdict in zip(words["expect"], result.verdicts, strict=False):
-        kind = " ".join(key for key in expect if key not in ("service", "after", "error"))
-        found.append(Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), kind, verdict.seen))
-    for service in words.get("services", {}).keys() - {"job"}:
+        found.append(Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), verdict.seen))
+    for service in sorted(words["services"].keys() - {"job"}):
         for name, naive in outages.measures(service, seen).items():
-            product = round(METRICS[name].read(result.history, [service]).value * 1e6)
-            found.append(Answer(f"{service} {name} in microseconds", product, naive, name))
+            value = METRICS[name].read(result.history, [service]).value
+            product = None if isnan(value) else round(value * 1e6)
+            found.append(Answer(f"{service} {name} in microseconds", product, naive))
     return found
 
 
@@ -59,10 +66,9 @@ def main(seeds: str) -> int:
     first, _, last = seeds.partition("..")
     counts: Counter[str] = Counter()
     for seed in range(int(first), int(last or first) + 1):
-        words = case(seed)
         if not last:
-            print(json.dumps(words))
-        found = answers(words)
+            print(json.dumps(case(seed)))
+        found = answers(seed)
         counts.update(str(one.naive) if isinstance(one.naive, str) else "measurements" for one in found)
         for line in disagreements(seed, found):
             counts["disagreements"] += 1

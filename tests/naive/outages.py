@@ -5,6 +5,7 @@ Left out, because no generated scenario has them: containers of a service that e
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from itertools import groupby
 from typing import NamedTuple
 
@@ -26,8 +27,8 @@ class Moment(NamedTuple):
     lost: bool  # a replica is lost at this moment
 
 
-def measures(service: str, seen: Observed) -> dict[str, int]:
-    """In microseconds. `down` and `degraded` are totals, as in `sweep`."""
+def measures(service: str, seen: Observed) -> Mapping[str, int | None]:
+    """In microseconds, or None for "not measured". `down` and `degraded` are totals, as in `sweep`."""
     moments = _moments(service, seen)
     ends = [moment.time for moment in moments[1:]] + [seen.end]
     steps = list(zip(moments, ends, strict=True))
@@ -40,6 +41,8 @@ def measures(service: str, seen: Observed) -> dict[str, int]:
         elif short and losses and period[-1][1] > _measured_from(seen):
             outages.append((losses[0], period[-1][1]))
     found = {"down": 0, "degraded": 0, "recovery": 0}
+    if not outages and any(entry.began is None for entry in seen.entries.values()):
+        return dict.fromkeys(found)
     for start, end in _merged(outages):
         empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.available]
         down = _merged([(since, until) for since, until in empty if since < until])

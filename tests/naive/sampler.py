@@ -90,7 +90,7 @@ class Observed:
         return [(first, self.at(first)), *later] if first <= last else []
 
 
-def observe(words: dict[str, Any], gossip: bool = False) -> tuple[swarmsim.Result, Observed]:
+def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
     """Run a scenario whose entries all have names. Returns the product's result and what the sampler saw."""
     balanced: dict[str, bool] = {}
 
@@ -102,7 +102,7 @@ def observe(words: dict[str, Any], gossip: bool = False) -> tuple[swarmsim.Resul
         return patch.object(ServiceBinding, method.__name__, call)
 
     with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False):
-        simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=gossip)
+        simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=False)
         sampler = _Sampler(simulation.cluster, balanced)
         simulation.env.after_each_microsecond(sampler.look)
         result = simulation.run_to_end()

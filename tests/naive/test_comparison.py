@@ -14,7 +14,7 @@ from swarmsim.checks import related
 from swarmsim.history import downtime
 
 from . import judge
-from .compare import answers, case, disagreements
+from .compare import answers, disagreements
 from .sampler import observe
 
 QUICK, MORE = range(1, 26), range(26, 126)
@@ -22,7 +22,7 @@ QUICK, MORE = range(1, 26), range(26, 126)
 
 @pytest.mark.parametrize("seeds", [QUICK, pytest.param(MORE, marks=pytest.mark.slow)], ids=["quick", "more"])
 def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
-    found = {seed: answers(case(seed)) for seed in seeds}
+    found = {seed: answers(seed) for seed in seeds}
 
     assert [line for seed in seeds for line in disagreements(seed, found[seed])] == []
     counts = Counter(one.naive for seed in seeds for one in found[seed])
@@ -42,7 +42,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
 def test_the_comparison_finds_a_wrong_rule(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, name, wrong)
 
-    assert any(disagreements(seed, answers(case(seed))) for seed in (*QUICK, *MORE))
+    assert any(disagreements(seed, answers(seed)) for seed in (*QUICK, *MORE))
 
 
 @pytest.mark.parametrize(
