@@ -230,6 +230,7 @@ STOP = "warning: `services.web.x-sim.stop` was not used: no container of the ser
         "run --out= a.yaml",
         "run -q a.yaml",
         "test -j1 a.yaml",
+        "sweep a.yaml -j1 --seeds 1..2 --figure= --set services.web.x-sim.stop=500ms,1s,3s",
     ],
 )
 def test_commands_show_a_warning_once_and_exit_with_0(
@@ -256,3 +257,11 @@ def test_pytest_shows_what_no_seed_used(file: str) -> None:
 
     assert [line for line in out.splitlines() if "warning" in line] == [f"swarmsim a.yaml: {STOP}"]
     assert "2 passed" in out
+
+
+def test_a_sweep_names_the_variants_in_which_a_fault_hit_nothing(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+    setting = "timeline.second.at=10s,40s"
+    assert main(["sweep", file, "-j1", "--seeds", "1", "--figure=", "--set", setting, "--json", "r.json"]) == 0
+
+    assert "`second` hit nothing: w1 was already off (only with 10s)" in capsys.readouterr().out
+    assert [len(one["unused"]) for one in json.loads(Path("r.json").read_text("utf-8"))["variants"]] == [2, 1]

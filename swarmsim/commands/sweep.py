@@ -7,6 +7,7 @@ import json
 import time
 from collections.abc import Callable, Iterator
 from decimal import Decimal
+from itertools import chain
 from math import inf, isinf, isnan
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
@@ -90,7 +91,7 @@ def sweep(
         picture = io.BytesIO()
         grid.plot().savefig(picture, format=kind)
         write(figure, [picture.getvalue()])
-    for line in _report(grid, plan.has_clients):
+    for line in chain(_report(grid, plan.has_clients), _warnings(grid)):
         say(line)
     reused = saved.reused if saved is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
@@ -182,6 +183,22 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
     if len(grid.variants) > 1:
         yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
+
+
+def _warnings(grid: Grid) -> Iterator[str]:
+    """What no run used; then what some variants never used. One value of a --set is often the file's own."""
+    from ..report.unused import SETTING, in_all
+
+    common = in_all(variant.unused for variant in grid.variants)
+    others: dict[str, list[str]] = {}
+    for variant in grid.variants:
+        for one in variant.unused:
+            if one.kind != SETTING and all(one.subject != each.subject for each in common):
+                others.setdefault(one.warning, []).append(" ".join(grid.labels(variant)))
+    yield from (one.warning for one in common)
+    for warning, labels in others.items():
+        more = f" and {len(labels) - 3} more" if len(labels) > 3 else ""
+        yield f"{warning} (only with {', '.join(labels[:3])}{more})"
 
 
 def _table(grid: Grid, title: str, head: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:

@@ -236,7 +236,9 @@ class _Work:
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {_again(self.spec, settings, seed)}") from None
         values, open_ended = [one.value for one in readings], [one.open_ended for one in readings]
-        return Run(variant, seed, result.state, has_recovered(result.history, services), values, open_ended)
+        return Run(
+            variant, seed, result.state, has_recovered(result.history, services), values, open_ended, result.unused
+        )
 
 
 def _reading(name: str, how: MeasureOf, result: Result, services: Sequence[str]) -> Reading:

@@ -13,6 +13,7 @@ from math import inf, isinf, isnan, nan
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from ..history.metrics import METRICS
+from ..report.unused import Unused, in_all
 from ..scenario.settings import Setting
 from ..scenario.words import count_of
 from .axes import number_in
@@ -33,6 +34,7 @@ class Run(NamedTuple):
     recovered: bool
     values: Sequence[float]
     open_ended: Sequence[bool]
+    unused: Sequence[Sequence[Any]] = ()  # the fields of each `Unused`, which a log keeps as a list
 
 
 class Variant:
@@ -43,8 +45,10 @@ class Variant:
         self.again = again  # the command that repeats the run of a seed
         self.states, self.recovered = bytearray(), bytearray()
         self.values, self.open_ended = array("d"), bytearray()  # run after run
+        self.unused: tuple[Unused, ...] = ()  # with every seed
 
     def add(self, run: Run) -> None:
+        self.unused = in_all([self.unused if self.states else None, [Unused(*one) for one in run.unused]])
         self.states.append(STATES.index(run.state))
         self.recovered.append(run.recovered)
         self.values.extend(run.values)
@@ -158,6 +162,7 @@ class Grid:
             {
                 "settings": {one.path: _cell(one) for one in variant.settings},
                 "pass": self.pass_rates[n],
+                "unused": [one.to_json() for one in variant.unused],
                 "measures": {measure: rows[n] for measure, rows in self.rows.items()},
             }
             for n, variant in enumerate(self.variants)
