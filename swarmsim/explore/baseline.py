@@ -5,6 +5,7 @@ two versions shows which one changed.
 
 The times are those of `history.downtime`. The first releases did not merge outages that are less than a second apart,
 and counted partitioned tasks as serving. A file that is not listed under `measured as downtime` is compared that way.
+Later ones did not count interrupted starts, which applies to files that are not listed under `interrupted starts`.
 """
 
 from __future__ import annotations
@@ -32,6 +33,7 @@ class Baseline:
     seeds: str  # of which they are; "" for each file's own
     short: dict[str, Times] = field(default_factory=dict)  # by file, as its path from the baseline on
     current: list[str] = field(default_factory=list)  # those of the files that were measured as downtime
+    with_starts: list[str] = field(default_factory=list)  # those of them for which interrupted starts were counted
 
     def judge(self, report: FileReport, tolerated: float) -> bool:
         """Fail a report of which a service was short for longer than before; False if nothing is known of the file."""
@@ -41,9 +43,12 @@ class Baseline:
         if before is None:
             return False
         longer: list[tuple[float, str, Outcome]] = []
-        is_old = self._place(report.file) not in self.current
-        for service, (now, outcome) in longest(report.outcomes, is_old).items():
+        as_before = longest(report.outcomes, self._method(self._place(report.file)))
+        for service, (now, outcome) in longest(report.outcomes).items():
             then = before.get(service)
+            # An older method that finds much less than it did may have lost sight of the outage.
+            if then is not None and as_before[service][0] >= then - max(LEAST, then * tolerated):
+                now, outcome = as_before[service]
             if then is not None and now > then * (1 + tolerated) and now - then > LEAST:
                 text = (
                     f"{service}: under-replicated for {now:.1f} s with seed {outcome.seed}; {then:.1f} s in {self.path}"
@@ -54,6 +59,12 @@ class Baseline:
             worst.state, worst.lines = "FAIL", [text for _, text, _ in longer]
         return True
 
+    def _method(self, place: str) -> str:
+        """The field of `Outcome` that is measured as this file's times were."""
+        if place not in self.current:
+            return "old_services"
+        return "services" if place in self.with_starts else "previous_services"
+
     def take(self, reports: Iterable[FileReport]) -> None:
         """The times of those that passed; what is known of other files stays, as long as these are there."""
         folder = Path(self.path).parent
@@ -63,22 +74,24 @@ class Baseline:
                 found = longest(report.outcomes)
                 self.short[self._place(report.file)] = {service: round(now, 1) for service, (now, _) in found.items()}
                 self.current.append(self._place(report.file))
+                self.with_starts.append(self._place(report.file))
 
     def text(self) -> str:
         short = {file: dict(sorted(times.items())) for file, times in sorted(self.short.items())}
         current = [file for file in short if file in self.current]
         words = {"seconds short": short, "seeds": self.seeds or None, "measured as downtime": current}
+        words["interrupted starts"] = [file for file in short if file in self.with_starts]
         return json.dumps(words, indent=2, ensure_ascii=False) + "\n"
 
     def _place(self, file: str) -> str:
         return relative(file, Path(self.path).parent)
 
 
-def longest(outcomes: Sequence[Outcome], is_old: bool = False) -> dict[str, tuple[float, Outcome]]:
+def longest(outcomes: Sequence[Outcome], method: str = "services") -> dict[str, tuple[float, Outcome]]:
     """The longest time that each service was short, and the run in which it was."""
     found: dict[str, tuple[float, Outcome]] = {}
     for outcome in outcomes:
-        for service, seconds in (outcome.old_services if is_old else outcome.services).items():
+        for service, seconds in getattr(outcome, method).items():
             if service not in found or seconds > found[service][0]:
                 found[service] = (seconds, outcome)
     return found
@@ -105,8 +118,9 @@ def read_baseline(path: str) -> Baseline:
         for service, seconds in _items(times, f"{path}: `{file}`"):
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
                 raise SwarmsimError(f"{path}: `{file}`: `{service}`: {said(seconds)} is not a valid number of seconds")
-    current = words.get("measured as downtime")
-    return Baseline(path, str(words.get("seeds") or ""), short, current if isinstance(current, list) else [])
+    lists = (words.get(key) for key in ("measured as downtime", "interrupted starts"))
+    current, with_starts = (files if isinstance(files, list) else [] for files in lists)
+    return Baseline(path, str(words.get("seeds") or ""), short, current, with_starts)
 
 
 _ANEW = "delete it, and the next run will create it again"

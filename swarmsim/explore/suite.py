@@ -48,7 +48,8 @@ class Outcome:
     overrides: Overrides = Overrides()  # noqa: RUF009
     strict: bool = False
     judgement: Judgement | None = None  # None if the run did not finish
-    old_services: dict[str, float] = field(default_factory=dict)  # `services`, as older baseline files measured it
+    old_services: dict[str, float] = field(default_factory=dict)  # `services`, as the first baseline files measured it
+    previous_services: dict[str, float] = field(default_factory=dict)  # and before interrupted starts were counted
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
 
     @property
@@ -154,6 +155,7 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False) -> Outcome:
 
 
 def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
+    from ..history.downtime import previous_recovery
     from ..runner.run import run
 
     result = replace(run(scenario, seed, gossip=False), strict=strict)
@@ -164,6 +166,7 @@ def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
         file, seed, result.state, lines, history.longest_outage, services, result.digest, judgement=result.judgement
     )
     outcome.unused = result.unused
+    outcome.previous_services = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
     for name, outages in history.outages.items():
         outcome.old_services[short_name(name)] = max((one.length / 1e6 for one in outages), default=0)
     return outcome

@@ -144,3 +144,38 @@ def test_only_a_damaged_baseline_is_advised_to_be_deleted(
     assert compared() == 2
 
     assert ("delete it" in capsys.readouterr().err) == may_be_deleted
+
+
+EARLY_CRASH = """
+cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}
+services: {web: {image: "web:1", deploy: {replicas: 2}, x-sim: {start: START}}}
+timeline: [{at: 8s, crash: w2, for: 80s}]
+"""
+
+
+@pytest.mark.parametrize("is_older", [False, True])
+def test_slower_containers_fail_although_the_crash_now_hits_the_first_start(is_older: bool, file: Path) -> None:
+    file.write_text(EARLY_CRASH.replace("START", "1s"))
+    assert compared() == 0
+    if is_older:
+        kept = json.loads(Path("kept/times.json").read_text())
+        del kept["interrupted starts"]
+        Path("kept/times.json").write_text(json.dumps(kept))
+    assert compared() == 0
+
+    file.write_text(EARLY_CRASH.replace("START", "25s"))
+
+    assert compared() == 1
+
+
+def test_a_baseline_that_has_zero_for_an_interrupted_start_still_passes(file: Path) -> None:
+    file.write_text(EARLY_CRASH.replace("START", "25s"))
+    Path("kept").mkdir()
+    kept = {
+        "seconds short": {"../killed.yaml": {"web": 0}},
+        "seeds": "1..2",
+        "measured as downtime": ["../killed.yaml"],
+    }
+    Path("kept/times.json").write_text(json.dumps(kept))
+
+    assert compared() == 0
