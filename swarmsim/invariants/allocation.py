@@ -13,8 +13,16 @@ from ..trace.recorder import Recorded
 from .monitor import Monitor
 from .stored import Stored
 
+# Situations.
+NETWORK_REMOVED = "a network is removed"
+PORT_FREED = "a service with a published port is removed"
+PORTS_CHANGED = "an update changes the ports of a service"
+VXLAN_ID_WANTED = "a network asks for a VXLAN id"
+
 
 class Allocation(Monitor):
+    situations = (NETWORK_REMOVED, PORT_FREED, PORTS_CHANGED, VXLAN_ID_WANTED)
+
     def __init__(self, stored: Stored) -> None:
         super().__init__()
         self._stored = stored
@@ -52,10 +60,13 @@ class Allocation(Monitor):
         else:
             self._hold(new.id, new.hostname, _addresses(new.attachments))
 
-    def _service(self, old: Service, new: Service | None) -> None:
+    def _service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
+            assert old is not None
+            self.reach(PORT_FREED, when=_routed(old.endpoint))
             self._release(old.id)
             return
+        self.reach(PORTS_CHANGED, when=old is not None and old.spec.endpoint != new.spec.endpoint)
         known = {name for network in self._stored.networks.values() for name in (network.id, network.name)}
         missing = [one.target for one in new.spec.task.networks if one.target not in known | self._looked_up]
         for name in missing:
@@ -74,6 +85,7 @@ class Allocation(Monitor):
 
     def _network(self, old: Network | None, new: Network | None) -> None:
         if old is not None:
+            self.reach(NETWORK_REMOVED, when=new is None)
             self._release(old.id)
             if new is None and self._commands > 1:  # one of them removes it
                 self._looked_up |= {old.id, old.name}
@@ -81,6 +93,7 @@ class Allocation(Monitor):
             given = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
             self._hold(new.id, new.name, [t for subnet, vni in given for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
             wanted = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
+            self.reach(VXLAN_ID_WANTED, when=wanted)
             if wanted.lstrip("+0") not in ("", str(new.vni)):
                 template = "{network} asked for VXLAN id {wanted}, and got {got}"
                 self.report("wrong-vxlan-id", template, network=new.name, wanted=wanted, got=new.vni)

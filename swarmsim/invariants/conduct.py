@@ -55,6 +55,12 @@ TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay 
 
 Slot = tuple[str, int | str]  # service, and slot or node
 
+# Situations.
+EXPIRY = "a node misses its heartbeats"
+UNKNOWN_EXPIRY = "a node does not register with a new leader"
+REPLACED_ALIVE = "a task is replaced while it may still be running"
+DELAYED = "a failed task waits for its restart delay"
+
 
 class Successor(NamedTuple):
     """A task that takes the place of another, which was in this state when that was decided."""
@@ -68,6 +74,8 @@ class Successor(NamedTuple):
 
 class Conduct(Monitor):
     """`moves`: an orchestrator of the user's may move tasks that run. `ranks`: SwarmKit chooses their nodes."""
+
+    situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
 
     def __init__(self, troubles: Troubles, stored: Stored, moves: bool, ranks: bool, limits: Limits) -> None:
         super().__init__()
@@ -198,6 +206,8 @@ class Conduct(Monitor):
         waits = waits and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
         waits = waits and recorded.at - e.silent >= self._led_since  # else its predecessor counts, who is cut off
         waits = waits and (e.node != self._led_before or e.node in self._troubles.off)  # and may give itself up
+        self.reach(EXPIRY)
+        self.reach(UNKNOWN_EXPIRY, when=waits)
         owed = 5 if waits and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
         least = min(owed * self._period, (owed + 1) * (self._period - JITTER))  # jitter matters for short periods
         if e.silent < (least if self._limits.grace is None else min(e.grace, least)):
@@ -243,6 +253,7 @@ class Conduct(Monitor):
         node = self._nodes.get(old.node)
         drained = node is not None and node.availability is Availability.DRAIN
         waits = node is not None and node.state is not NodeState.DOWN
+        self.reach(REPLACED_ALIVE, when=old.now <= TaskState.RUNNING)
         self._successors[new.task] = Successor(old.task, old.now, self._over.get(old.task, recorded.at), drained, waits)
         self._restarts[slot, new.spec_version] += old.spec_version == new.spec_version  # else the updater may act
         if 0 < service.max_attempts < self._restarts[slot, new.spec_version]:
@@ -256,6 +267,7 @@ class Conduct(Monitor):
             return
         waited = recorded.at - one.since
         if one.was > TaskState.RUNNING:
+            self.reach(DELAYED, when=not one.drained)
             if not one.drained and waited < 0.9 * service.restart_delay:
                 self.report("restart-too-soon", TOO_SOON, e, waited=waited / 1e6, delay=service.restart_delay / 1e6)
         elif one.waits and waited < WAITS:

@@ -36,8 +36,16 @@ MOMENT: Micros = 1_000_000
 #: So many elections in a row have no winner only if chance has no part in them.
 TIES = 7
 
+# Situations.
+DEAF_LEADER = "a leader loses contact with its majority"
+RIVALS = "two candidates campaign in the same term"
+TWO_LEADERS = "a leader is elected while the previous one still leads"
+SECOND_TERM = "a former leader is elected again"
+
 
 class Elections(Monitor):
+    situations = (DEAF_LEADER, RIVALS, TWO_LEADERS, SECOND_TERM)
+
     def __init__(self, cluster: ClusterWords) -> None:
         super().__init__()
         self._raft = cluster.raft
@@ -132,6 +140,7 @@ class Elections(Monitor):
             members = self._groups.get(node, ())
             heard = sum(name == node or self._contact.hears(node, name) for name in members)
             if node in members and 2 * heard <= len(members):
+                self.reach(DEAF_LEADER, when=node not in self._deaf)
                 self._deaf.setdefault(node, at)
             else:
                 self._deaf.pop(node, None)
@@ -174,6 +183,7 @@ class Elections(Monitor):
         if {*self._groups.get(e.node, ())} != {*self._latest[1]}:  # it asks other servers than its rivals do
             return
         self._candidates.setdefault(e.term, set()).add(e.node)
+        self.reach(RIVALS, when=len(self._candidates[e.term]) > 1)
         if all(len(self._candidates.get(e.term - back, ())) > 1 for back in range(TIES)):
             template = "{count} elections in a row had no winner, because the vote was split"
             self.report("split-votes", template, node=e.node, count=TIES)
@@ -194,6 +204,8 @@ class Elections(Monitor):
     def _wins(self, recorded: Recorded) -> None:
         e: BecameLeader = recorded.event
         self._lead_no_more(e.node, recorded.at)
+        self.reach(TWO_LEADERS, when=self._leads)
+        self.reach(SECOND_TERM, when=e.node in self._led)
         self._leads[e.node] = (e.term, recorded.at)
         self._idle[e.node] = None
         self._candidates.clear()

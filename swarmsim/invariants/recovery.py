@@ -35,9 +35,14 @@ from .troubles import Troubles
 #: By then a leader without a majority has stepped down.
 STEPS_DOWN: Micros = 25_000_000
 
+# Situations.
+LONG_OFF = "a node is off for longer than it takes to notice"
+
 
 class Recovery(Monitor):
     """`grace` returns the longest grace that the leader is giving a node now, which a component may vary."""
+
+    situations = (LONG_OFF,)
 
     def __init__(self, stored: Stored, troubles: Troubles, limits: Limits, grace: Callable[[], Micros]) -> None:
         super().__init__()
@@ -94,6 +99,7 @@ class Recovery(Monitor):
         for node in self._stored.nodes.values():
             if node.hostname not in self._troubles.off or node.created_at > self._last:
                 continue
+            self.reach(LONG_OFF)
             off = {"node": node.hostname, "seconds": (at - self._troubles.off[node.hostname]) / 1e6}
             if node.status.state is NodeState.READY or (node.status.state is NodeState.UNKNOWN and node.status.message):
                 template = "{node} has been off for {seconds:.0f} s, and is still {state}"

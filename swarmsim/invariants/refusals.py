@@ -19,21 +19,29 @@ CODES = {
     r"|node \S+ is (not down|a cluster manager)",
 }
 
+# Situations.
+REFUSED = "the managers refuse a command"
+LAST_NODE_FILLED = "two tasks of one batch compete for a node"
+
 
 class Refusals(Monitor):
     """`counts`: the scheduler asks nodes in SwarmKit's order."""
+
+    situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
 
     def __init__(self, counts: bool) -> None:
         super().__init__()
         self._placed: list[TaskPlaced] = []  # in the latest pass
         self._at = -1
         self.handlers = {StepAnswered: self._answered}
+        self.situations = self.situations if counts else (REFUSED,)
         if counts:
             self.handlers = {**self.handlers, TaskPlaced: self._task_placed, TaskNotPlaced: self._not_placed}
 
     def _answered(self, recorded: Recorded) -> None:
         e: StepAnswered = recorded.event
         said = re.search(r"code = (\w+) desc = (.*)", e.error)
+        self.reach(REFUSED, when=said)
         for code, texts in CODES.items():
             if said is not None and said[1] != code and re.match(texts, said[2]):
                 template = "`{verb}` was refused with the code {got}, not {code}: {error}"
@@ -59,6 +67,7 @@ class Refusals(Monitor):
             service = service_of(e.name)
             placed = [one for one in self._placed if self._at == recorded.at and service_of(one.name) == service]
             alone = len(placed) == 1 and placed[0].why == ONLY and not placed[0].service_tasks
+            self.reach(LAST_NODE_FILLED, when=placed)
             wrong = alone and counted == 1 and placed[0].node != e.asked_last
         if wrong:
             template = "`no suitable node` of {name} counts {counted} of the {refused} nodes that were refused"

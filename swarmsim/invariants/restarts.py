@@ -12,9 +12,16 @@ from ..trace.recorder import Recorded
 from .monitor import Monitor
 from .stored import Stored
 
+# Situations.
+JOB_LIMITED = "a job has more to do than it may start at once"
+CONDITION_FORBIDS = "a restart condition forbids a restart"
+ATTEMPTS_USED = "a slot uses up its restart attempts"
+
 
 class Restarts(Monitor):
     """`by_policy`: SwarmKit decides whether a task is restarted. `moves`: a component may also move running tasks."""
+
+    situations: tuple[str, ...] = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
 
     def __init__(self, stored: Stored, by_policy: bool, moves: bool) -> None:
         super().__init__()
@@ -25,6 +32,7 @@ class Restarts(Monitor):
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
         self._led_before = False  # who leads again has two orchestrators of jobs (moby#53632)
         of_policy = {RestartScheduled: self._restarted, RestartRefused: self._refused} if by_policy else {}
+        self.situations = self.situations if by_policy else (JOB_LIMITED,)
         self.handlers = {LeadershipEnded: self._ended, **of_policy}
         stored.watchers[Task].append(self._task)
 
@@ -51,6 +59,7 @@ class Restarts(Monitor):
         if job is None or job.job_iteration != task.job_iteration or not isinstance(job.spec.mode, ReplicatedJob):
             return
         most = job.spec.mode.max_concurrent
+        self.reach(JOB_LIMITED, when=most < job.spec.mode.total_completions)
         if len(run) > job.spec.mode.total_completions:
             self.report("job-starts-too-many", "{service} has started more tasks than it needs", task)
         elif len(run) > most and sum(one.state < TaskState.COMPLETE for one in run.values()) > most:
@@ -65,8 +74,10 @@ class Restarts(Monitor):
 
     def _refused(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
+        self.reach(CONDITION_FORBIDS, when=task is not None and not _meets_condition(task))
         if task is None or not _meets_condition(task):
             return
+        self.reach(ATTEMPTS_USED)
         if not 0 < (task.spec.restart or RestartPolicy()).max_attempts < self._created[task.service_id, task.slot]:
             self.report("restart-refused", "{name} was not restarted, though its restart policy asks for it", task)
 

@@ -37,8 +37,15 @@ UNREACHABLE: Micros = 20_000_000
 #: So long a promotion takes at most while nothing happens: five tries of 5 s each, and a pause.
 PROMOTED: Micros = 40_000_000
 
+# Situations.
+REMOVED = "a manager leaves the Raft group"
+REMOVED_IN_OUTAGE = "a manager leaves the Raft group while another is off"
+PROMOTION = "a worker is promoted"
+
 
 class Roles(Monitor):
+    situations = (REMOVED, REMOVED_IN_OUTAGE, PROMOTION)
+
     def __init__(self, troubles: Troubles) -> None:
         super().__init__()
         self._troubles = troubles
@@ -106,6 +113,8 @@ class Roles(Monitor):
             return
         gone, self._members = {*self._members} - {*e.members}, e.members
         there = [m for m in e.members if recorded.at - self._troubles.off.get(m, recorded.at) < UNREACHABLE]
+        self.reach(REMOVED, when=gone)
+        self.reach(REMOVED_IN_OUTAGE, when=gone and len(there) < len(e.members))
         if gone and 2 * len(there) <= len(e.members):
             template = (
                 "{node} was taken out of the Raft group, though only {up} of the other {all} managers can be reached"
@@ -133,6 +142,7 @@ class Roles(Monitor):
         e: NodeChanged = recorded.event
         waits = e.desired_role is NodeRole.MANAGER and e.role is NodeRole.MANAGER and e.state is NodeState.READY
         if waits and e.action != "REMOVE" and e.node in self._workers:
+            self.reach(PROMOTION)
             self._promoted[e.node] = None
         else:
             self._promoted.pop(e.node, None)

@@ -23,8 +23,13 @@ DEBOUNCE: Micros = 50_000
 #: dispatcher.go `defaultNodeDownPeriod`: the tasks of a node that is DOWN for so long are ORPHANED.
 DOWN_PERIOD: Micros = 24 * 3_600_000_000
 
+# Situations.
+CALM_PLACEMENT = "a task is placed in an undisturbed swarm"
+
 
 class Timers(Monitor):
+    situations = (CALM_PLACEMENT,)
+
     def __init__(self, troubles: Troubles) -> None:
         super().__init__()
         self._troubles = troubles
@@ -59,6 +64,7 @@ class Timers(Monitor):
     def _placed(self, recorded: Recorded) -> None:
         e: TaskPlaced = recorded.event
         calm = not self._troubles.cuts and recorded.at - self._disturbed > CALM
+        self.reach(CALM_PLACEMENT, when=calm)
         if calm and self._created.get(e.task, -CALM) >= self._burst > recorded.at - DEBOUNCE:
             template = "{name} was placed without waiting for more commits"
             self.report("placed-without-debounce", template, self._tasks[e.task], node=e.node)

@@ -15,8 +15,15 @@ from ..trace.recorder import Recorded
 from .monitor import Monitor
 from .stored import Stored
 
+# Situations.
+SHARED = "a task gets a volume that another task is using"
+TOPOLOGY = "a task gets a volume that has a topology"
+CLOSED = "a volume is paused or drained while it is in use"
+
 
 class Volumes(Monitor):
+    situations = (SHARED, TOPOLOGY, CLOSED)
+
     def __init__(self, stored: Stored) -> None:
         super().__init__()
         self._stored = stored
@@ -31,6 +38,8 @@ class Volumes(Monitor):
         node = stored.nodes.get(task.node_id)
         for given, mount in zip(task.volumes, cluster_mounts(task), strict=True):
             volume = stored.volumes[given.id]
+            self.reach(SHARED, when=_users(volume, stored.tasks.values()))
+            self.reach(TOPOLOGY, when=volume.info is not None and volume.info.topologies)
             if node is not None and (why := _unusable(volume, mount, node, stored.tasks.values())):
                 template = "{name} on {node} was given the volume {volume}, {why}"
                 self.report("unusable-volume", template, task, node=node.hostname, volume=volume.name, why=why)
@@ -49,6 +58,7 @@ class Volumes(Monitor):
         if old is None or volume is None:
             return
         for task in _users(volume, self._stored.tasks.values()):
+            self.reach(CLOSED, when=old.spec.availability is Availability.ACTIVE is not volume.spec.availability)
             change = state_on(old, task.node_id), state_on(volume, task.node_id)
             if change == (PublishState.PUBLISHED, PublishState.PENDING_NODE_UNPUBLISH):
                 self.report(
