@@ -82,6 +82,9 @@ class Fault(BaseModel):
     holds_messages: ClassVar[bool] = False  # may messages still arrive late after it has ended?
     needs_swarm: ClassVar[bool] = False  # is it without effect on a Raft-only cluster?
     generated: ClassVar[bool] = True  # does `explore` use it?
+    in_raft_viewer: ClassVar[bool] = False  # does `play` offer it for a Raft-only cluster?
+    #: What the report says when it ends, after the name of one node and after the names of several.
+    recovery: ClassVar[tuple[str, str]] = ("is back to normal", "are back to normal")
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:

@@ -22,6 +22,7 @@ class ExternalCaFault(SlowFault):
     """Delay these managers' requests to the external CA (`is: slow`), or fail them (`unreachable`, `endless`)."""
 
     verb: ClassVar[str] = "ca"
+    recovery: ClassVar[tuple[str, str]] = ("can use the external CA again", "can use the external CA again")
     aims: ClassVar[dict[str, str]] = {"ca": "nodes"}
     slowed: ClassVar[str] = "each certificate"
     independent_of_gossip: ClassVar[bool] = True

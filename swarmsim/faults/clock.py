@@ -26,6 +26,7 @@ class Clock(Fault):
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
 
     verb: ClassVar[str] = "clock"
+    recovery: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")
     aims: ClassVar[dict[str, str]] = {"clock": "nodes"}
     needs_swarm: ClassVar[bool] = True
 

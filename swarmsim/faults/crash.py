@@ -24,6 +24,7 @@ class Crash(HostFault):
     """Cut the power of nodes, or kill their engines; they start again after `for`."""
 
     verb: ClassVar[str] = "crash"
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"crash": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 

@@ -15,6 +15,7 @@ class Delay(LinkFault):
     """Add the latency given in `by` to each packet between the nodes and their peers."""
 
     verb: ClassVar[str] = "delay"
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}
     delays_work: ClassVar[bool] = True
     holds_messages: ClassVar[bool] = True

@@ -21,6 +21,8 @@ class Disk(SlowFault):
     """Make disk syncs slow (`is: slow`, with `by`), hang (`stalled`) or fail (`full`)."""
 
     verb: ClassVar[str] = "disk"
+    recovery: ClassVar[tuple[str, str]] = ("can write again", "can write again")
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"disk": "nodes"}
     slowed: ClassVar[str] = "each sync"
     independent_of_gossip: ClassVar[bool] = True

@@ -16,6 +16,7 @@ class Duplicate(LinkFault):
     """Deliver a percentage of the datagrams between the nodes and their peers twice."""
 
     verb: ClassVar[str] = "duplicate"
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}
 
     duplicate: Aim

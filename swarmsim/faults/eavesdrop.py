@@ -19,6 +19,7 @@ class Eavesdrop(Fault):
     """Capture the traffic on the links of these nodes."""
 
     verb: ClassVar[str] = "eavesdrop"
+    recovery: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")
     aims: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}
     among: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True

@@ -20,6 +20,8 @@ class Freeze(Fault):
     """Suspend engines; after `for` they resume where they left off."""
 
     verb: ClassVar[str] = "freeze"
+    recovery: ClassVar[tuple[str, str]] = ("resumes", "resume")
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"freeze": "nodes"}
     stops: ClassVar[bool] = True  # on nodes that were taken for dead, once their tasks have been replaced
 

@@ -42,6 +42,7 @@ class Loss(LinkFault):
     """Drop a percentage of packets between the nodes and their peers; TCP streams retransmit and stall."""
 
     verb: ClassVar[str] = "loss"
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 

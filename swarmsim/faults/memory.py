@@ -19,6 +19,7 @@ class MemoryShortage(Fault):
     """Use up the memory of nodes with a process outside the swarm; the kernel kills containers that no longer fit."""
 
     verb: ClassVar[str] = "memory"
+    recovery: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
     independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"memory": "nodes"}
     generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario

@@ -21,6 +21,8 @@ class Partition(LinkFault):
     """Silently drop all packets between the nodes and their peers; connections are not reset."""
 
     verb: ClassVar[str] = "partition"
+    recovery: ClassVar[tuple[str, str]] = ("is reconnected", "are reconnected")
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}
     stops: ClassVar[bool] = True  # on the nodes that were cut off, once their tasks have been replaced
     independent_of_gossip: ClassVar[bool] = True

@@ -18,6 +18,7 @@ class RegistryFault(SlowFault):
     """Make image pulls on these nodes slow (`is: slow`, with `by`), time out (`unreachable`) or be denied."""
 
     verb: ClassVar[str] = "registry"
+    recovery: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
     aims: ClassVar[dict[str, str]] = {"registry": "nodes"}
     slowed: ClassVar[str] = "each pull"
     independent_of_gossip: ClassVar[bool] = True

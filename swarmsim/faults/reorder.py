@@ -19,6 +19,7 @@ class Reorder(LinkFault):
     """Delay a percentage of the packets between the nodes and their peers, so that they arrive out of order."""
 
     verb: ClassVar[str] = "reorder"
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}
     holds_messages: ClassVar[bool] = True
 

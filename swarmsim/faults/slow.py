@@ -22,6 +22,8 @@ class Slow(Fault):
     """Make engines handle each message later, by the time given in `by`."""
 
     verb: ClassVar[str] = "slow"
+    recovery: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"slow": "nodes"}
     delays_work: ClassVar[bool] = True
     holds_messages: ClassVar[bool] = True

@@ -17,6 +17,7 @@ class Unhealthy(Fault):
     """Make the containers of tasks hang, so that their requests and health checks fail."""
 
     verb: ClassVar[str] = "unhealthy"
+    recovery: ClassVar[tuple[str, str]] = ("has no hanging container any more", "have no hanging container any more")
     independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
     stops: ClassVar[bool] = True

@@ -27,6 +27,7 @@ class Wipe(Fault):
     """Erase a manager's log and snapshots (`what: raft`), or all of a node's swarm state (`what: swarm`)."""
 
     verb: ClassVar[str] = "wipe"
+    in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"wipe": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 

@@ -13,8 +13,6 @@ from ..faults import FAULTS, Fault
 from ..workload import STEPS, RaftStep, Step
 from ..workload.base import DirectStep
 
-#: Faults that have an effect on a Raft-only cluster.
-RAFT_FAULTS = ("crash", "freeze", "slow", "partition", "delay", "loss", "duplicate", "reorder", "disk", "wipe")
 #: Settings that are taken as typed, so that `x: 1` or `1.10` stay what they are.
 _TEXTS = ("value", "image", "token")
 #: Compose keys that the forms of `create` and `update` have fields for, and where they go.
@@ -39,7 +37,7 @@ _EXAMPLES = {
 
 def verbs(raft: bool) -> list[dict[str, Any]]:
     """A description of the form for each verb that makes sense in a Raft-only cluster, or in a swarm."""
-    faults = [fault for fault in FAULTS if fault.verb in RAFT_FAULTS or not raft]
+    faults = [fault for fault in FAULTS if fault.in_raft_viewer or not raft]
     steps = [step for step in STEPS if issubclass(step, RaftStep) == raft]
     return [*map(_form, faults), *map(_form, steps)]
 

@@ -8,6 +8,7 @@ from ..api.states import Availability, NodeState, TaskState
 from ..api.values import Micros
 from ..checks.convergence import loop_said
 from ..checks.verdict import Broken, seconds
+from ..faults import BY_VERB, Fault
 from ..history import History
 from ..history.entries import aimed, asked
 from ..history.members import gone_members
@@ -287,7 +288,8 @@ def fault_end(group: Group[FaultEnded], history: History) -> list[str]:
     name = e.entry if e.entry.startswith(e.kind) else f"{e.kind} ({e.entry})"
     network = _network(e, group.notes[0].seq, history)
     if not e.off:
-        effect = "" if network else f": {both(e.nodes)} {_reaches(e)}"
+        recovery = BY_VERB.get(e.kind, Fault).recovery[len(e.nodes) != 1]
+        effect = "" if network else f": {both(e.nodes)} {recovery}"
         return [f"{name} ends{effect}" + attached(group, history), *(f"still partitioned: {text}" for text in network)]
     on = [n for n in e.nodes if history.nodes.by_name[n].on.at(group.at)]
     off = [n for n in e.nodes if n not in on]
@@ -295,28 +297,6 @@ def fault_end(group: Group[FaultEnded], history: History) -> list[str]:
     if off:
         said.append(f"{both(off)} {'stays' if len(off) == 1 else 'stay'} off because of another fault")
     return [f"{name} ends: {', '.join(said)}", *network]
-
-
-def _reaches(e: FaultEnded) -> str:
-    if e.kind == "partition":
-        return f"{'is' if len(e.nodes) == 1 else 'are'} reconnected"
-    if e.kind == "disk":
-        return "can write again"
-    if e.kind == "registry":
-        return "can pull images again"
-    if e.kind == "memory":
-        return f"{'has' if len(e.nodes) == 1 else 'have'} enough memory again"
-    if e.kind == "unhealthy":
-        return f"{'has' if len(e.nodes) == 1 else 'have'} no hanging container any more"
-    if e.kind == "ca":
-        return "can use the external CA again"
-    if e.kind == "clock":
-        return f"{'has' if len(e.nodes) == 1 else 'have'} the correct time again"
-    if e.kind == "eavesdrop":
-        return f"{'is' if len(e.nodes) == 1 else 'are'} no longer eavesdropped on"
-    if e.kind == "freeze":
-        return "resumes" if len(e.nodes) == 1 else "resume"
-    return f"{'is' if len(e.nodes) == 1 else 'are'} back to normal{' speed' if e.kind == 'slow' else ''}"
 
 
 def not_fired(group: Group[NotFired], history: History) -> list[str]:
