@@ -116,6 +116,8 @@ class Cluster:
         self.simulation.advance(_duration(duration))
         self.simulation.check_running()
 
+    step = run_for  # as `ServedSwarm` and `swarmsim inject` call it
+
     def run_until(self, condition: Callable[[], bool], within: str = "10m") -> float:
         """Let time pass until `condition()` holds, and return the seconds. Raises `SwarmsimError` if it never does."""
         if not callable(condition):
@@ -233,12 +235,12 @@ class Cluster:
         """The host loses power (`power`, the default), or its engine dies and its containers run on (`process`)."""
         return self.do("crash", node, how=how, for_=for_, **settings)
 
-    def heal(self) -> Any:
-        """End all faults that have no duration: partitions heal, and hosts and engines start."""
-        return self._perform(self._heal())
+    def heal(self, host: str | None = None) -> Any:
+        """End the faults that have no duration: all of them, or those that affect one host."""
+        return self._perform(self._heal(host))
 
-    def _heal(self) -> Steps:
-        yield self.simulation.end(self.simulation.active())
+    def _heal(self, host: str | None) -> Steps:
+        yield self.simulation.heal(host)
 
     def start(self, node: Any) -> Any:
         """Start hosts that are off: one, a list, a range or a group. Others that the same fault hit stay off."""

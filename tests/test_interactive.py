@@ -37,6 +37,18 @@ def test_a_cut_lasts_until_it_is_healed(swarm: swarmsim.Cluster) -> None:
     assert "Unreachable" not in swarm.node_ls()
 
 
+def test_healing_one_host_leaves_the_faults_of_others(swarm: swarmsim.Cluster) -> None:
+    swarm.crash("w1")
+    swarm.crash("w2")
+
+    swarm.heal("w1")
+    swarm.step("1s")
+
+    assert (swarm.hosts["w1"].up, swarm.hosts["w2"].up) == (True, False)
+    with pytest.raises(SwarmsimError, match="there is no host `w9`"):
+        swarm.heal("w9")
+
+
 def test_a_fault_with_a_duration_ends_by_itself(swarm: swarmsim.Cluster) -> None:
     swarm.crash("w1", for_="20s")
     assert not swarm.hosts["w1"].up

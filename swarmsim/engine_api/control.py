@@ -78,8 +78,8 @@ class Control:
         """End the faults that have no duration: all of them, or those that hit one host."""
         await self.endpoint(host)
         self.pacer.sync()
-        faults = [fate for fate in self.simulation.active() if host is None or host in self._targets(fate)]
-        ended = self.simulation.end(faults)
+        faults = self.simulation.active(host)
+        ended = self.simulation.heal(host)
         await self.pacer.until(lambda: ended.callbacks is None)
         await self.pacer.step(1)
         lines = [f"{self._now()}: ended {self._describe(fate)}" for fate in faults] or ["no fault to end"]

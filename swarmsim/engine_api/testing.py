@@ -144,25 +144,29 @@ class ServedSwarm:
         """Let that much simulated time pass at once, such as "30s"."""
         self._call(self._control.step(duration))
 
+    run_for = step  # as `Cluster` calls it
+
     def set_speed(self, speed: float) -> None:
         self._call(self._control.speed(speed))
 
     # -- results --
     def running(self, service: str) -> list[str]:
         """The image of each container of the service that really runs, whatever the managers believe."""
+        return [one.spec.spec.container.image.partition("@")[0] for one in self.containers(service)]
 
-        async def images() -> list[str]:
+    def containers(self, service: str | None = None) -> list[Any]:
+        """The containers that really run, of one service or of all, oldest first."""
+
+        async def containers() -> list[Any]:
+            simulation = self._server.simulation
             self._server.pacer.sync()
             try:
-                name = self._server.simulation.service_name(service)
+                name = None if service is None else simulation.service_name(service)
             except ValueError as error:
                 raise SwarmsimError(str(error)) from None
-            return [
-                one.spec.spec.container.image.partition("@")[0]
-                for one in self._server.simulation.cluster.containers(name)
-            ]
+            return simulation.cluster.containers(name)
 
-        return self._call(images())
+        return self._call(containers())
 
     def settle(self) -> Result:
         """Let time pass until every check is decided, and return the result."""

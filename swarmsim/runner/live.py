@@ -34,6 +34,7 @@ from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
 from ..scenario.schema import TEN_YEARS
 from ..scenario.selectors import Known
+from ..scenario.words import listed
 from ..sim.clock import trigger
 from ..trace.events import RunEnded
 from ..trace.recorder import Recorded, Trace
@@ -247,10 +248,17 @@ class Simulation:
         with blaming(self.scenario.components):
             return self._actions.begin(words)
 
-    def active(self) -> list[Fate]:
-        """The faults that are in force and have no duration."""
+    def active(self, host: str | None = None) -> list[Fate]:
+        """The faults that are in force and have no duration: all of them, or those that affect one host."""
         lives = [life for life in self.timeline.lives.values() if life.ended_at is None and life.begun_at is not None]
-        return [life for life in lives if life.entry.is_fault and life.entry.lasts is None]
+        faults = [life for life in lives if life.entry.is_fault and life.entry.lasts is None]
+        return [one for one in faults if host is None or host in self.timeline.targets.get(one.entry.label, ())]
+
+    def heal(self, host: str | None = None) -> simpy.Event:
+        """End the `active` faults, each for all of its hosts; returns the event to wait for."""
+        if host is not None and host not in self.cluster.names:
+            raise SwarmsimError(f"there is no host `{host}`; the hosts are {listed(self.cluster.names)}")
+        return self.end(self.active(host))
 
     def end(self, faults: Sequence[Fate]) -> simpy.Event:
         """End some of the `active` faults; returns the event to wait for. In the export they get a `for`."""

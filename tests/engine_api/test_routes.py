@@ -150,6 +150,14 @@ def test_a_crashed_host_drops_its_streams_and_refuses_connections(swarm: ServedS
     assert ask(swarm, "GET /nodes", on="m2").status == 200
 
 
+def test_a_served_swarm_has_the_methods_of_a_cluster(swarm: ServedSwarm) -> None:
+    ask(swarm, "POST /services/create", service(replicas=2))
+
+    swarm.run_for("20s")
+
+    assert len(swarm.containers()) == len(swarm.containers("web")) == len(swarm.running("web")) == 2
+
+
 def test_a_frozen_host_answers_when_it_thaws(swarm: ServedSwarm) -> None:
     swarm.inject("freeze", "w1")
     with connect(swarm.docker_host("w1")) as waiting:
