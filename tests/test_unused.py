@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import json
 from pathlib import Path
 from typing import Any
@@ -9,9 +10,11 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.ablation import REPLACEABLE
 from swarmsim.api.specs import ContainerBehaviour
 from swarmsim.cli import main
 from swarmsim.components import Placement, RestartSupervisor, Updater
+from swarmsim.components.named import hooks_of
 from swarmsim.report.unused import Unused, in_all
 from swarmsim.runner.unused import READ_BY, unused_images
 from swarmsim.scenario.writer import as_file
@@ -180,6 +183,25 @@ def test_a_method_is_reported_only_in_runs_that_did_not_call_it() -> None:
     assert unused(KILL, components=[Prompt]) == []
     assert unused(components=[Prompt]) == ["Prompt.delay_of"]
     assert unused(components=[Hasty]) == ["Hasty.dealy_after"]
+
+
+@pytest.mark.parametrize("base", [base for base in REPLACEABLE if base is not Placement])
+def test_the_methods_that_are_reported_are_exactly_those_that_did_not_run(base: type) -> None:
+    called = set()
+
+    def recording(name: str) -> Any:
+        def method(self: Any, *args: Any, **kwargs: Any) -> Any:
+            called.add(name)
+            return getattr(base, name)(self, *args, **kwargs)
+
+        return method
+
+    names = [name for name in hooks_of(base) if inspect.isfunction(inspect.getattr_static(base, name))]
+    spy = type("Spy", (base,), {name: recording(name) for name in names})
+
+    result = swarmsim.run(swarmsim.Scenario(**keys(KILL)).but(cluster={"managers": 3}), components=[spy])
+
+    assert {one.subject for one in result.unused} == {f"Spy.{name}" for name in names if name not in called}
 
 
 def test_a_misspelt_method_gets_a_suggestion_and_the_run_still_passes() -> None:

@@ -12,6 +12,7 @@ from difflib import get_close_matches
 from functools import wraps
 from typing import Any
 
+from ..raft.raft import RawNode, resolve
 from .named import base_of, hooks_of, unreferenced, written_in
 
 Counts = dict[tuple[type, str], int]
@@ -19,7 +20,11 @@ Counts = dict[tuple[type, str], int]
 
 def counts(kinds: Sequence[type]) -> Counts:
     """How often each method of these classes has been called so far."""
-    return {(kind, name): _counter(kind, name)[0] for kind in kinds for name in written_in(kind, base_of(kind))}
+    found = {(kind, name): _counter(kind, name)[0] for kind in kinds for name in written_in(kind, base_of(kind))}
+    for kind in kinds:
+        if issubclass(kind, RawNode):
+            kind.HANDLERS = resolve(kind)  # the table was made with the class, of the methods without their wrappers
+    return found
 
 
 def never_called(before: Counts) -> Iterator[tuple[str, str]]:
