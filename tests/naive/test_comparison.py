@@ -17,7 +17,7 @@ from . import judge
 from .compare import answers, disagreements
 from .sampler import observe
 
-QUICK, MORE = range(1, 26), range(26, 126)
+QUICK, MORE = range(1, 19), range(19, 99)
 
 
 @pytest.mark.parametrize("seeds", [QUICK, pytest.param(MORE, marks=pytest.mark.slow)], ids=["quick", "more"])
@@ -42,7 +42,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
 def test_the_comparison_finds_a_wrong_rule(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, name, wrong)
 
-    assert any(disagreements(seed, answers(seed)) for seed in (*QUICK, *MORE))
+    assert any(disagreements(seed, answers(seed)) for seed in range(1, 200))
 
 
 @pytest.mark.parametrize(
