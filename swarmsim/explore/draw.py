@@ -16,6 +16,7 @@ from ..scenario.schema import BudgetWords
 from ..sim import rng
 from .begin import GROUP_VERBS, Words, begin, verbs
 from .budget import Budget
+from .clients import with_clients
 from .objects import Objects
 from .phases import Phases
 from .sequence import InSequence, Look
@@ -56,7 +57,7 @@ def draw(
         phases(*drawing).fill()
     else:
         timeline(*drawing).fill(look, file_of(base))
-    return words
+    return with_clients(words, file_of(base)) if base is not None and base.compares else words
 
 
 def file_of(base: Scenario | None) -> str:

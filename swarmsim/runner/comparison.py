@@ -1,13 +1,104 @@
-"""`checks: compare`: in what a run ends otherwise than with SwarmKit as it is (docs/checks.md#compare)."""
+"""`checks: compare`: where a run does worse than unmodified SwarmKit, or ends differently (docs/checks.md#compare)."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from copy import copy
+from typing import TYPE_CHECKING, NamedTuple
 
 from ..checks.violation import Violation, violation
 from ..cluster import Cluster
 from ..trace.events import ContainerStarted
+
+if TYPE_CHECKING:
+    from ..history import History
+    from ..invariants.result import Result
+
+WORSE = "worse-than-swarmkit"
+#: A run is worse if it exceeds SwarmKit's figure by this fraction plus one second, or one second's requests.
+TOLERANCE = 0.1
+#: A change shifts timing and tie-breaks, so one seed can be worse by chance. It must be worse with this many seeds
+#: before it is better with any, which chance does once in 512 times at most. So many ties in a row end the attempt.
+WORSE_SEEDS, MAX_TIES = 10, 6
+
+#: The measures in the order in which they are reported, and their messages.
+MEASURES = {
+    "down": "{service} was down for {ours:.1f} s, and for {theirs:.1f} s with unmodified SwarmKit",
+    "lost": "{service} lost {ours:.0f} requests, and {theirs:.0f} with unmodified SwarmKit",
+    "degraded": "{service} was down or degraded for {ours:.1f} s, and for {theirs:.1f} s with unmodified SwarmKit",
+}
+
+Key = tuple[str, str]  # measure and service
+
+
+class Harm(NamedTuple):
+    amount: float = 0
+    per_second: float = 1  # how much one second of outage adds
+
+    def exceeds(self, other: Harm) -> bool:
+        return self.amount > other.amount * (1 + TOLERANCE) + max(self.per_second, 1)
+
+
+def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
+    """Repeats the run for the same time with all rules and without components. Harm comes before mere differences."""
+    changed = copy(result.scenario)
+    changed.by_invariants, changed.compares, changed.duration = False, False, result.ended_at
+    original = copy(changed)
+    original.without, original.components = (), ()
+    same_seed = run(original, result.seed, gossip=False)
+
+    def harms(seed: int) -> tuple[dict[Key, Harm], dict[Key, Harm]]:
+        return _harm(run(changed, seed, gossip=False).history), _harm(run(original, seed, gossip=False).history)
+
+    ours, theirs = _harm(result.history), _harm(same_seed.history)
+    suspected = [key for key in ours if ours[key].exceeds(theirs.get(key, Harm()))]
+    worse = [
+        violation(
+            WORSE,
+            MEASURES[measure],
+            service=service,
+            variant=measure,
+            at=result.ended_at,
+            ours=ours[measure, service].amount,
+            theirs=theirs.get((measure, service), Harm()).amount,
+        )
+        for measure, service in _confirmed(suspected, harms, result.seed)
+    ]
+    return [*worse, *differences(result.cluster, same_seed.cluster)]
+
+
+def _harm(history: History) -> dict[Key, Harm]:
+    from ..history.metrics import METRICS
+
+    def read(metric: str, service: str) -> float:
+        return METRICS[metric].read(history, [service]).value
+
+    rates: dict[str, float] = {}
+    for e in (client.event for client in history.clients):
+        rates[e.service] = rates.get(e.service, 0) + e.count * 1e6 / e.per
+    return {
+        **{("down", name): Harm(read("down", name)) for name in history.downtime},
+        **{("lost", name): Harm(read("lost", name), rate) for name, rate in rates.items()},
+        **{("degraded", name): Harm(read("down", name) + read("degraded", name)) for name in history.downtime},
+    }
+
+
+def _confirmed(
+    suspected: list[Key], harms: Callable[[int], tuple[dict[Key, Harm], dict[Key, Harm]]], seed: int
+) -> list[Key]:
+    """Those that are worse with the following seeds too. `harms` gives both runs' figures for a seed."""
+    worse, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
+    while undecided := [key for key, count in worse.items() if count < WORSE_SEEDS]:
+        seed += 1
+        both = harms(seed)
+        for key in undecided:
+            ours, theirs = (harm.get(key, Harm()) for harm in both)
+            worse[key] += ours.exceeds(theirs)
+            ties[key] = 0 if ours.exceeds(theirs) else ties[key] + 1
+            if theirs.exceeds(ours) or ties[key] == MAX_TIES:
+                del worse[key]
+    return list(worse)
 
 
 def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:

@@ -15,7 +15,7 @@ from ..scenario.loader import Scenario
 from ..scenario.run_spec import repeat
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
-from .comparison import differences
+from .comparison import compared
 from .judging import limits_of
 from .unused_settings import unused_settings
 
@@ -122,14 +122,11 @@ class Result:
         return tuple(difference.text for difference in self.compared())
 
     def compared(self) -> list[Violation]:
-        """With `checks: compare`: the differences from a second run, with all rules and none of the components."""
+        """With `checks: compare`: where the run does worse than unmodified SwarmKit, or differs from it."""
         if not self.scenario.compares or self.scenario.cluster.only:
             return []
         assert self.runner is not None, "only `run` compares"
-        original = copy(self.scenario)
-        original.without, original.components = (), ()
-        original.by_invariants, original.duration = False, self.ended_at
-        return list(differences(self.cluster, self.runner(original, self.seed, gossip=False).cluster))
+        return compared(self, self.runner)
 
     def without_components(self, seed: int) -> Result:
         """A run of the same scenario without the user's components."""
