@@ -18,6 +18,7 @@ from ..trace.events import (
     ContainerExited,
     EntryNotFired,
     FaultStarted,
+    NodeChanged,
     StepAnswered,
     StepSent,
     TaskChanged,
@@ -35,7 +36,7 @@ from .volumes import kept_volumes
 #: All other entries must have begun this long before it.
 HEALS: Micros = 30_000_000
 
-NODE_DOWN = "node-not-ready"
+NODE_DOWN, NEVER_JOINED = "node-not-ready", "node-never-joined"
 
 
 def moving_tasks(result: Result) -> set[str]:
@@ -58,7 +59,6 @@ def end_problems(end: Snapshot) -> list[Violation]:
     result = end.result
     moving = moving_tasks(result)
     found = [
-        *_nodes(result),
         *_tasks(result, moving),
         *misplaced(result, moving),
         *_secrets(result, moving),
@@ -75,16 +75,22 @@ def end_problems(end: Snapshot) -> list[Violation]:
     return [problem if problem.at else replace(problem, at=end.at) for problem in found]
 
 
-def _nodes(result: Result) -> Iterator[Violation]:
-    cluster = result.cluster
+def absent_nodes(cluster: Cluster) -> Iterator[Violation]:
+    """Hosts that are on, have neither left nor been removed, and are not READY. For a swarm that has a leader."""
     known = cluster.store().nodes
     for name, node in cluster.nodes.items():
         id = node.identity.node_id if node.identity is not None else ""
-        if cluster.hosts[name].up and node.error is None and id in known:
-            state = known[id].status.state
-            if state is not NodeState.READY:
-                facts = {"state": state.name, "message": known[id].status.message, "at": known[id].updated_at}
-                yield violation(NODE_DOWN, "{node} is up but is {state}: {message}", node=name, **facts)
+        if not cluster.hosts[name].up:
+            continue
+        if id in known and known[id].status.state is not NodeState.READY:
+            message = str(node.error) if node.has_given_up else known[id].status.message
+            facts = {"state": known[id].status.state.name, "message": message, "at": known[id].updated_at}
+            yield violation(NODE_DOWN, "{node} is up but is {state}: {message}", node=name, **facts)
+        elif not id and node.has_given_up:
+            ready = {r.event.id for r in cluster.trace.of(NodeChanged) if r.event.state is NodeState.READY}
+            for one in (one for one in known.values() if one.id.partition("~")[0] == name and one.id not in ready):
+                template = "{node} is listed, but its host has given up joining: {error}"
+                yield violation(NEVER_JOINED, template, node=one.id, error=str(node.error), at=one.updated_at)
 
 
 def _tasks(result: Result, moving: set[str]) -> Iterator[Violation]:
@@ -164,4 +170,4 @@ def _outages(result: Result) -> Iterator[Violation]:
             yield violation("outage-counted-twice", template, service=service.name)
 
 
-__all__ = ["end_problems", "is_healed"]
+__all__ = ["absent_nodes", "end_problems", "is_healed"]

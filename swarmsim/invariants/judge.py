@@ -11,17 +11,18 @@ from ..checks.limits import LONGEST_WAIT
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.verdict import seconds
 from ..checks.violation import Violation, violation
-from ..trace.events import StepSent, TaskChanged
+from ..trace.events import HARMLESS, StepSent, TaskChanged
 from .blame import attributed
 from .conduct import WAITS
-from .ends import end_problems, is_healed
+from .ends import NODE_DOWN, absent_nodes, end_problems, is_healed
 from .interference import is_being_moved, withheld_node
 from .limitations import LIMITATIONS
 from .rest import creates_probe, problems_at_rest
 from .result import Result
 from .scope import Scope, changes_of
 from .snapshot import MOVING, Snapshot
-from .unsatisfiable import REASONS, free_nodes, scheduled_delay
+from .unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_delay
+from .update_ends import kept_failures
 
 STOPPED_EARLY = "stopped-early"
 
@@ -40,17 +41,27 @@ def judge(result: Result) -> Judgement:
     for verdict in result.standard_verdicts:
         if verdict is not convergence and not (by_invariants and verdict.name == Timeline.name):
             findings += _of_verdict(verdict, result)
+    findings = [finding for finding in findings if finding.problem.kind not in scope.waived]
     if not observed:  # otherwise the run was ended before the swarm could recover
-        findings += _of_the_end(convergence, result)
+        findings += _without_waived(_of_the_end(convergence, result), convergence, scope)
         findings += _stopped_early(result) if by_invariants and result.scenario.stops_early else ()
     expected = _expected_kinds(convergence, result)
     findings = [
         f._replace(name=EXPECTED) if f.outcome is Outcome.VIOLATION and f.name in expected else f for f in findings
     ]
-    findings = [finding for finding in findings if finding.problem.kind not in scope.waived]
     if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
         findings += map(Finding.violation, result.compared())
     return Judgement.of(attributed(findings, result), scope.disabled if by_invariants else ())
+
+
+def _without_waived(findings: Iterator[Finding], convergence: Verdict, scope: Scope) -> Iterator[Finding]:
+    """A waiver does not make a swarm count as recovered while it lacks a replica or a node."""
+    lacking = {NODE_DOWN, *(problem.kind for problem in (*convergence.violations, *convergence.tolerated))}
+    for finding in findings:
+        if finding.problem.kind not in scope.waived:
+            yield finding
+        elif finding.problem.kind in lacking - {slots.LATE}:
+            yield Finding(finding.problem, Outcome.UNSATISFIABLE, DECLARED, "a component waives this problem")
 
 
 def _expected_kinds(convergence: Verdict, result: Result) -> set[str]:
@@ -91,7 +102,9 @@ def _located(problem: Violation, result: Result) -> Violation:
 def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
     """Every problem at the end of the run, and with `checks: invariants` those before its last command."""
     by_invariants = result.scenario.by_invariants
-    if convergence.state is PASS and not (convergence.violations or convergence.tolerated or by_invariants):
+    has_leader = result.cluster.leader() is not None
+    absent = list(absent_nodes(result.cluster)) if has_leader else []
+    if convergence.state is PASS and not (convergence.violations or convergence.tolerated or by_invariants or absent):
         return
     end = Snapshot(result)
     healed = by_invariants and is_healed(end)
@@ -105,13 +118,25 @@ def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
         yield _explained(problem, end, _NOT_REQUIRED if not is_required else None if is_final else early)
     if convergence.state is UNKNOWN and not convergence.violations and early is not None:
         yield Finding(violation("undecided", "{seen}", seen=convergence.seen), Outcome.NOT_JUDGED, *early)
-    if by_invariants and result.cluster.leader() is not None:
+    for problem in (*absent, *(kept_failures(end) if has_leader else ())):
+        if by_invariants or not _is_cut_off(problem, end):
+            yield _explained(problem, end, early or (None if is_required else _NOT_REQUIRED))
+    if by_invariants and has_leader:
         yield from (_explained(problem, end, early) for problem in end_problems(end))
         # If the last command is an operator's fix for a limitation, the swarm has recovered. A probe fixes by luck.
         is_probed = any(creates_probe(recorded, result) for recorded in end.events(StepSent))
         counted = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
         at_rest = (_explained(problem, rest, None) for problem, rest in problems_at_rest(result))
         yield from (finding for finding in at_rest if finding.outcome in counted)
+
+
+def _is_cut_off(problem: Violation, end: Snapshot) -> bool:
+    """Is the problem's node DOWN because the scenario keeps it from the swarm until the end?"""
+    host = end.host(problem)
+    if problem.kind != NODE_DOWN or host is None or host.has_given_up:
+        return False
+    faults = (fault for fault in end.lasting_faults if not fault.off and fault.kind not in HARMLESS)
+    return any(problem.node in (*fault.nodes, *fault.peers) for fault in faults)
 
 
 def _doubt(convergence: Verdict, end: Snapshot, healed: bool) -> Doubt | None:

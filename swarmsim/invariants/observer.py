@@ -22,6 +22,7 @@ from ..trace.recorder import Recorded
 from .allocation import Allocation
 from .attempts import Attempts
 from .backlog import Backlog
+from .capacity import Capacity
 from .conduct import Conduct
 from .elections import Elections
 from .monitor import Monitor
@@ -34,8 +35,9 @@ from .rest import REST
 from .restarts import Restarts
 from .restless import Restless
 from .roles import Roles
-from .scope import Scope
+from .scope import Scope, changes_of
 from .stability import Stability
+from .stops import Stops
 from .stored import Stored
 from .timers import Timers
 from .troubles import Troubles
@@ -76,6 +78,8 @@ class Observer:
                 Restless(stored, troubles),
                 Allocation(stored),
                 Volumes(stored),
+                Capacity(stored, troubles, scope.limits, scope.places, scope.starts),
+                *([Stops(stored, troubles, scope.moves, self._is_moved)] if changes_of(scenario) else ()),
                 Refusals(scope.spreads and "unlevelled-batches" not in scenario.without),
                 Stability(stored),
                 Backlog(self._cluster, stored, troubles, scope.spreads),

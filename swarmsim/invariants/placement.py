@@ -110,6 +110,16 @@ def nodes_that_fit(task: Task, store: MemoryStore, among: Collection[Node] | Non
     return fitting
 
 
+def surely_fits(task: Task, node: Node, there: Collection[Task]) -> bool:
+    """False also if the task asks for something that is not looked at here.
+
+    Replicas that are stopping count, because the scheduler tries again only when they have ended.
+    """
+    if not _is_plain(task) or cluster_mounts(task) or _unsuited(task, node) or _no_room(task, node, there):
+        return False
+    return not 0 < (task.spec.placement or ANYWHERE).max_replicas <= sum(t.service_id == task.service_id for t in there)
+
+
 def _is_equipped(task: Task, node: Node, there: Collection[Task], store: MemoryStore) -> bool:
     """Does the node have the platform, the plugins and the generic resources that the task needs?"""
     info = NodeInfo(node)
@@ -158,4 +168,4 @@ def _replicas(task: Task, there: Collection[Task]) -> int:
     return sum(one.service_id == task.service_id and one.desired_state <= TaskState.COMPLETE for one in there)
 
 
-__all__ = ["Placements", "misplaced", "nodes_that_fit"]
+__all__ = ["Placements", "misplaced", "nodes_that_fit", "surely_fits"]

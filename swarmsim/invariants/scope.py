@@ -28,6 +28,8 @@ class Scope(NamedTuple):
     waived: frozenset[str]  # kinds of violation that a component declares to be intended
     limits: Limits
     disabled: tuple[str, ...]  # all of the above in words, for reports
+    places: bool  # a task must get a node that has room for it
+    starts: bool  # a task that has a node must be started
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
@@ -45,7 +47,13 @@ class Scope(NamedTuple):
             *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
         )
         kinds = frozenset(name for _, name in waived)
-        return cls(not spreading, not ranking, bool(moving), not refusing, kinds, limits_of(scenario), disabled)
+        declaring = [kind for kind in own if getattr(kind, "leaves_slots_empty", False)]
+        disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in declaring)
+        may_wait = "task-not-running" in kinds
+        places = not (may_wait or any(not issubclass(kind, RestartSupervisor) for kind in declaring))
+        starts = not (may_wait or any(not issubclass(kind, Placement) for kind in declaring))
+        limits = limits_of(scenario)
+        return cls(not spreading, not ranking, bool(moving), not refusing, kinds, limits, disabled, places, starts)
 
 
 def changes_of(scenario: Scenario) -> list[type]:

@@ -27,6 +27,8 @@ from .interference import withheld_node
 from .placement import nodes_that_fit
 from .snapshot import MOVING, Snapshot
 
+DECLARED = "declared-by-component"
+
 
 class Reason(NamedTuple):
     name: str
@@ -80,12 +82,18 @@ def _cannot_start(problem: Violation, now: Snapshot) -> bool:
 def _keeps_exiting(problem: Violation, now: Snapshot) -> bool:
     """By their `x-sim: run`, for lack of memory, or because a service that they need is down."""
     failed = {r.event.task for r in now.events(OutOfMemory, ContainerFailing)}
+    return _is_retried(problem, now, lambda task: task.id in failed or _exits(task))
 
-    def exits(task: Task) -> bool:
-        behaviour = task.spec.container.behaviour
-        return task.id in failed or (behaviour.run is not None and (task.job_iteration is None or behaviour.exit != 0))
 
-    return _is_retried(problem, now, exits)
+def _exits(task: Task) -> bool:
+    behaviour = task.spec.container.behaviour
+    return behaviour.run is not None and (task.job_iteration is None or behaviour.exit != 0)
+
+
+def is_broken(task: Task, now: Snapshot) -> bool:
+    """Does its spec keep the task from starting or from staying up?"""
+    failed = (r.event.task for r in now.events(OutOfMemory, ContainerFailing))
+    return _exits(task) or _fails_to_start(task, now) or task.id in failed
 
 
 def _fails_to_start(task: Task, now: Snapshot) -> bool:
@@ -183,5 +191,5 @@ REASONS = (
     Reason("keeps-exiting", "the service's containers keep exiting and are restarted", _keeps_exiting),
     Reason("restart-policy", "the service's restart policy does not allow another task", _restart_policy),
     Reason("job-never-ends", "the job's containers never exit, or its max-concurrent is 0", _job_never_ends),
-    Reason("declared-by-component", "a component declares that it leaves slots empty", _is_declared),
+    Reason(DECLARED, "a component declares that it leaves slots empty", _is_declared),
 )

@@ -11,26 +11,43 @@ from dataclasses import dataclass, field
 from math import inf
 
 from ..api.objects import Node, Service, Task
-from ..api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
+from ..api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder, monitor_period
 from ..api.states import Availability, NodeState, TaskState, UpdateState
 from ..api.values import Micros
 from ..checks.limits import LONGEST_WAIT
 from ..checks.violation import Violation, violation
+from ..manager.orchestrator.task import is_task_dirty
 from ..store.memory_store import SlotKey, slot_key
-from ..trace.events import LeadershipGained, TaskChanged
-from .conduct import UPDATES, WAITS
+from ..trace.events import FaultEnded, FaultStarted, LeadershipGained, TaskChanged
+from ..trace.recorder import Recorded
+from .conduct import QUEUED, UPDATES, WAITS
 from .monitor import Monitor
 from .result import Result
 from .snapshot import MOVING
 from .stored import Stored
 from .troubles import Troubles
+from .update_ends import IGNORED, SHIFTS_TIME, Failures
 
-ACTIONS = {UpdateState.PAUSED: FailureAction.PAUSE, UpdateState.ROLLBACK_STARTED: FailureAction.ROLLBACK}
+#: The failure actions that lead to each status. A rollback is never rolled back.
+ACTIONS = {
+    UpdateState.PAUSED: (FailureAction.PAUSE,),
+    UpdateState.ROLLBACK_STARTED: (FailureAction.ROLLBACK,),
+    UpdateState.ROLLBACK_PAUSED: (FailureAction.PAUSE, FailureAction.ROLLBACK),
+}
 #: An update does not end as a rollback does, nor the other way round.
 WRONG_ENDS = {
     UpdateState.UPDATING: (UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED),
     UpdateState.ROLLBACK_STARTED: (UpdateState.PAUSED, UpdateState.COMPLETED),
 }
+
+TOO_EAGER = "update-stopped-too-soon"
+
+FAILS_LAST = "a task fails after its update has taken the last slot"
+TOLERATED = "an update completes with failures within its max_failure_ratio"
+EXCEEDED = "the failures of an update exceed a max_failure_ratio above 0"
+FAILS_LATE = "a task of an update in progress fails after its monitor period"
+ROLLED_BACK = "a rollback follows a failed task"
+ROLLBACK_FAILS = "a task of a rollback fails"
 
 
 @dataclass
@@ -38,6 +55,8 @@ class Update:
     config: UpdateConfig
     version: int  # of the spec
     index: int  # at which that was written: from then on news of a node replaces its global task at once
+    failures: Failures
+    is_rollback: bool
     started: dict[str, float] = field(default_factory=dict)  # its tasks, and when they ran or ended
     busy: list[str] = field(default_factory=list)  # those of them that may keep it from another slot
     replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
@@ -50,6 +69,8 @@ class Update:
 class Updates(Monitor):
     """`is_moved` tells whether an orchestrator of the user's has created a task, as opposed to the updater."""
 
+    situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS)
+
     def __init__(self, stored: Stored, troubles: Troubles, is_moved: Callable[[Task], bool]) -> None:
         super().__init__()
         self._is_moved = is_moved
@@ -60,15 +81,32 @@ class Updates(Monitor):
         self._asked: dict[str, int] = {}  # at which index the spec of each service was written
         self._wanted: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # at which index the last task was
-        self.handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
+        self._slots: dict[str, set[SlotKey]] = {}  # of each service, those that were outdated when it was written
+        self._time_shifts: set[str] = set()  # the faults under way that shift the updater's clock
+        self._last_fault: Micros = 0
+        self.handlers = {
+            LeadershipGained: lambda recorded: self._updates.clear(),
+            FaultStarted: self._fault,
+            FaultEnded: self._fault,
+        }
         stored.watchers[Service].append(self._service)
         stored.watchers[Task].append(self._task)
+
+    def _fault(self, recorded: Recorded) -> None:
+        e, self._last_fault = recorded.event, recorded.at
+        if type(e) is FaultEnded:
+            self._time_shifts.discard(e.entry)
+        elif e.kind in SHIFTS_TIME:
+            self._time_shifts.add(e.entry)
+            for update in self._updates.values():
+                update.failures.is_timed = False
 
     def _service(self, old: Service | None, new: Service | None) -> None:
         if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
             return
         if old.spec_version != new.spec_version:
             self._asked[new.id] = self._stored.index
+            self._slots[new.id] = self._outdated(new)
         ended, status = self._updates.pop(new.id, None), new.update_status
         if status is None:
             return
@@ -77,13 +115,66 @@ class Updates(Monitor):
             self.report("wrong-update-status", template, service=new.name, was=was.state.name, now=status.state.name)
         blamed = status.message.rpartition(" ")[2]
         if ended is not None and status.state in ACTIONS and blamed in ended.started:
-            self._gives_up(ended, ACTIONS[status.state], blamed)
+            self._gives_up(ended, old, status.state, blamed)
         if ended is not None and status.state is UpdateState.COMPLETED:
             self._completes(ended)
+        if ended is not None and status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
+            self._judge_completion(ended, new)
         goes_on = old.spec == new.spec and old.spec_version != new.spec_version  # the updater at work, at its own pace
         if status.state in UPDATES and not goes_on:
-            config = new.spec.update if status.state is UpdateState.UPDATING else new.spec.rollback
-            self._updates[new.id] = Update(config or UpdateConfig(), new.spec_version, self._asked.get(new.id, 0))
+            is_rollback = status.state is UpdateState.ROLLBACK_STARTED
+            config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
+            slots = len(self._slots.get(new.id, set()) | self._outdated(new))
+            failures = Failures(config, slots, is_timed=not self._time_shifts)
+            self._updates[new.id] = Update(config, new.spec_version, self._asked.get(new.id, 0), failures, is_rollback)
+
+    def _outdated(self, service: Service) -> set[SlotKey]:
+        """The slots that an updater may find outdated: all but those with exactly one task, which is up to date."""
+        wanted: dict[SlotKey, list[Task]] = {}
+        for task in self._stored.tasks.values():
+            if task.service_id == service.id and task.desired_state < TaskState.REMOVE:
+                wanted.setdefault(slot_key(task), []).extend([task] if task.desired_state <= TaskState.RUNNING else [])
+        return {slot for slot, tasks in wanted.items() if len(tasks) != 1 or self._is_outdated(tasks[0], service)}
+
+    def _is_outdated(self, task: Task, service: Service) -> bool:
+        return is_task_dirty(service, task, self._stored.nodes.get(task.node_id))
+
+    def _fewest_slots(self, update: Update, service: Service) -> int:
+        """The slots that the update has replaced, and those that have been outdated ever since it was asked for."""
+        tasks = [task for task in self._stored.tasks.values() if task.service_id == service.id]
+        old = [t for t in tasks if t.desired_state is TaskState.RUNNING and self._stored.written[t.id] <= update.index]
+        left = {slot_key(t) for t in old if self._runs_well(t, update) and self._is_outdated(t, service)}
+        left -= {slot_key(task) for task in tasks if task.id in update.started}
+        count = len(update.started) + len(left)
+        return min(count, service.spec.mode.replicas) if isinstance(service.spec.mode, Replicated) else count
+
+    def _judge_completion(self, update: Update, service: Service) -> None:
+        failures, now = update.failures, self._stored.now
+        if not failures.is_timed:
+            return
+        what = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
+        counted = failures.certainly_counted(now)
+        self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)
+        if failures.exceed(len(counted), failures.slots):
+            template = "the {what} of {service} completed, though {count} of {slots} new tasks failed "
+            template += "and its failure action is {action}"
+            facts = {"count": len(counted), "slots": failures.slots, "action": _action(update)}
+            self.report(IGNORED, template, variant="completed", **what, **facts)
+        elif task := failures.unwatched(now):
+            template = "the {what} of {service} completed before the monitor period of {name} was over"
+            self.report("update-not-monitored", template, name=task.name, **what)
+
+    def _judge_silence(self, update: Update, task: Task) -> None:
+        """With too many failures and no task to wait for, an update ends within a delay and a monitor period."""
+        failures, service = update.failures, self._stored.services.get(task.service_id)
+        due = max(failures.last_change, self._last_fault) + WAITS + QUEUED + update.config.delay + failures.last_monitor
+        if self._stored.now <= due or self._troubles.cuts or inf in update.started.values() or service is None:
+            return
+        if service.previous_spec is not None or update.is_rollback:  # else the rollback fails, and nothing is written
+            template = "the update of {service} is still in progress, though {failed} failed long ago "
+            template += "and its failure action is {action}"
+            facts = {"failed": update.failed, "action": _action(update)}
+            self.report(IGNORED, template, service=service.name, variant="in-progress", **facts)
 
     def _completes(self, update: Update) -> None:
         tasks = self._stored.tasks
@@ -93,17 +184,28 @@ class Updates(Monitor):
                 template = "an update is complete, and the old {name} runs beside the new one"
                 self.report("old-task-after-update", template, tasks[old])
 
-    def _gives_up(self, update: Update, action: FailureAction, blamed: str) -> None:
+    def _gives_up(self, update: Update, service: Service, state: UpdateState, blamed: str) -> None:
         task = self._stored.tasks.get(blamed)
         if task is None:
             return
-        did = "the update of {service} was " + ("paused" if action is FailureAction.PAUSE else "rolled back")
+        did = "the rollback of {service} was " if update.is_rollback else "the update of {service} was "
+        did += "rolled back" if state is UpdateState.ROLLBACK_STARTED else "paused"
+        self.reach(ROLLED_BACK, state is UpdateState.ROLLBACK_STARTED)
+        count, slots = update.failures.possibly_counted(), self._fewest_slots(update, service)
+        ratio = update.config.max_failure_ratio
         is_next = self._stored.written[blamed] == self._stored.index - 1 and task.status.applied_at == task.updated_at
         if task.state <= TaskState.RUNNING:
             self.report("update-stopped-without-failure", did + ", though {name} has not failed", task)
-        elif action is not update.config.failure_action:
-            wanted = update.config.failure_action.name.lower()
-            self.report("wrong-failure-action", did + ", though its failure action is {action}", task, action=wanted)
+        elif update.config.failure_action not in ACTIONS[state]:
+            template = did + ", though its failure action is {action}"
+            self.report("wrong-failure-action", template, task, action=_action(update))
+        elif not count:
+            self.report(TOO_EAGER, did + ", though {name} failed after its monitor period", task, variant="monitor")
+        elif count / max(slots, 1) <= ratio:
+            template = did + " after {count} of {slots} tasks had failed, though its max_failure_ratio is {ratio:g}"
+            self.report(TOO_EAGER, template, task, count=count, slots=slots, ratio=ratio, variant="ratio")
+        elif update.is_rollback:
+            return
         elif is_next and task.slot and task.desired_state is TaskState.RUNNING and update.ended == {blamed}:
             # An updater that still has earlier failures to judge is awake already, and writes first.
             self.report("update-stopped-before-restart", did + " before {name}, which failed, was restarted", task)
@@ -119,6 +221,8 @@ class Updates(Monitor):
                 self._moved[slot] = self._stored.index
             elif self._shut_down.get(slot) != self._stored.index:  # a restart shuts the old task down first
                 self._created(update, new)
+            if update.failed:
+                self._judge_silence(update, new)
         if new is not None and new.desired_state <= TaskState.RUNNING:
             self._wanted[slot][task.id] = None
         elif task.id in self._wanted[slot]:
@@ -136,8 +240,10 @@ class Updates(Monitor):
         update.under_way -= 1
         if update.failed and config.parallelism and update.under_way < 0:
             template = "{name} was updated, though the new {failed} had failed"
-            self.report("update-ignores-failure", template, task, failed=update.failed)
+            self.report(IGNORED, template, task, failed=update.failed)
         update.started[task.id] = inf
+        update.failures.add(task)
+        update.failures.slots = max(update.failures.slots, len(update.started))
         update.busy.append(task.id)
         if len(before := self._wanted[slot_key(task)]) == 1:
             (old,) = before
@@ -147,10 +253,10 @@ class Updates(Monitor):
     def _changed(self, update: Update, old: Task, task: Task) -> None:
         config, now, tasks = update.config, self._stored.now, self._stored.tasks
         if task.id in update.started and task.state >= TaskState.RUNNING:
-            since = update.started[task.id] = min(update.started[task.id], now)
-            update.ended |= {task.id} if task.state > TaskState.RUNNING else set()
-            if task.state > TaskState.RUNNING and not update.failed and self._must_stop(config, now - int(since)):
-                update.failed, update.under_way = task.name, config.parallelism
+            update.started[task.id] = min(update.started[task.id], now)
+            update.failures.follow(task.id, task.state, now)
+            if task.state > TaskState.RUNNING and task.id not in update.ended:
+                self._failed(update, task)
         if old.desired_state is task.desired_state or self._moved.get(slot_key(task)) == self._stored.index:
             return
         if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
@@ -164,9 +270,18 @@ class Updates(Monitor):
                 template = "the old {name} was stopped before the new one ran, despite start-first"
                 self.report("start-first-ignored", template, task)
 
-    def _must_stop(self, config: UpdateConfig, ran: Micros) -> bool:
-        tolerant = config.failure_action is FailureAction.CONTINUE or config.max_failure_ratio > 0
-        return ran < monitor_period(config) and not (tolerant or self._troubles.cuts)
+    def _failed(self, update: Update, task: Task) -> None:
+        config, failures = update.config, update.failures
+        update.ended.add(task.id)
+        if config.failure_action is FailureAction.CONTINUE:
+            return
+        is_early = failures.early[-1:] == [failures.tasks[task.id]]
+        self.reach(FAILS_LATE, not is_early)
+        self.reach(FAILS_LAST, is_early and len(update.started) == failures.slots)
+        self.reach(ROLLBACK_FAILS, is_early and update.is_rollback)
+        if is_early and not update.failed and failures.are_too_many and not self._troubles.cuts:
+            self.reach(EXCEEDED, config.max_failure_ratio > 0)
+            update.failed, update.under_way = task.name, config.parallelism
 
     def _runs_well(self, task: Task, update: Update) -> bool:
         """On a node to which nothing has happened since the update was asked for?"""
@@ -191,6 +306,10 @@ def unfinished(result: Result) -> Iterator[Violation]:
         if result.ended_at - last > monitor_period(config) + (len(states) + 1) * delay + MOVING:
             template = "the update of {service} waits for no task, and never ends"
             yield violation("update-never-ends", template, service=service.name, at=last)
+
+
+def _action(update: Update) -> str:
+    return update.config.failure_action.name.lower()
 
 
 def _is_in_use(node: Node | None) -> bool:

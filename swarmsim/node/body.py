@@ -198,6 +198,11 @@ class SwarmNode:
         """Does its manager wait for somebody who knows the unlock key?"""
         return self.error is not None and self.error.text == LOCKED
 
+    @property
+    def has_given_up(self) -> bool:
+        """Has its node ended with an error, and will its engine not start it again?"""
+        return self.error is not None and not self.host.drivers.keys() & {"node", "noderunner"}
+
     def unlock(self, key: str, cause: int) -> None:
         """`docker swarm unlock` with what was typed (daemon/cluster/swarm.go `UnlockSwarm`). Raises `EngineError`."""
         if not self.is_locked:

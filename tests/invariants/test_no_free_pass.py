@@ -168,6 +168,8 @@ def test_explore_waits_long_enough_to_find_an_orchestrator_that_moves_a_task_eve
 
 
 class DrainsAllNodes(Idle):
+    waives = ("too-many-stopped",)
+
     def begin(self, out: Any) -> Any:
         def drain(tx: Any) -> None:
             for node in [tx.get(Node, id) for id in self.store.nodes]:

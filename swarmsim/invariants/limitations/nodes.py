@@ -14,21 +14,24 @@ from ...api.values import Micros
 from ...checks import roles, slots
 from ...checks.violation import Violation
 from ...cluster import Cluster
+from ...errors import EXPIRED
 from ...gossip.swim import Gossip
 from ...node.body import SwarmNode
 from ...raft.quorum import VoteResult, joint_vote
 from ...trace.events import (
     FaultStarted,
     LeaderUnknown,
+    ManagerStopped,
     MembershipChanged,
     NewClusterForced,
+    NodeStopped,
     RaftRestarted,
     RoleTaken,
     SessionFailed,
     TaskAccepted,
 )
 from .. import endpoints
-from ..ends import NODE_DOWN
+from ..ends import NEVER_JOINED, NODE_DOWN
 from ..rest import MEMBER_BEHIND
 from ..snapshot import MOVING, Snapshot
 from .base import Condition, Limitation, derived
@@ -125,6 +128,25 @@ def _managers(now: Snapshot) -> set[str]:
     return {node.hostname for node in now.store.nodes.values() if node.role is NodeRole.MANAGER}
 
 
+def _is_locked(node: SwarmNode, now: Snapshot) -> bool:
+    return node.is_locked
+
+
+def _has_expired(node: SwarmNode, now: Snapshot) -> bool:
+    """It has either refused to start, or it runs and the managers refuse it."""
+    identity, was_refused = node.identity, node.error is not None and node.error.text == EXPIRED
+    return identity is not None and (0 < identity.valid[1] < now.at or (was_refused and node.has_given_up))
+
+
+def _failed_to_start(node: SwarmNode, now: Snapshot) -> bool:
+    """Its manager could not join or open its log, or its certificate was not valid yet by a wrong clock."""
+    stops = [r.event for r in now.events(ManagerStopped, NodeStopped) if r.event.node == node.host.name]
+    if not (stops and node.has_given_up and node.identity is not None):
+        return False
+    skewed = (r.event.nodes for r in now.events(FaultStarted) if r.event.kind == "clock")
+    return type(stops[-1]) is ManagerStopped or any(node.host.name in nodes for nodes in skewed)
+
+
 def _knows_no_manager(node: SwarmNode, now: Snapshot) -> bool:
     name = node.host.name
     if now.result.scenario.cluster.only or name == now.cluster.leader():
@@ -151,7 +173,7 @@ def _join_failed(problem: Violation, now: Snapshot) -> bool:
             return problem.kind != NODE_DOWN
         return problem.kind not in (*_ROLES, NODE_DOWN, MEMBER_BEHIND) and problem.node != node.identity.node_id
 
-    return _cuts_off(is_left_behind)(problem, now)
+    return problem.kind == NEVER_JOINED or _cuts_off(is_left_behind)(problem, now)
 
 
 def _has_early_certificate(node: SwarmNode, now: Snapshot) -> bool:
@@ -265,6 +287,32 @@ LIMITATIONS = (
         f"Bring the missing managers back, or {_RECOVER}.",
         derived("manager/state/raft/transport can only answer members that it knows"),
         _members_disagree,
+    ),
+    Limitation(
+        "manager-locked",
+        "with autolock, a manager that restarts stays Down until it is unlocked",
+        "The node's engine has restarted and waits for the unlock key.",
+        f"Run `docker swarm unlock` on the node. If the key is lost, {_REJOIN.lower()}",
+        derived("`loadSecurityConfig` in node/node.go fails without the unlock key; Docker documents it"),
+        _cuts_off(_is_locked),
+    ),
+    Limitation(
+        "certificate-expired",
+        "a node whose certificate expired while it was away cannot renew it, and stays Down",
+        "The node's certificate has expired, or its engine refused to start because its clock said so.",
+        f"If the node's clock was wrong, correct it and restart the engine. Otherwise {_REJOIN.lower()}",
+        derived("`RenewTLSConfigNow` in ca/config.go needs a valid certificate to ask for the next one"),
+        _cuts_off(_has_expired),
+    ),
+    Limitation(
+        "node-start-not-retried",
+        "an engine whose swarm node fails at its start does not try again, so the node stays Down",
+        "The node ended before it was ready, because its manager could not join the Raft group or open its log, or "
+        "because its clock was wrong. The engine has not been restarted since.",
+        "Read the error in `docker info` on the node. Once the swarm has a leader, the disk has room and the clock is "
+        f"right, restart the engine. If the error stays, {_REJOIN.lower()}",
+        derived("`handleNodeExit` in Docker's daemon/cluster/noderunner.go restarts only a node that has been ready"),
+        _cuts_off(_failed_to_start),
     ),
     Limitation(
         "leader-unknown",

@@ -11,6 +11,7 @@ from ...checks.convergence import UNDER_WAY
 from ...checks.violation import Violation
 from ...manager.orchestrator.task import placement_alone_differs
 from ..snapshot import MOVING, Snapshot
+from ..update_ends import MISSED
 from .base import Limitation, derived
 
 #: An outdated task, alone or beside its replacement.
@@ -96,6 +97,20 @@ LIMITATIONS = (
         "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
         derived("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
         _is_retried,
+    ),
+    Limitation(
+        "update-misses-failure",
+        "an update overlooks failed tasks, so a broken spec is neither paused nor rolled back",
+        "More new tasks failed within `monitor` than `max_failure_ratio` allows, and the service still has their spec. "
+        "They failed while the update was waiting for its last slots, or the leader changed, was frozen or had a "
+        "wrong clock.",
+        "Run `docker service rollback`. Make `monitor` longer than `delay` plus the time that one slot takes, and "
+        "check the tasks after an update instead of trusting its status.",
+        derived(
+            "`Run` in manager/orchestrator/update/updater.go counts failures in memory, and reads none while it "
+            "waits for its last workers"
+        ),
+        lambda problem, now: problem.kind == MISSED and bool(problem.variant),
     ),
     Limitation(
         "update-repeated",

@@ -111,6 +111,7 @@ class Updater:
         self._feeding = True
         self._stopped = False  # cancelled, paused or rolled back
         self._cancelled = Signal()
+        self._all_taken = Signal()  # no slot is left for a worker
         self._workers = 0
         self._created: dict[str, Micros | None] = {}  # our tasks -> when they were seen to run (or end)
         self._reached: dict[str, Signal] = {}  # our tasks that a worker waits for
@@ -290,9 +291,15 @@ class Updater:
             slot = self._queue.popleft()
             if not self._queue:
                 self._wake(out)
+                self._all_taken.fire(out)
             yield from self._update_slot(slot, out)
-            if delay := self.delay_after(slot):
-                yield either(self._set_timer(number, delay, out), self._cancelled)
+            delay = self.delay_after(slot)
+            if usual := min(delay, self.config.delay):
+                yield either(self._set_timer(number, usual, out), self._cancelled)
+                self._cancel_timer(number, out)
+            if delay > usual and self._queue:
+                # A component's extra wait ends with the last slot: from then on failures wait for all workers.
+                yield either(self._set_timer(number, delay - usual, out), either(self._cancelled, self._all_taken))
                 self._cancel_timer(number, out)
         self._workers -= 1
         self._wake(out)

@@ -1,0 +1,155 @@
+"""A task must not wait for long while a node has room for it, even if it runs in the end.
+
+A wait is reported when it is over. One that lasts until the end of the run is a problem of convergence.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+
+from ..api.objects import Node, Service, Task
+from ..api.states import NodeRole, TaskState
+from ..api.values import Micros
+from ..checks.limits import LONGEST_WAIT, Limits
+from ..manager.orchestrator.task import restart_delay
+from ..trace.events import (
+    BecameCandidate,
+    FaultEnded,
+    FaultStarted,
+    LeadershipEnded,
+    LeadershipGained,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeLeft,
+    NodeStopped,
+    SwarmReady,
+)
+from ..trace.recorder import Recorded
+from .conduct import MOMENT, WAITS
+from .monitor import Monitor
+from .placement import surely_fits
+from .stored import Stored
+from .troubles import Troubles
+
+UNUSED = "capacity-unused"
+#: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
+PATIENCE: Micros = 30_000_000
+
+GETS_ROOM = "a task that fitted no node gets room"
+
+
+class Capacity(Monitor):
+    """`pending`, `held`: whether to judge tasks that wait for a node, and tasks that wait to be started."""
+
+    def __init__(self, stored: Stored, troubles: Troubles, limits: Limits, pending: bool, held: bool) -> None:
+        super().__init__()
+        self.situations = (GETS_ROOM,) if pending else ()
+        self._stored = stored
+        self._troubles = troubles
+        self._judges_pending, self._judges_held = pending, held
+        self._least_delay = LONGEST_WAIT if limits.own_restart_delay else 0
+        self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
+        self._newest: Counter[str] = Counter()  # the highest spec version of each service
+        self._pending: dict[str, dict[str, Micros]] = {}  # by task: the nodes that have room, and since when
+        self._held: dict[str, Micros] = {}  # tasks that are on a node but not yet desired to run, and since when
+        self._leader = ""
+        self._last: Micros = 0  # the time of the last write or fault
+        self._looked: Micros = 0
+        doubts = (BecameCandidate, MembershipChanged, NewClusterForced)
+        ends = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
+        handlers: dict[tuple[type, ...], Callable[[Recorded], None]] = {
+            (SwarmReady, LeadershipGained): self._led,
+            (FaultStarted, FaultEnded): self._fault,
+            doubts: self._forget,
+            ends: self._ended,
+        }
+        self.handlers = {kind: handler for kinds, handler in handlers.items() for kind in kinds}
+        stored.watchers[Task].append(self._task)
+        stored.watchers[Service].append(self._service)
+        stored.watchers[Node].append(lambda old, new: self._look(stored.now))
+
+    def _led(self, recorded: Recorded) -> None:
+        e = recorded.event
+        self._leader = e.leader if type(e) is SwarmReady else e.node
+        self._forget(recorded)
+
+    def _ended(self, recorded: Recorded) -> None:
+        self._leader = "" if recorded.event.node == self._leader else self._leader
+        self._forget(recorded)
+
+    def _fault(self, recorded: Recorded) -> None:
+        self._look(recorded.at)
+        for id in (*self._pending, *self._held):
+            self._judge(self._stored.tasks[id], recorded.at)
+        if not getattr(recorded.event, "at_once", False):
+            self._forget(recorded)
+
+    def _forget(self, recorded: Recorded) -> None:
+        """All waits begin again, because the leader may have been unable to write."""
+        self._last = recorded.at
+        self._pending = {id: {} for id in self._pending}
+        self._held = dict.fromkeys(self._held, recorded.at)
+
+    def _service(self, old: Service | None, new: Service | None) -> None:
+        self._look(self._stored.now)
+        if new is not None:
+            self._newest[new.id] = max(self._newest[new.id], new.spec_version)
+
+    def _task(self, old: Task | None, new: Task | None) -> None:
+        now, task = self._stored.now, new or old
+        self._look(now)
+        assert task is not None
+        if old is None:
+            self._delays[task.service_id] = max(self._delays.get(task.service_id, 0), restart_delay(task))
+        is_wanted = new is not None and new.desired_state <= TaskState.COMPLETE
+        is_pending = is_wanted and task.state is TaskState.PENDING and self._judges_pending
+        is_held = is_wanted and task.state is task.desired_state is TaskState.READY and self._judges_held
+        if old is not None and not (is_pending or is_held) and (task.id in self._pending or task.id in self._held):
+            self._judge(old, now)
+            if self._pending.pop(task.id, None) is not None:
+                self.reach(GETS_ROOM, old.status.err and task.state is TaskState.ASSIGNED)
+            self._held.pop(task.id, None)
+        if is_pending:
+            self._pending.setdefault(task.id, {})
+        elif is_held:
+            self._held.setdefault(task.id, now)
+
+    def _look(self, now: Micros) -> None:
+        """Before a write: which nodes have had room since the last one? Asked at most once a second."""
+        since, self._last = self._last, now
+        if not self._pending or now - self._looked < MOMENT or now == since:
+            return
+        self._looked, stored, can_write = now, self._stored, self._can_write()
+        fitting: dict[tuple[str, int | None, str], list[str]] = {}  # the same for all tasks of one spec
+        for id, had in self._pending.items():
+            task = stored.tasks[id]
+            key = task.service_id, task.spec_version, task.node_id
+            if key not in fitting:
+                is_tried = can_write and (task.spec_version or 0) >= self._newest[task.service_id]
+                nodes = (node for node in stored.nodes.values() if is_tried and task.node_id in ("", node.id))
+                fitting[key] = [node.id for node in nodes if surely_fits(task, node, stored.on_node[node.id].values())]
+            if had.keys() - fitting[key]:
+                self._judge(task, since)
+            self._pending[id] = {node: had.get(node, since) for node in fitting[key]}
+
+    def _can_write(self) -> bool:
+        managers = [node.hostname for node in self._stored.nodes.values() if node.role is NodeRole.MANAGER]
+        off = self._troubles.off
+        has_quorum = 2 * sum(name in off for name in managers) < len(managers)
+        return bool(self._leader) and self._leader not in off and has_quorum and not self._troubles.cuts
+
+    def _judge(self, task: Task, until: Micros) -> None:
+        if task.service_id not in self._stored.services:
+            return
+        if task.id in self._held:
+            since, node, variant = self._held[task.id], task.node_id, "delayed"
+            allowed = max(self._delays.get(task.service_id, 0), self._least_delay, WAITS) + PATIENCE
+            template = "{name} was ready on {node} for {seconds:.0f} s, and was not started"
+        else:
+            since, node = min(((at, node) for node, at in self._pending[task.id].items()), default=(until, ""))
+            allowed, variant = PATIENCE, "pending"
+            template = "{name} was left pending for {seconds:.0f} s while {node} had room for it"
+        if until - since > allowed and self._can_write():
+            self.report(UNUSED, template, task, node=node, seconds=(until - since) / 1e6, variant=variant)

@@ -1,0 +1,151 @@
+"""How an update or a rollback must end, given the failures of the tasks that it created (update/updater.go `Run`).
+
+A failure counts if the task ends within the monitor period, and the failure action is due when more than
+`max_failure_ratio` of the outdated slots have failed. SwarmKit does not look at failures from the time it takes the
+last slot until all slots are done, and then measures the monitor period up to that later time. Neither that time nor
+the number of outdated slots is recorded, so each direction is judged with the bound that favours the updater.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from ..api.objects import Service, Task
+from ..api.specs import FailureAction, UpdateConfig, monitor_period
+from ..api.states import TaskState, UpdateState
+from ..api.values import Micros
+from ..checks.violation import Violation, violation
+from ..trace.events import FaultStarted, LeadershipGained, RestartScheduled, ServiceChanged
+from .conduct import MOMENT
+from .snapshot import Snapshot
+from .unsatisfiable import is_broken
+
+IGNORED, MISSED = "update-ignores-failure", "failed-update-kept"
+#: Faults during which the updater's clock differs from the times in the trace.
+SHIFTS_TIME = ("pause", "clock")
+#: SwarmKit compares ratios with single precision.
+ROUNDING = 1e-6
+
+
+@dataclass
+class NewTask:
+    name: str
+    since: Micros | None = None  # when it ran, or ended without running
+    ended: Micros | None = None
+    ran: bool = False
+
+
+@dataclass
+class Failures:
+    """The tasks that one update has created, and what became of them."""
+
+    config: UpdateConfig
+    slots: int  # the update has at most this many outdated slots
+    is_timed: bool = True  # no fault has shifted the updater's clock
+    tasks: dict[str, NewTask] = field(default_factory=dict)
+    early: list[NewTask] = field(default_factory=list)  # those that ended within the monitor period
+    last_taken: Micros = 0  # when the updater last took a slot
+    last_change: Micros = 0
+
+    @property
+    def last_monitor(self) -> Micros:
+        """The monitor period after the last slot, which is always longer than the delay."""
+        monitor, delay = monitor_period(self.config), self.config.delay
+        return delay + MOMENT if delay >= monitor else monitor
+
+    def add(self, task: Task) -> None:
+        self.tasks[task.id] = NewTask(task.name)
+        self.last_taken = max(self.last_taken, task.status.timestamp)
+
+    def follow(self, id: str, state: TaskState, now: Micros) -> None:
+        task = self.tasks.get(id)
+        if task is None or task.ended is not None or state < TaskState.RUNNING:
+            return
+        if task.since is None:
+            task.since, task.ran, self.last_change = now, state is TaskState.RUNNING, now
+        if state > TaskState.RUNNING:
+            task.ended = now
+            if now - task.since < monitor_period(self.config):
+                self.early.append(task)
+                self.last_change = now
+
+    def exceed(self, count: int, slots: int) -> bool:
+        """Do so many failures among so many slots call for the failure action?"""
+        ratio = self.config.max_failure_ratio
+        is_watched = self.config.failure_action is not FailureAction.CONTINUE
+        return is_watched and count > 0 and count / max(slots, 1) > ratio + ROUNDING
+
+    @property
+    def are_too_many(self) -> bool:
+        return self.exceed(len(self.early), self.slots)
+
+    def certainly_counted(self, completed_at: Micros) -> list[NewTask]:
+        """The early failures that an updater which completed at that time has seen within their monitor period."""
+        slots_done = completed_at - self.last_monitor  # at the latest
+        return [
+            task
+            for task in self.early
+            if (task.ended or 0) < self.last_taken or slots_done - (task.since or 0) < self.last_monitor
+        ]
+
+    def possibly_counted(self) -> int:
+        ended = [task for task in self.tasks.values() if task.ended is not None]
+        limit = self.last_monitor + MOMENT
+        return sum(not (self.is_timed and t.ran and (t.ended or 0) - (t.since or 0) > limit) for t in ended)
+
+    def unwatched(self, completed_at: Micros) -> NewTask | None:
+        """A task whose monitor period was not over when the update completed."""
+        since = completed_at - monitor_period(self.config)
+        return next((t for t in self.tasks.values() if t.since is not None and t.since > since), None)
+
+
+def kept_failures(end: Snapshot) -> Iterator[Violation]:
+    """At the end of a run: services that still have a broken spec, although their update should have given it up.
+
+    The variant says why SwarmKit would not have noticed either; it is empty if there is no such reason.
+    """
+    for service in end.store.services.values():
+        status, config = service.update_status, service.spec.update or UpdateConfig()
+        if status is None or status.state not in (UpdateState.UPDATING, UpdateState.COMPLETED):
+            continue
+        changes = [r for r in end.events(ServiceChanged) if r.event.id == service.id]
+        began = next(
+            r for r in changes if (r.event.spec_version, r.event.update is None) == (service.spec_version, False)
+        )
+        over = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), end.at)
+        failures = _replayed(service, config, began.seq, over, end)
+        if failures.are_too_many and any(is_broken(task, end) for task in _current_tasks(service, end)):
+            template = "{service} keeps its new spec, though {name} failed and the failure action is {action}"
+            facts = {"name": failures.early[-1].name, "action": config.failure_action.name.lower()}
+            why = _why_unnoticed(failures, began.at, over, status.state, end)
+            yield violation(MISSED, template, service=service.name, at=over, variant=why, **facts)
+
+
+def _current_tasks(service: Service, end: Snapshot) -> list[Task]:
+    return [task for task in end.store.tasks_of_service(service.id) if task.spec == service.spec.task]
+
+
+def _replayed(service: Service, config: UpdateConfig, first: int, until: Micros, end: Snapshot) -> Failures:
+    changes = end.slot_changes(service.name, None)
+    restarts = {r.event.replacement for r in end.events(RestartScheduled)}
+    before = {r.event.task: r.event for r in changes if r.seq < first}
+    failures = Failures(config, len({e.slot or e.node for e in before.values() if e.action != "REMOVE"}))
+    for r in (r for r in changes if r.seq > first):
+        e = r.event
+        is_new = e.action == "CREATE" and e.desired is TaskState.READY and e.spec_version == service.spec_version
+        if is_new and r.at <= until and e.task not in restarts:
+            failures.tasks[e.task], failures.last_taken = NewTask(e.name), r.at
+        failures.follow(e.task, e.now, r.at)
+    failures.slots = max(failures.slots, len(failures.tasks))
+    return failures
+
+
+def _why_unnoticed(failures: Failures, since: Micros, until: Micros, state: UpdateState, end: Snapshot) -> str:
+    if any(since <= r.at <= until for r in end.events(LeadershipGained)):
+        return "new-leader"
+    if any(r.event.kind in SHIFTS_TIME and r.at <= until for r in end.events(FaultStarted)):
+        return "leader-delayed"
+    if state is UpdateState.UPDATING or not failures.exceed(len(failures.certainly_counted(until)), failures.slots):
+        return "last-slots"
+    return ""
