@@ -181,6 +181,7 @@ class ComponentError(SwarmsimError):
     @classmethod
     def at(cls, thing: Any, text: str) -> ComponentError:
         """`thing` is the class or the method that is to be mended."""
+        thing = inspect.unwrap(thing)
         try:
             return cls(Problem(from_here(inspect.getsourcefile(thing) or ""), inspect.getsourcelines(thing)[1], text))
         except (OSError, TypeError):  # it was written at a prompt
