@@ -6,6 +6,7 @@ For tests of faults, steps and the timeline, which need the world and no protoco
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
+from types import SimpleNamespace
 from typing import Any
 
 import simpy
@@ -25,6 +26,8 @@ ANSWER = 5_000  # microseconds until the control API answers
 
 class FakeCluster:
     """Duck-typed as `swarmsim.cluster.Cluster`."""
+
+    spec = SimpleNamespace(gossip=True)
 
     def __init__(self, managers: int = 3, workers: int = 3, seed: int = 1) -> None:
         self.env = simpy.Environment(0)
