@@ -52,7 +52,7 @@ def _within(expect: Words, seen: Observed, after: int) -> str:
         return UNKNOWN
     periods = list(_periods(expect, seen, after))
     too_short = seen.end < deadline
-    if holds(expect, seen.at(after), seen):
+    if holds(expect, seen.at(after), seen) and holds(expect, seen.at(after - 1), seen):
         if too_short:
             return UNKNOWN
         periods = [(start, end) for start, end in periods if start <= deadline and (end is None or deadline < end)]

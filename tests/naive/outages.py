@@ -86,7 +86,7 @@ def _moments(service: str, seen: Observed) -> list[Moment]:
     was_available: set[str] = set()
     starting: set[str] = set()
     running: set[str] = set()
-    for time in sorted(time for time in times if time <= seen.end):
+    for time in sorted(time for time in times if time < seen.end):  # the end itself has no length
         sample, cut_off = seen.at(time), _cut_off(seen, time)
         away = cut_off | _hit(seen, time, "crash", "stop_engine", "freeze")
         available = _available(service, sample, cut_off)
