@@ -4,7 +4,8 @@
 standard checks do not suit such scenarios: a random command may be refused, or ask for something impossible.
 
     observer        runs the monitors at every event: `conduct`, `roles`, `timers`, `recovery`, `elections`, `updates`,
-                    `restarts`, `restless`, `placement`, `allocation`, `volumes` and `refusals`
+                    `restarts`, `attempts`, `reasons`, `restless`, `placement`, `allocation`, `stability`, `volumes`,
+                    `refusals`, and `backlog` with `records`
     ends, rest      problems at the end of a run and before its last command, with `leaks`, `endpoints` and `logs`
     judge           explains each problem by `unsatisfiable` or the `limitations`; the rest are violations
     scope, blame    what a user's component changes about the above, and what it is held responsible for

@@ -1,4 +1,4 @@
-"""A leader that has been idle for a few seconds has done everything that does not wait for a timer or a node.
+"""A leader that has been idle for a moment has done everything that does not wait for a timer or a node.
 
 This is checked just before each command and fault, because a later one often repairs the mistake by chance.
 """
@@ -21,17 +21,17 @@ from ..manager.scheduler.volumes import cluster_mounts
 from ..store import MemoryStore
 from ..trace import events
 from ..trace.recorder import Recorded
-from .conduct import MOMENT
+from .conduct import CALM, MOMENT
 from .monitor import Monitor
 from .placement import nodes_that_fit
 from .records import allocator_records, scheduler_records
 from .stored import Stored
 from .troubles import Troubles
 
-#: Longer than the scheduler, the dispatcher and the task reaper gather their work.
-IDLE: Micros = 3_000_000
-#: On a network or disk that is slower than this, a write may still be under way after that time.
-SLOW: Micros = 200_000
+#: Twice as long as the task reaper, the slowest part of a leader, gathers its work.
+GATHERS: Micros = 500_000
+#: A commit takes fewer than so many packets and disk syncs in a row.
+HOPS = 6
 
 #: After any of these the leader may be unable to write.
 _UPSETS = (
@@ -64,7 +64,8 @@ class Backlog(Monitor):
         self._led_from = 0  # the index of the last write before this leader's
         self._checked = 0  # the index at which the store was last checked
         network = cluster.network
-        self._in_doubt = bool(network.lossy or network.ways) or max(*network.latency, *cluster.spec.fsync) > SLOW
+        self._in_doubt = bool(network.lossy or network.ways)
+        self._commit_time = HOPS * max(*network.latency, *cluster.spec.fsync)
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
         self._spec_index: dict[str, int] = {}  # at which the spec of each service was written
         self._abandoned: set[str] = set()  # global tasks whose node was removed under this leader
@@ -117,9 +118,11 @@ class Backlog(Monitor):
             self._abandoned |= tasks
 
     def _check(self, recorded: Recorded) -> None:
-        """A write that came well after the last upset shows that the leader has had a majority since."""
+        """The leader can write if it has done so since the last upset, or if all nodes have been on for a minute."""
         stored, leader = self._stored, self._cluster.leader()
-        is_idle = self._upset + MOMENT <= stored.now <= recorded.at - IDLE
+        has_written = self._upset + MOMENT + self._commit_time <= stored.now
+        can_write = has_written or (self._upset + CALM <= recorded.at and not self._troubles.off)
+        is_idle = can_write and stored.now <= recorded.at - GATHERS - self._commit_time
         if not is_idle or leader is None or self._in_doubt or self._troubles.cuts or self._checked == stored.index:
             return
         self._checked = stored.index

@@ -256,7 +256,9 @@ class Conduct(Monitor):
         self.reach(REPLACED_ALIVE, when=old.now <= TaskState.RUNNING)
         self._successors[new.task] = Successor(old.task, old.now, self._over.get(old.task, recorded.at), drained, waits)
         self._restarts[slot, new.spec_version] += old.spec_version == new.spec_version  # else the updater may act
-        if 0 < service.max_attempts < self._restarts[slot, new.spec_version]:
+        policy = self._stored.tasks[new.task].spec.restart if new.task in self._stored.tasks else None
+        has_window = policy is not None and bool(policy.window)  # `attempts` counts within it
+        if 0 < service.max_attempts < self._restarts[slot, new.spec_version] and not has_window:
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
 
     def _starts(self, recorded: Recorded, service: ServiceChanged) -> None:

@@ -19,6 +19,8 @@ from ..manager.scheduler.spread import Spread
 from ..scenario.loader import Scenario
 from ..store import MemoryStore
 
+_NEEDS_A_REASON = "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down"
+
 
 class Scope(NamedTuple):
     spreads: bool  # tasks are spread as SwarmKit spreads them
@@ -42,6 +44,8 @@ class Scope(NamedTuple):
         disabled = (
             *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
             *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
+            *(f"task-not-scheduled, wrong-node-record ({name_of(kind)} chooses nodes)" for kind in spreading),
+            *(f"{_NEEDS_A_REASON} ({name_of(kind)} may move tasks)" for kind in moving),
             *(f"healthy-task-replaced ({name_of(kind)} may move tasks)" for kind in moving),
             *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
             *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),

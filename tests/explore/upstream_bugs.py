@@ -5,11 +5,12 @@ They were chosen from its history without regard to the invariants, to measure w
 
 from __future__ import annotations
 
+from swarmsim.manager.allocator import ports
 from swarmsim.manager.allocator.allocator import Allocator
 from swarmsim.manager.allocator.network import NetworkAllocator
 from swarmsim.manager.dispatcher import writes
 from swarmsim.manager.dispatcher.assignments import AssignmentSet
-from swarmsim.manager.orchestrator import slot, task_init, task_reaper, update
+from swarmsim.manager.orchestrator import constraint_enforcer, slot, task, task_init, task_reaper, update
 from swarmsim.manager.orchestrator.constraint_enforcer import ConstraintEnforcer
 from swarmsim.manager.orchestrator.enforcer import Enforcer
 from swarmsim.manager.orchestrator.global_service import GlobalOrchestrator
@@ -115,4 +116,33 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     "running-task-is-reaped": (
         Slip(task_reaper, "_may_go", "return state >", "return task.desired_state > task_state.RUNNING or state >"),
     ),
+}
+
+#: A second set, chosen with the first. It was searched for only after the search had been improved for the first.
+RESERVE: dict[str, tuple[Slip, ...]] = {
+    # ed41db681: a scale-down does not ask how many tasks each node has.
+    "scale-down-ignores-balance": (Slip(slot, "survivors_first", "entry[:2]", "0"),),
+    # 4e661c892: the enforcer counts the reservations of completed job tasks, and evicts tasks that do have room.
+    "enforcer-counts-completed-tasks": (
+        Slip(constraint_enforcer, "_is_here", " and task.status.state < TaskState.COMPLETE", ""),
+    ),
+    # 13a9e7851: new constraints replace all tasks, even those on nodes that meet them.
+    "new-constraints-replace-all-tasks": (
+        Slip(task, "is_task_dirty", "placement_alone_differs(wanted, has) and", "False and"),
+    ),
+    # fc1338c6c: if the delay is at least as long as the monitor period, the failure of the last task goes unnoticed.
+    "long-delay-hides-a-failure": (Slip(Updater, "_keep_monitoring", "self.config.delay >= self.monitor", "False"),),
+    # 807f25ee1: a task that fits no node stays PENDING after an update has replaced it.
+    "replaced-task-stays-pending": (
+        Slip(Scheduler, "_no_suitable_node", "service.spec_version > task.spec_version", "False"),
+    ),
+    # 160205598: a new target of a host-mode port without a published number does not reach the endpoint.
+    "host-port-keeps-its-target": (Slip(ports, "is_ports_allocated", "port.target_port in host_targets", "True"),),
+    # 54c72000f: a service keeps its virtual IP on the ingress network when its last port is removed.
+    "ingress-address-is-kept": (
+        Slip(NetworkAllocator, "_vip_networks", "if n in wanted]", "if n in wanted or n == self.ingress]"),
+        Slip(NetworkAllocator, "is_service_allocated", " and is_ingress_needed(service)", ""),
+    ),
+    # 9d977ce6f: a task that has no node yet when its service is removed is never deleted.
+    "unassigned-tasks-are-not-reaped": (Slip(task_reaper, "_is_refuse", "state < task_state.ASSIGNED or ", ""),),
 }

@@ -93,3 +93,37 @@ running-task-is-reaped:
   cluster: {managers: 1, swarm: {task_history_limit: 1}}
   web: {x-sim: {stop: 3s}}
   timeline: [{at: 20s, update: web, image: "web:2"}]
+
+# Invented bugs, for the rules that those above do not test.
+failure-goes-unnoticed:
+  kind: ended-task-ignored
+  web: {}
+  timeline: [{at: 10s, kill: web}]
+drain-goes-unnoticed:
+  kind: task-not-moved
+  web: {deploy: {replicas: 3}}
+  timeline: [{at: 10s, drain: w1}]
+ended-task-keeps-its-address:
+  kind: address-leaked
+  networks: {net: {}}
+  web: {networks: [net]}
+  timeline: [{at: 10s, kill: web}]
+new-leader-forgets-addresses:
+  kind: address-not-recorded
+  cluster: {managers: 3, workers: 1}
+  networks: {net: {}}
+  web: {networks: [net], deploy: {placement: {constraints: [node.role == worker]}}}
+  timeline: [{at: 30s, crash: leader, for: 30s}]
+new-network-moves-a-port:
+  kind: allocation-changed
+  networks: {net: {}}
+  web: {ports: ["80"]}
+  timeline: [{at: 10s, update: web, networks: [net]}]
+scaling-refills-a-slot:
+  kind: restart-against-policy
+  web: {deploy: {restart_policy: {condition: none}}}
+  timeline: [{at: 10s, kill: web}, {at: 30s, scale: web, replicas: 2}]
+restart-window-ignored:
+  kind: restart-refused
+  web: {deploy: {restart_policy: {max_attempts: 1, window: 20s}}}
+  timeline: [{at: 10s, kill: web}, {at: 60s, kill: web}]
