@@ -81,11 +81,18 @@ def problems_at_rest(result: Result) -> Iterator[tuple[Violation, Snapshot]]:
             problem.kind == slots.JOB_INCOMPLETE and problem.at > rest.at - REST
         ):
             yield problem, rest
-    now = result.cluster.store().nodes
-    for node in rest.watch.nodes.values():
+    now, locked = result.cluster.store().nodes, _unlocked_later(rest)
+    for node in (node for node in rest.watch.nodes.values() if node.node not in locked):
         if node.state is not NodeState.READY and node.id in now and now[node.id].status.state is NodeState.READY:
             template = "{node} was {state}, and came back only when something else happened"
             yield violation("node-back-late", template, node=node.node, state=node.state.name, at=rest.at), rest
+
+
+def _unlocked_later(now: Snapshot) -> set[str]:
+    """Managers that were waiting for the operator at that time, as a later successful unlock shows."""
+    later = (r.event for r in now.result.trace.of(StepAnswered) if r.at >= now.at)
+    entries = {e.entry for e in later if e.verb == "unlock_swarm" and not e.error}
+    return {node for r in now.result.trace.of(StepSent) if r.event.entry in entries for node in r.event.nodes}
 
 
 def behind(now: Snapshot) -> Iterator[Violation]:
@@ -101,8 +108,9 @@ def behind(now: Snapshot) -> Iterator[Violation]:
         if recorded.at < now.at - SPREAD:
             old = max(old, applied[e.node])
     template = "{node} has applied {index}, and {committed} was committed long ago"
+    locked = _unlocked_later(now)
     for name, index in applied.items():
-        if index < old:
+        if index < old and name not in locked:
             yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=old, at=now.at)
 
 
