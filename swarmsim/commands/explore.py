@@ -63,6 +63,7 @@ def explore(
     """Generate random scenarios, run them, and report those that the swarm does not recover from."""
     from ..checks.outcome import Tally
     from ..explore.search import comparing, open_log, search
+    from ..explore.situations import Situations
     from ..report.outcomes import tally_lines
     from ..scenario.words import count_of
 
@@ -85,12 +86,13 @@ def explore(
     if saved is not None and saved.outdated:
         _report_outdated(saved)
     causes: dict[str, list[Find]] = {}
-    done, tally = 0, Tally()
+    done, tally, situations = 0, Tally(), Situations()
     with runs_on(dask, jobs), progress_bar() as progress:
         for find in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
             done += 1
             progress(done, len(wanted))
             tally.add(find.judgement, find.seed)
+            situations.add(find.situations)
             if find.fails(strict):
                 causes.setdefault(find.cause, []).append(find)
                 if first:
@@ -99,11 +101,14 @@ def explore(
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for finds in sorted(causes.values(), key=len, reverse=True):
         _tell(finds, base, out)
-    for line in tally_lines(tally, _command(file, overrides)):
+    own = [] if base is None else [kind.__name__ for kind in base.components]
+    exercised = [] if first and causes else situations.lines(own)  # a search that stops early has missed most
+    for line in (*exercised, *tally_lines(tally, _command(file, overrides))):
         say(line)
     if json_ is not None:
         failures = [find.to_json() for finds in causes.values() for find in finds]
-        write(json_, [json.dumps({**tally.to_json(), "failures": failures}, indent=2), "\n"])
+        summary = {**tally.to_json(), "situations": situations.to_json(), "failures": failures}
+        write(json_, [json.dumps(summary, indent=2), "\n"])
     bad = sum(map(len, causes.values()))
     scenarios = count_of(done, "generated scenario")
     said = f"FAIL: {bad} of {scenarios} failed" if bad else f"PASS: no violation in {scenarios}"

@@ -12,9 +12,10 @@ The modules, by the job that they belong to:
     resuming                log, fingerprint (hashes of code and files, also for Dask)
     `swarmsim test`         suite, suite_reports, baseline
     `swarmsim survive`      survive, failures
-    `swarmsim explore`      search, smallest, matrix
+    `swarmsim explore`      search, situations, smallest, matrix
     generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:
-                            sequence, after_election, churn, comeback, objects, outage, phases, rollouts, rush
+                            sequence, after_election, churn, comeback, exercises, objects, outage, phases, rollouts,
+                            rush, takeovers
     `swarmsim shrink`       shrink
     `swarmsim sweep`        grid, axes, grid_results, intervals
     measuring from Python   sweep (one scenario on many seeds), measure

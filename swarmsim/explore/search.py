@@ -7,7 +7,7 @@ depend on how many processes there are, nor on whether the search was interrupte
 from __future__ import annotations
 
 import traceback
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from copy import copy
 from functools import partial
 from pathlib import Path
@@ -28,6 +28,7 @@ from .after_election import AfterElection
 from .churn import Churn, StaleLeader
 from .comeback import Comeback
 from .draw import draw, file_of
+from .exercises import Exercises, Tolerances
 from .fingerprint import Load, fingerprint
 from .in_order import DIED, InOrder
 from .log import Log
@@ -37,6 +38,7 @@ from .phases import Phases
 from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
+from .takeovers import Takeovers
 from .time_limit import limited
 
 Words = dict[str, Any]
@@ -44,9 +46,13 @@ Words = dict[str, Any]
 #: How timelines are drawn, seed by seed. `GROUP`: of managers alone.
 GROUP = None
 TIMELINES = (
-    Rollouts, InSequence, GROUP, Outage, Comeback, Rush, GROUP, Outage,
-    Rollouts, Objects, GROUP, AfterElection, GROUP, InSequence, GROUP, Outage,
+    GROUP, Exercises, GROUP, Outage, Comeback, Rush, GROUP, Outage,
+    Exercises, Objects, GROUP, AfterElection, GROUP, Exercises, GROUP, Outage,
+    Rollouts, Exercises, GROUP, Exercises, Exercises, Rush, GROUP, Outage,
+    Tolerances, Exercises, GROUP, AfterElection, GROUP, InSequence, GROUP, Exercises,
 )  # fmt: skip
+#: The places in `TIMELINES` at which a generated Raft-only cluster gets `Takeovers` instead of `Phases`.
+TAKEOVERS = (0, 6, 10, 18, 22, 28, 30)
 #: Milliseconds without any disturbance that a third of the scenarios get if an orchestrator is loaded.
 LONG_QUIET = 1_200_000
 #: Of one run in so many the report is made, too: it may crash on what nobody thought of.
@@ -63,12 +69,14 @@ class Find(NamedTuple):
     seed: int
     wrong: tuple[str, ...]
     judgement: Judgement = Judgement()
+    situations: tuple[tuple[str, int], ...] = ()  # each that its invariants name, and how often it was reached
 
     @classmethod
-    def of(cls, seed: int, judgement: Judgement) -> Find:
+    def of(cls, seed: int, judgement: Judgement, situations: Mapping[str, int] | None = None) -> Find:
         """Messages are rendered here, so that a result from a log is equal to a fresh one."""
         judgement = Judgement.from_json(judgement.to_json())
-        return cls(seed, tuple(problem.text for problem in judgement.violations), judgement)
+        wrong = tuple(problem.text for problem in judgement.violations)
+        return cls(seed, wrong, judgement, tuple(dict(situations or {}).items()))
 
     @property
     def cause(self) -> str:
@@ -84,7 +92,7 @@ class Find(NamedTuple):
         return bool(self.wrong) or (strict and self.judgement.outcome.fails_if_strict)
 
     def to_json(self) -> dict[str, Any]:
-        return {"seed": self.seed, "wrong": self.wrong, **self.judgement.to_json()}
+        return {"seed": self.seed, "wrong": self.wrong, **self.judgement.to_json(), "situations": dict(self.situations)}
 
 
 def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:
@@ -117,7 +125,7 @@ def judged(words: Words, file: str) -> Find:
             result = observed(Scenario.of_words(words, file), seed)
             if seed % REPORTED == 0:
                 lines(result)
-            return Find.of(seed, result.judgement)
+            return Find.of(seed, result.judgement, result.observer.situations() if result.observer else None)
     except Exception as error:
         return _crashed(seed, error)
 
@@ -176,9 +184,10 @@ def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | N
     of_raft = [kind for kind in own if issubclass(kind, RawNode)]
     if own and not of_raft and timeline is GROUP:
         return Churn, Phases
-    if own and of_raft == own and timeline in (Rollouts, Objects):
+    if own and of_raft == own and timeline in (Rollouts, Objects, Exercises, Tolerances):
         return GROUP, StaleLeader
-    return timeline, Phases
+    is_generated = base is None or not base.cluster.only
+    return timeline, Takeovers if is_generated and seed % len(TIMELINES) in TAKEOVERS else Phases
 
 
 def _quiet_time(seed: int, base: Scenario | None) -> int:
@@ -223,7 +232,7 @@ def open_log(path: str, base: Scenario | None) -> Log[Find]:
         fingerprint(_loads(base)),
         key=lambda find: find.seed,
         encode=Find.to_json,
-        decode=lambda line: Find.of(line["seed"], Judgement.from_json(line)),
+        decode=lambda line: Find.of(line["seed"], Judgement.from_json(line), line["situations"]),
     )
 
 

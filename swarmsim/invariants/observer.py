@@ -66,8 +66,9 @@ class Observer:
 
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
         troubles, stored = Troubles(), Stored(self._cluster.chronicle)
-        self._monitors = [Elections(scenario.cluster), Placements(stored, scope.spreads)]
+        self._monitors = [Elections(scenario.cluster)]
         if not scenario.cluster.only:
+            self._monitors.append(Placements(stored, scope.spreads))
             self._monitors[:0] = [
                 Conduct(troubles, stored, scope.moves, scope.ranks, scope.limits),
                 Roles(troubles),

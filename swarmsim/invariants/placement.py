@@ -29,9 +29,17 @@ from .volumes import has_volumes
 
 ANYWHERE = Placement()
 
+# Situations.
+RESERVES = "a task with a reservation is placed"
+HOST_PORT = "a task with a host port is placed"
+LIMITED = "a task with a limit of replicas per node is placed"
+NODE_CLOSED = "a task is placed while a node is paused or drained"
+
 
 class Placements(Monitor):
     """`spreads`: the strategy is SwarmKit's."""
+
+    situations = (RESERVES, HOST_PORT, LIMITED, NODE_CLOSED)
 
     def __init__(self, stored: Stored, spreads: bool) -> None:
         super().__init__()
@@ -49,6 +57,10 @@ class Placements(Monitor):
         if task.state is not TaskState.ASSIGNED or (node := stored.nodes.get(task.node_id)) is None:
             return
         seen = stored.written[task.id]  # up to here the scheduler knew the store, at least
+        self.reach(RESERVES, when=reservations(task).nano_cpus or reservations(task).memory_bytes)
+        self.reach(HOST_PORT, when=_host_ports(task))
+        self.reach(LIMITED, when=(task.spec.placement or ANYWHERE).max_replicas)
+        self.reach(NODE_CLOSED, when=any(n.spec.availability is not Availability.ACTIVE for n in stored.nodes.values()))
         template = "{name} was placed on {node}, {why}"
         if why := _no_room(task, node, stored.on_node[node.id].values()):
             self.report("placed-on-full-node", template, task, node=node.hostname, why=why)

@@ -20,7 +20,7 @@ BUGS = [
     ("RejectionIsFinal", 11, "slot-left-empty"),
     ("RestlessRebalancer", 1, "never-rests"),
     ("DuplicateRemover", 1, "no-task"),
-    ("PendingCleaner", 8, "wrong-replica-count"),
+    ("PendingCleaner", 1, "wrong-replica-count"),
     ("DelaySplitAcrossBatch", 2, "update-too-fast"),
     ("RollbackAtUpdatePace", 10, "update-too-fast"),
     ("HardCodedGrace", 14, "healthy-node-down"),

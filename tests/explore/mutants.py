@@ -2,7 +2,7 @@
 
     python -m tests.explore.mutants [NAME …]
 
-prints a row for each, or for all. The seeds belong in first_seeds.toml (docs/performance.md#what-explore-finds).
+prints a row for each, or for all. The seeds belong in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
 """
 
 from __future__ import annotations

@@ -20,7 +20,7 @@ NAMES = [*RULES, *MUTANTS]
 
 
 def test_the_manual_counts_the_bugs_of_the_table() -> None:
-    page = (Path(__file__).parents[2] / "docs" / "performance.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[2] / "docs" / "fuzzing.md").read_text(encoding="utf-8")
 
     assert sorted(FIRST) == sorted(NAMES)
     for names in (RULES, PUT_BACK, MADE_UP):
