@@ -287,3 +287,11 @@ def test_a_sweep_names_the_variants_in_which_a_fault_hit_nothing(file: str, caps
 
     assert "`second` hit nothing: w1 was already off (only with 10s)" in capsys.readouterr().out
     assert [len(one["unused"]) for one in json.loads(Path("r.json").read_text("utf-8"))["variants"]] == [2, 1]
+
+
+@pytest.mark.slow
+def test_explore_shows_the_methods_that_no_run_called(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+    main(["explore", "-j1", "--seeds", "1..8", "--with-component", f"{__name__}:Hasty", "--json", "r.json"])
+
+    assert "did you mean `delay_after`?" in capsys.readouterr().out
+    assert [one["subject"] for one in json.loads(Path("r.json").read_text("utf-8"))["unused"]] == ["Hasty.dealy_after"]

@@ -65,6 +65,7 @@ def explore(
     from ..explore.search import comparing, open_log, search
     from ..explore.situations import Situations
     from ..report.outcomes import tally_lines
+    from ..report.unused import Unused, in_all
     from ..scenario.words import count_of
 
     started = time.perf_counter()
@@ -86,6 +87,7 @@ def explore(
     if saved is not None and saved.outdated:
         _report_outdated(saved)
     causes: dict[str, list[Find]] = {}
+    uncalled: tuple[Unused, ...] | None = None
     done, tally, situations = 0, Tally(), Situations()
     with runs_on(dask, jobs), progress_bar() as progress:
         for find in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
@@ -93,12 +95,16 @@ def explore(
             progress(done, len(wanted))
             tally.add(find.judgement, find.seed)
             situations.add(find.situations)
+            if find.uncalled is not None:
+                uncalled = in_all([uncalled, find.uncalled])
             if find.fails(strict):
                 causes.setdefault(find.cause, []).append(find)
                 if first:
                     break
     if not done:
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
+    for one in uncalled or ():
+        say(one.warning)
     for finds in sorted(causes.values(), key=len, reverse=True):
         _tell(finds, base, out)
     own = [] if base is None else [kind.__name__ for kind in base.components]
@@ -106,8 +112,9 @@ def explore(
     for line in (*exercised, *tally_lines(tally, _command(file, overrides))):
         say(line)
     if json_ is not None:
+        unused = [one.to_json() for one in uncalled or ()]
         failures = [find.to_json() for finds in causes.values() for find in finds]
-        summary = {**tally.to_json(), "situations": situations.to_json(), "failures": failures}
+        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": unused, "failures": failures}
         write(json_, [json.dumps(summary, indent=2), "\n"])
     bad = sum(map(len, causes.values()))
     scenarios = count_of(done, "generated scenario")

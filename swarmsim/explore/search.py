@@ -22,6 +22,7 @@ from ..invariants.scope import changes_of
 from ..manager.orchestrator.beside import Orchestrator
 from ..raft.raft import RawNode
 from ..report.page import lines
+from ..report.unused import METHOD, Unused
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from .after_election import AfterElection
@@ -70,6 +71,7 @@ class Find(NamedTuple):
     wrong: tuple[str, ...]
     judgement: Judgement = Judgement()
     situations: tuple[tuple[str, int], ...] = ()  # each that its invariants name, and how often it was reached
+    uncalled: tuple[Unused, ...] | None = None  # methods of components; None if the run did not finish
 
     @classmethod
     def of(cls, seed: int, judgement: Judgement, situations: Mapping[str, int] | None = None) -> Find:
@@ -125,7 +127,10 @@ def judged(words: Words, file: str) -> Find:
             result = observed(Scenario.of_words(words, file), seed)
             if seed % REPORTED == 0:
                 lines(result)
-            return Find.of(seed, result.judgement, result.observer.situations() if result.observer else None)
+            uncalled = tuple(one for one in result.unused_in_run if one.kind == METHOD)
+            return Find.of(seed, result.judgement, result.observer.situations() if result.observer else None)._replace(
+                uncalled=uncalled
+            )
     except Exception as error:
         return _crashed(seed, error)
 
@@ -231,9 +236,15 @@ def open_log(path: str, base: Scenario | None) -> Log[Find]:
         None if base is None else base.words,
         fingerprint(_loads(base)),
         key=lambda find: find.seed,
-        encode=Find.to_json,
-        decode=lambda line: Find.of(line["seed"], Judgement.from_json(line), line["situations"]),
+        encode=lambda find: {**find.to_json(), "uncalled": find.uncalled},
+        decode=lambda line: Find.of(line["seed"], Judgement.from_json(line), line["situations"])._replace(
+            uncalled=_uncalled(line)
+        ),
     )
+
+
+def _uncalled(line: dict[str, Any]) -> tuple[Unused, ...] | None:
+    return None if line.get("uncalled") is None else tuple(Unused(*one) for one in line["uncalled"])
 
 
 __all__ = ["Find", "comparing", "drawn", "judged", "look", "observed", "open_log", "search"]
