@@ -112,9 +112,9 @@ def explore(
     for line in (*exercised, *tally_lines(tally, _command(file, overrides))):
         say(line)
     if json_ is not None:
-        unused = [one.to_json() for one in uncalled or ()]
+        methods = [one.to_json() for one in uncalled or ()]
         failures = [find.to_json() for finds in causes.values() for find in finds]
-        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": unused, "failures": failures}
+        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": failures}
         write(json_, [json.dumps(summary, indent=2), "\n"])
     bad = sum(map(len, causes.values()))
     scenarios = count_of(done, "generated scenario")
