@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from ..api.states import TaskState
 from ..api.values import Micros
-from ..trace.events import ContainerExited, ContainerFailing, TaskChanged
+from ..trace.events import ContainerExited, ContainerFailing, ContainerRecovered, TaskChanged
 from .services import Service, is_wanted
 from .tasks import Task
 
@@ -42,8 +42,11 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
     for name, node in history.nodes.by_name.items():
         stopped.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
     failed: dict[str, Micros] = {}
-    for recorded in history.trace.of(ContainerExited, ContainerFailing):
-        if type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
+    for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
+        if type(recorded.event) is ContainerRecovered:
+            if failed.get(recorded.event.task) == recorded.at:  # what it needs started in the same microsecond
+                del failed[recorded.event.task]
+        elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
             failed.setdefault(recorded.event.task, recorded.at)
     found: dict[str, list[Micros]] = {}
     slots: set[str] = set()

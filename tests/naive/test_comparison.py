@@ -29,6 +29,12 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     assert min(counts["PASS"], counts["FAIL"], 3 * counts["UNKNOWN"]) > 3 * len(seeds)
 
 
+def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage() -> None:
+    [recovery] = [one for one in answers(927) if one.question.startswith("web recovery")]
+
+    assert (recovery.product, recovery.naive) == (0, 0)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("module", "name", "wrong"),
