@@ -253,10 +253,12 @@ class Exercises(Objects):
         config |= {"delay": self.dice.choice(("0s", "8s")), "failure_action": self.dice.choice(("pause", "rollback"))}
         policy = {"max_attempts": 3, "window": "10s"}
         self._define(name, {"deploy": {"replicas": 4, "update_config": config, "restart_policy": policy}})
-        yield self._image(name)
+        is_bad = self.dice.random() < 0.3
+        yield self._image(name) | (self._some(BAD_VERSION) if is_bad else {})
         yield {"kill": self.dice.choice((name, f"{name}.1"))}
-        yield {"rollback": name}
-        yield {"kill": name}
+        if self.dice.random() < 0.4:
+            yield {"rollback": name}
+            yield {"kill": name}
 
 
 class Tolerances(Exercises):
