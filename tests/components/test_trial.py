@@ -10,7 +10,7 @@ from swarmsim.explore.search import Find, look
 
 #: Each bug, a seed that shows it, and the kind of violation.
 BUGS = [
-    ("StickySlots", 3, "task-not-running"),
+    ("StickySlots", 3, "capacity-unused"),
     ("LeakyQuota", 42, "task-not-running"),
     ("StaleCursor", 7, "component-error"),
     ("SparesManagers", 8, "task-not-running"),
@@ -19,7 +19,7 @@ BUGS = [
     ("SharedAttempts", 11, "slot-left-empty"),
     ("RejectionIsFinal", 11, "slot-left-empty"),
     ("RestlessRebalancer", 1, "never-rests"),
-    ("DuplicateRemover", 1, "no-task"),
+    ("DuplicateRemover", 1, "too-many-stopped"),
     ("PendingCleaner", 1, "wrong-replica-count"),
     ("DelaySplitAcrossBatch", 2, "update-too-fast"),
     ("RollbackAtUpdatePace", 10, "update-too-fast"),
