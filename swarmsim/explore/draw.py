@@ -44,7 +44,7 @@ def draw(
     start = begin(dice, base, group and (not bounds.only or bool(bounds.of(GROUP_VERBS))))
     start.healed += quiet
     allowed = bounds.of(start.verbs if start.alone else (*start.verbs, *timeline.more_verbs))
-    if not allowed and not start.alone:
+    if not (start.alone or bounds.of(start.verbs)):
         timeline, allowed = Objects, bounds.of(Objects.more_verbs)
     if not allowed:
         text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
