@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test test-slow test-all frontend lowest bench notebooks docs/page.png clean
+.PHONY: help demo test test-slow test-all frontend lowest bench docs notebooks docs/page.png clean
 .DELETE_ON_ERROR:
 
 help:
@@ -19,6 +19,7 @@ help:
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
+	@echo 'make docs       build the manual as a site in build/docs; fails on a broken link'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
 	@echo 'make docs/page.png  take the screenshots of the viewer again (needs chromium)'
 	@echo 'make clean      remove what the above made'
@@ -64,6 +65,10 @@ lowest:
 bench: $(VENV)/.installed
 	$(BIN)/python tests/benchmarks/bench.py
 
+docs: $(VENV)/.installed-docs
+	$(BIN)/sphinx-build --quiet --fresh-env --fail-on-warning --conf-dir docs --doctree-dir build/doctrees . build/docs
+	@echo 'open build/docs/index.html'
+
 notebooks: $(SOURCES:.py=.ipynb)
 
 # A rebuild differs only where it must: --update keeps the ids of unchanged cells, and no times are recorded.
@@ -101,4 +106,8 @@ $(VENV)/.installed: pyproject.toml constraints.txt | $(BIN)/python
 
 $(VENV)/.installed-test: $(VENV)/.installed
 	$(INSTALL) --no-build-isolation --editable '.[test]'
+	@touch $@
+
+$(VENV)/.installed-docs: $(VENV)/.installed
+	$(INSTALL) --no-build-isolation --editable '.[docs]'
 	@touch $@

@@ -21,6 +21,7 @@ from typing import Annotated, Any
 import typer
 
 from .commands.diff import diff
+from .commands.docs import docs
 from .commands.examples import examples
 from .commands.experiment import experiment
 from .commands.explore import explore
@@ -105,20 +106,7 @@ def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to cr
     return 0
 
 
-@app.command(short_help="Print a page of the manual.")
-def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or scenarios.")] = "") -> int:
-    """Print a page of the manual, or list the pages."""
-    from .scenario.shipped import pages
-
-    known = pages()
-    if page and page not in known:
-        raise SwarmsimError(f"there is no page `{page}`; choose from {', '.join(known)}")
-    if page:
-        print(known[page].read_text(encoding="utf-8"), end="")
-        return 0
-    for name, path in known.items():
-        print(f"swarmsim docs {name:<14}{path.read_text(encoding='utf-8').partition(chr(10))[0].lstrip('# ')}")
-    return 0
+app.command(short_help="Print a page of the manual.")(docs)
 
 
 @app.command()

@@ -1,4 +1,4 @@
-"""With only the wheel installed, every command in the README works as written in an empty folder."""
+"""With only the wheel installed, the commands of the README and the first tutorials work in an empty folder."""
 
 from __future__ import annotations
 
@@ -15,8 +15,15 @@ import pytest
 ROOT = Path(__file__).parents[1]
 #: A command at the start of a line or within a sentence.
 COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\n]+)`", re.MULTILINE)
-#: These find failures, which is what they are there for.
-FINDS = ("survive", "explore")
+#: A file that the reader is told to write: its name stands above the block.
+NAMED = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+#: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
+EXIT_CODES = {
+    "README.md": [1, 0, 0, 0, 1, 0],
+    "docs/first-stack.md": [1, 1, 1, 0],
+    "docs/first-election.md": [0, 0, 1, 0],
+    "docs/first-scheduler.md": [1, 0, 0, 1],
+}
 
 
 @pytest.fixture(scope="module")
@@ -49,19 +56,27 @@ def test_the_wheel_has_the_examples(installed: dict[str, str], tmp_path: Path) -
         }
 
 
-@pytest.mark.slow
-def test_the_commands_of_the_readme_work_one_after_the_other(installed: dict[str, str], tmp_path: Path) -> None:
-    """Except for those that run until Ctrl-C; and `test` gets one file of its folder, to save time."""
-    found = COMMAND.findall((ROOT / "README.md").read_text(encoding="utf-8"))
-    commands = [shlex.split(line or inline, comments=True) for line, inline in found]
-    assert {"survive", "run", "test", "explore", "shrink", "examples"} <= {command[1] for command in commands}
+def test_the_wheel_has_the_manual_and_its_index(installed: dict[str, str], tmp_path: Path) -> None:
+    listed = python(["-m", "swarmsim", "docs"], tmp_path, installed)
+    changelog = python(["-m", "swarmsim", "docs", "changelog"], tmp_path, installed)
 
-    for command in commands:
-        if command[1] in ("play", "learn"):
-            continue
-        if command[1] == "test":
+    assert "swarmsim docs first-stack" in listed.stdout
+    assert changelog.stdout == (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("page", EXIT_CODES)
+def test_the_commands_of_a_page_work_one_after_the_other(page: str, installed: dict[str, str], tmp_path: Path) -> None:
+    """Except for those that run until Ctrl-C; and `test` gets one file of a folder, to save time."""
+    text = (ROOT / page).read_text(encoding="utf-8")
+    for name, content in NAMED.findall(text):
+        (tmp_path / name).write_text(content, encoding="utf-8")
+    commands = [shlex.split(line or inline, comments=True) for line, inline in COMMAND.findall(text)]
+    commands = [command for command in commands if command[1] not in ("play", "learn")]
+
+    for command, code in zip(commands, EXIT_CODES[page], strict=True):
+        if command[1:3] == ["test", "scenarios"]:
             command[2] += "/worker-crash.yaml"
         done = python(["-m", *command], tmp_path, installed)
 
-        may_fail = command[1] in FINDS or command[2].startswith("out/")
-        assert done.returncode in ((0, 1) if may_fail else (0,)), f"{shlex.join(command)}\n{done.stdout}{done.stderr}"
+        assert done.returncode == code, f"{shlex.join(command)}\n{done.stdout}{done.stderr}"

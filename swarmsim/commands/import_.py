@@ -1,4 +1,4 @@
-"""`swarmsim import`: turn a real swarm into a scenario (docs/import.md)."""
+"""`swarmsim import`: turn a real swarm into a scenario (docs/stacks.md#import-a-real-swarm)."""
 
 from __future__ import annotations
 

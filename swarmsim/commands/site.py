@@ -1,4 +1,4 @@
-"""`swarmsim site`: build the lessons and the playground as static files (docs/site.md)."""
+"""`swarmsim site`: build the lessons and the playground as static files (docs/lessons.md#a-static-site)."""
 
 from __future__ import annotations
 

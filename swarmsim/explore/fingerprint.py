@@ -51,7 +51,7 @@ class Fingerprint(NamedTuple):
 
 @cache
 def program() -> str:
-    """The version of swarmsim and a hash of its source: releases have shared a version number."""
+    """The version of swarmsim and a hash of its source: many commits share a version number."""
     version = sys.modules["swarmsim"].__version__
     package = Path(__file__).parents[1]
     files = sorted((file.relative_to(package).as_posix(), file) for file in package.rglob("*.py"))

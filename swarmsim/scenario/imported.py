@@ -1,4 +1,4 @@
-"""Turns the objects of a real swarm into a scenario file (docs/import.md).
+"""Turns the objects of a real swarm into a scenario file (docs/stacks.md#import-a-real-swarm).
 
 Nodes become `cluster`, services and networks become Compose keys, and the current placement becomes `starts_on`.
 Whatever is changed or left out on the way is listed in `Imported.notes`.

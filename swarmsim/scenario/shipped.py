@@ -39,11 +39,6 @@ def example_files() -> list[Path]:
     ]
 
 
-def pages() -> dict[str, Path]:
-    """The manual, by the names of its pages."""
-    return {path.stem: path for path in sorted((FOLDER / "docs").glob("*.md"))}
-
-
 def found(file: str, stack: bool = False) -> str:
     """The path of the shipped file that a plain name means, if no file has that name; otherwise `file` itself.
 
@@ -70,4 +65,4 @@ def _hint(file: str, shipped: dict[str, Path]) -> str:
     return f"did you mean the example `{close[0]}`?" if close else ""
 
 
-__all__ = ["FOLDER", "INSTALLED", "example_files", "found", "pages", "scenarios"]
+__all__ = ["FOLDER", "INSTALLED", "example_files", "found", "scenarios"]

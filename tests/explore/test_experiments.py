@@ -356,5 +356,5 @@ def test_scenarios_and_pages_are_installed_where_they_are_looked_for() -> None:
 
     installed = project["tool"]["hatch"]["build"]["targets"]["wheel"]["force-include"]
 
-    folders = ("scenarios", "docs", "notebooks", "examples")
-    assert {ROOT / a: ROOT / b for a, b in installed.items()} == {ROOT / one: INSTALLED / one for one in folders}
+    shipped = ("scenarios", "docs", "notebooks", "examples", "README.md", "CHANGELOG.md", "CONTRIBUTING.md")
+    assert {ROOT / a: ROOT / b for a, b in installed.items()} == {ROOT / one: INSTALLED / one for one in shipped}

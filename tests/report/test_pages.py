@@ -22,7 +22,7 @@ from swarmsim.scenario.schema import SUBJECTS, ClusterWords, SwarmWords
 from swarmsim.scenario.words import KEYS_NOT_YET, VERBS
 
 ROOT = Path(__file__).parents[2]
-FILES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
 PAGES = {str(path.relative_to(ROOT)): path.read_text(encoding="utf-8") for path in FILES}
 LANGUAGE = PAGES["docs/scenarios.md"]
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
@@ -71,7 +71,7 @@ def test_a_scenario_that_a_page_shows_passes(page: str, text: str, tmp_path: Pat
 
 
 def test_the_pages_about_scenarios_show_some() -> None:
-    assert {block.values[0] for block in SCENARIOS} >= {"README.md", "docs/scenarios.md", "docs/rules.md"}
+    assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md", "docs/rules.md"}
 
 
 @pytest.mark.parametrize(("page", "text"), [b for b in blocks("python") if b.values[0] != "docs/extending.md"])

@@ -1,0 +1,69 @@
+"""`swarmsim docs`: the manual in the terminal.
+
+The section "Documentation" of README.md is the manual's only index. The site (docs/conf.py) is built from it, too.
+"""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Annotated, NamedTuple
+
+import typer
+
+from ..errors import SwarmsimError
+from ..scenario.shipped import FOLDER
+
+_LINK = re.compile(r"\[([^\]]+)\]\(([^)#]+\.md)(?:#[^)]*)?\)")
+
+
+class Page(NamedTuple):
+    kind: str  # Tutorial, How-to or Reference
+    title: str
+    path: Path
+
+    @property
+    def name(self) -> str:
+        return self.path.stem.lower()
+
+
+def index() -> dict[str, list[Page]]:
+    """The pages for each audience. An audience is a heading with a list item for each kind of page."""
+    section = (FOLDER / "README.md").read_text(encoding="utf-8").partition("\n## Documentation\n")[2]
+    audiences = {}
+    for part in section.split("\n### ")[1:]:
+        audience, *items = part.split("\n- ")
+        audiences[audience.strip()] = [
+            Page(item.partition(":")[0], " ".join(title.split()), FOLDER / target)
+            for item in items
+            for title, target in _LINK.findall(item)
+        ]
+    return audiences
+
+
+def aliases() -> dict[str, Path]:
+    """The old names of pages. Each is a file outside the index, whose one link leads to the new page."""
+    indexed = {page.path for pages in index().values() for page in pages}
+    return {
+        path.stem: path.with_name(target)
+        for path in sorted(set((FOLDER / "docs").glob("*.md")) - indexed)
+        for _, target in _LINK.findall(path.read_text(encoding="utf-8"))[:1]
+    }
+
+
+def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or scenarios.")] = "") -> int:
+    """Print a page of the manual, or list the pages."""
+    audiences = index()
+    paths = {one.name: one.path for pages in audiences.values() for one in pages}
+    if page:
+        path = (aliases() | paths).get(Path(page).name.lower().removesuffix(".md"))  # as links between pages write it
+        if path is None:
+            raise SwarmsimError(f"there is no page `{page}`; choose from {', '.join(sorted(paths))}")
+        print(path.read_text(encoding="utf-8"), end="")
+        return 0
+    width = max(map(len, paths))
+    for audience, pages in audiences.items():
+        print(audience)
+        for one in pages:
+            print(f"  swarmsim docs {one.name:<{width}}  {one.kind}: {one.title}")
+    return 0
