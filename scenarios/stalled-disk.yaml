@@ -16,4 +16,5 @@ timeline:
   - {at: disk + 1s, scale: web, replicas: 8, via: m1, name: in-vain, refused: context deadline exceeded}
 expect:
   - {leader: [m2, m3], within: 45s, after: in-vain}
-  - {service: web, running: 6, within: 30s, after: disk.end}
+  - {node: m1, state: ready, within: 30s, after: disk.end}
+  - {service: web, running: 6, from: disk.end + 30s}

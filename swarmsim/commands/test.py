@@ -37,6 +37,12 @@ def test(
     twice: Annotated[
         bool, typer.Option("--twice", help="Check determinism: run each file's first seed again in another process.")
     ] = False,
+    mutate: Annotated[
+        bool,
+        typer.Option(
+            "--mutate", help="Also run each scenario on broken swarms, and fail if an expectation never fails."
+        ),
+    ] = False,
     junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
     json_: Json = None,
     strict: Strict = False,
@@ -78,7 +84,9 @@ def test(
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        for report in suite.run_all(chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict):
+        for report in suite.run_all(
+            chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict, mutate
+        ):
             kept.judge(report)
             _tell(report, width)
             reports.append(report)
@@ -156,7 +164,8 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 
 def _tell(report: FileReport, width: int) -> None:
     say(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
-    for line in [*report.details(), *(one.warning for one in report.unused)]:
+    details = report.details()
+    for line in [*details, *(one.warning for one in report.unused if one.text not in details)]:
         say(f"  {line}")
 
 

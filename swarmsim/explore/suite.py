@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 
 from ..bugs import bug_said
 from ..errors import ScenarioError, SwarmsimError
-from ..report.unused import Unused, in_all
+from ..report.unused import EXPECTATION, Unused, in_all
 from ..scenario.overrides import Overrides
 from ..scenario.problems import MAX_PROBLEMS
 from ..scenario.run_spec import RunSpec
@@ -51,6 +51,8 @@ class Outcome:
     old_services: dict[str, float] = field(default_factory=dict)  # `services`, as the first baseline files measured it
     previous_services: dict[str, float] = field(default_factory=dict)  # and before interrupted starts were counted
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
+    fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
+    mutated_seeds: str = ""  # set if it failed because an expectation could not fail with any of these seeds
 
     @property
     def test(self) -> str:
@@ -62,6 +64,8 @@ class Outcome:
         if self.state in ("PASS", "ERROR", "SKIPPED"):
             return []
         spec, strict = RunSpec(self.file, self.overrides), ["--strict"] * self.strict
+        if self.mutated_seeds:
+            return [f"again: {spec.command(None, *strict, f'--seeds {self.mutated_seeds} --mutate', name='test')}"]
         if self.twice:
             return [f"again: {spec.command(None, *strict, f'--seeds {self.seed} --twice', name='test')}"]
         return [f"again: {spec.command(None if self.seed < 0 else self.seed, *strict)}"]
@@ -84,6 +88,14 @@ class FileReport:
         """What had no effect with any of the seeds."""
         return in_all(o.unused for o in self.outcomes)
 
+    def fail_untested(self) -> None:
+        """After `--mutate`: a file that passed fails if one of its expectations could not fail with any seed."""
+        untested = [one.text for one in self.unused if one.kind == EXPECTATION]
+        if untested and self.state == "PASS":
+            first, last = self.outcomes[0], self.outcomes[-1]
+            first.state, first.mutated_seeds = "FAIL", f"{first.seed}..{last.seed}"
+            first.lines = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
+
     def head(self) -> str:
         """What stands beside the state: seeds, and how long services were short; or what is wrong."""
         bad = [o.seed for o in self.outcomes if o.state != "PASS"]
@@ -91,6 +103,8 @@ class FileReport:
             return self.outcomes[0].lines[0]
         if self.state == "SKIPPED":
             return f"cannot be deployed by itself: {self.outcomes[0].lines[0]}"
+        if self.outcomes[0].mutated_seeds:
+            return f"has an expectation that cannot fail ({count_of(len(self.outcomes), 'seed')})"
         if not bad:
             return count_of(len(self.outcomes), "seed") + self._back()
         return f"{seeds_said(bad)} ({len(bad)} of {count_of(len(self.outcomes), 'run')})"
@@ -138,14 +152,14 @@ def seeds_said(seeds: list[int]) -> str:
 # ---- one run, in a worker process ------------------------------------------------------------------------
 
 
-def run_one(spec: RunSpec, seed: int | None, strict: bool = False) -> Outcome:
+def run_one(spec: RunSpec, seed: int | None, strict: bool = False, mutates: bool = False) -> Outcome:
     """Never raises: a bug of ours is an outcome, too, so that the other files run."""
     started = time.perf_counter()
     file, number = spec.file, seed if seed is not None else -1
     try:
         scenario = spec.load()
         number = scenario.seed if seed is None else seed
-        outcome = _run(file, scenario, number, strict)
+        outcome = _run(file, scenario, number, strict, mutates)
     except SwarmsimError as error:
         outcome = Outcome(file, number, "ERROR", _without_file(error, file))
     except Exception as error:
@@ -154,7 +168,7 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False) -> Outcome:
     return outcome
 
 
-def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
+def _run(file: str, scenario: Scenario, seed: int, strict: bool, mutates: bool) -> Outcome:
     from ..history.downtime import previous_recovery
     from ..runner.run import run
 
@@ -166,6 +180,11 @@ def _run(file: str, scenario: Scenario, seed: int, strict: bool) -> Outcome:
         file, seed, result.state, lines, history.longest_outage, services, result.digest, judgement=result.judgement
     )
     outcome.unused = result.unused
+    if mutates and result.passed:
+        from .mutate import mutate
+
+        outcome.fails_with, untested = mutate(result)
+        outcome.unused += tuple(untested)
     outcome.previous_services = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
     for name, outages in history.outages.items():
         outcome.old_services[short_name(name)] = max((one.length / 1e6 for one in outages), default=0)
@@ -202,6 +221,7 @@ def run_all(
     jobs: int | None = None,
     parts: Collection[str] = (),
     strict: bool = False,
+    mutates: bool = False,
 ) -> Iterator[FileReport]:
     """The files in order, each as soon as all its seeds are done. `progress(done, of)` is told of each run.
 
@@ -213,7 +233,7 @@ def run_all(
     total = len(files) * len(wanted)
     specs = [RunSpec.one_of_many(file, overrides) for file in files]
     runs = [(spec, seed, twice and seed == wanted[0]) for spec in specs for seed in wanted]
-    results = InOrder(partial(_work, strict), runs, _died, jobs, loads=[spec.load for spec in specs])
+    results = InOrder(partial(_work, strict, mutates), runs, _died, jobs, loads=[spec.load for spec in specs])
     outcomes = []
     for done, outcome in enumerate(results, 1):
         progress(done, total)
@@ -221,13 +241,16 @@ def run_all(
             outcome.state = "SKIPPED"
         outcomes.append(outcome)
         if len(outcomes) == len(wanted):
-            yield FileReport(outcome.file, outcomes)
+            report = FileReport(outcome.file, outcomes)
+            if mutates:
+                report.fail_untested()
+            yield report
             outcomes = []
 
 
-def _work(strict: bool, run: tuple[RunSpec, int | None, bool]) -> Outcome:
+def _work(strict: bool, mutates: bool, run: tuple[RunSpec, int | None, bool]) -> Outcome:
     spec, seed, twice = run
-    outcome = run_one(spec, seed, strict)
+    outcome = run_one(spec, seed, strict, mutates)
     if twice and outcome.digest:  # a run without a digest has reported its own error
         _compare(outcome, partial(digest_elsewhere, spec, seed))
         if outcome.state == "DIFFERED":

@@ -83,6 +83,7 @@ def as_json(outcomes: Sequence[Outcome]) -> str:
         {"file": o.file, "seed": o.seed, "state": o.state, "lines": o.lines, "digest": o.digest}
         | ({} if o.judgement is None else o.judgement.to_json())
         | {"unused": [one.to_json() for one in o.unused or ()]}
+        | ({} if o.fails_with is None else {"fails_with": o.fails_with})
         for o in outcomes
     ]
     reports = [FileReport(file, list(some)) for file, some in groupby(outcomes, lambda o: o.file)]

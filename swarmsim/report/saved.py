@@ -30,6 +30,8 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "at": verdict.at,
         "violations": [one.to_json() for one in verdict.violations],
         "tolerated": [one.to_json() for one in verdict.tolerated],
+        "undisturbed": verdict.undisturbed,
+        "violates": verdict.violates,
     }
 
 
@@ -48,6 +50,8 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         at=None if data["at"] is None else int(data["at"]),
         violations=tuple(map(Violation.from_json, data["violations"])),
         tolerated=tuple(map(Violation.from_json, data["tolerated"])),
+        undisturbed=bool(data.get("undisturbed")),
+        violates=str(data.get("violates", "")),
     )
 
 

@@ -8,11 +8,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-FAULT, X_SIM, SETTING, METHOD = "fault", "x-sim", "set", "method"
+FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
+_WHAT = {
+    FAULT: "hit nothing",
+    X_SIM: "was not used",
+    SETTING: "had no effect",
+    METHOD: "was never called",
+    EXPECTATION: "was not tested",
+}
 
 
 class Unused(NamedTuple):
-    """`subject` is the same in every run: an entry's label, the path of a key, or `Class.method`."""
+    """`subject` is the same in every run: an entry's label, the path of a key, `Class.method` or an expectation."""
 
     kind: str
     subject: str
@@ -22,9 +29,8 @@ class Unused(NamedTuple):
     @property
     def text(self) -> str:
         where = f"line {self.line}: " if self.line else ""
-        what = {FAULT: "hit nothing", X_SIM: "was not used", SETTING: "had no effect", METHOD: "was never called"}
         reason = f": {self.reason}" if self.reason else ""
-        return f"{where}{'--set ' * (self.kind == SETTING)}`{self.subject}` {what[self.kind]}{reason}"
+        return f"{where}{'--set ' * (self.kind == SETTING)}`{self.subject}` {_WHAT[self.kind]}{reason}"
 
     @property
     def warning(self) -> str:
@@ -44,4 +50,4 @@ def in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
     return tuple(common or ())
 
 
-__all__ = ["FAULT", "METHOD", "SETTING", "X_SIM", "Unused", "in_all"]
+__all__ = ["EXPECTATION", "FAULT", "METHOD", "SETTING", "X_SIM", "Unused", "in_all"]

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from ..api.values import Micros, parse_duration
 from ..cluster import Cluster
 from ..errors import SwarmsimError
+from ..report.unused import EXPECTATION, Unused
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import repeat
 from ..trace.recorder import Trace
@@ -29,7 +30,6 @@ if TYPE_CHECKING:
     from ..checks.violation import Violation
     from ..history import History
     from ..invariants import Observer
-    from ..report.unused import Unused
     from ..web import Page
     from ..web.recording import Recording
 
@@ -55,9 +55,10 @@ class Result:
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
-        """The faults, values and methods that had no effect: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
+        """What had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
         found = {one.subject: one for one in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)}
-        return tuple(found.values())
+        held = (v for v in self.standard_verdicts if v.undisturbed)
+        return (*found.values(), *(Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in held))
 
     @cached_property
     def sim_events(self) -> int:

@@ -1,0 +1,156 @@
+"""The broken swarms of `swarmsim test --mutate` (docs/ci.md#find-expectations-that-cannot-fail).
+
+Each mutant changes how the swarm responds to a scenario's timeline. None adds a fault: with enough faults every
+expectation fails, and that would say nothing about the scenario.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from copy import copy
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from ..components import ApiError, Dispatcher, NodeInfo, Outbox, Placement, RawNode, Task
+from ..faults.base import Fault
+from ..faults.eavesdrop import Eavesdrop
+from ..scenario.loader import Scenario
+
+#: Returns the broken scenario, or None if the scenario has nothing that this mutant changes.
+Mutant = Callable[[Scenario], Scenario | None]
+
+
+class PlacesNothing(Placement):
+    def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+        return None
+
+
+class PilesUp(Placement):
+    def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+        return nodes[0]
+
+
+class RefusesAgents(Dispatcher):
+    def _session(self, call: Any, request: Any, via: str, host: str, out: Outbox) -> None:
+        raise ApiError("Unavailable", "no sessions are accepted")
+
+
+class IgnoresHeartbeats(RefusesAgents):
+    def grace(self, period: int) -> int:
+        return period // 2
+
+
+class NeverCampaigns(RawNode):
+    def hup(self, transfer: bool) -> None:
+        """Only the election before `0s` takes place."""
+        if self.current_term <= 1:
+            super().hup(transfer)
+
+
+class TimesOutLate(RawNode):
+    def election_ticks(self) -> tuple[int, int]:
+        least, most = super().election_ticks()
+        return 100 * least, 100 * most
+
+
+class TimesOutEarly(RawNode):
+    """Its election timeout is about as long as the pause between two heartbeats."""
+
+    def election_ticks(self) -> tuple[int, int]:
+        return 1, self.config.heartbeat_tick + 1
+
+    def in_lease(self) -> bool:
+        return False
+
+
+def _services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
+    """A scenario can override the services that it defines, and those of its first stack."""
+    short = {name: scenario.stack.short(name) for name in scenario.services}
+    names = [short[name] for name in short if short[name] != name or name in (scenario.words.get("services") or {})]
+    return scenario.but(services=dict.fromkeys(names, changes)) if names else None
+
+
+def _no_filters(scenario: Scenario) -> Scenario | None:
+    inline = scenario.words.get("services") or {}
+    cleared = {"ports": None, "deploy": {"placement": None, "resources": None}}
+    changes = {name: cleared for name, keys in inline.items() if "deploy" in keys}
+    return scenario.but(services=changes) if changes else None
+
+
+def _heartbeat(period: str, scenario: Scenario) -> Scenario | None:
+    if scenario.cluster.only:
+        return None
+    swarm = scenario.words["cluster"].get("swarm")
+    ready = {"ready": False} if swarm == "none" else {}
+    return scenario.but(cluster={"swarm": {**ready, "dispatcher_heartbeat": period}})
+
+
+def _component(kind: type, scenario: Scenario) -> Scenario | None:
+    if (scenario.cluster.only and not issubclass(kind, RawNode)) or (
+        issubclass(kind, Placement) and not scenario.services
+    ):
+        return None
+    return scenario.but(components=None).using([kind])
+
+
+def _without(rule: str, scenario: Scenario) -> Scenario | None:
+    is_useless = rule in scenario.without or not scenario.services
+    return None if is_useless else scenario.but(without=[*scenario.without, rule])
+
+
+def _unmodified(scenario: Scenario) -> Scenario | None:
+    return scenario.but(without=None, components=None) if scenario.without or scenario.components else None
+
+
+def _harmless_faults(scenario: Scenario) -> Scenario | None:
+    """Each fault begins, chooses its targets and ends as before, so that anchors and `.target` keep working."""
+    if not any(entry.is_fault for entry in scenario.timeline):
+        return None
+    mutant = copy(scenario)
+    mutant.timeline = [
+        replace(e, what=_harmless(e.what)) if isinstance(e.what, Fault) else e for e in scenario.timeline
+    ]
+    return mutant
+
+
+def _harmless(fault: Fault) -> Fault:
+    class Harmless(type(fault)):  # type: ignore[misc]
+        verb = Eavesdrop.verb
+        off = property(lambda self: "")
+        begin = Eavesdrop.begin
+        undo = Eavesdrop.undo
+        missed = Eavesdrop.missed
+
+    harmless: Fault = Harmless.model_construct(**dict(fault))
+    return harmless
+
+
+def _deploy(key: str, **settings: Any) -> Mutant:
+    return partial(_services, {"deploy": {key: settings}})
+
+
+#: In the order in which they are tried: those that are cheap and break most expectations come first.
+MUTANTS: dict[str, Mutant] = {
+    "unmodified SwarmKit": _unmodified,
+    "no restarts": _deploy("restart_policy", condition="none"),
+    "slow starts": partial(_services, {"x-sim": {"start": "100s"}}),
+    "slow stops": partial(_services, {"x-sim": {"stop": "100s"}, "stop_grace_period": "100s"}),
+    "faults have no effect": _harmless_faults,
+    "slow elections": partial(_component, TimesOutLate),
+    "no elections": partial(_component, NeverCampaigns),
+    "no placement": partial(_component, PlacesNothing),
+    "all tasks on one node": partial(_component, PilesUp),
+    "no placement rules": _no_filters,
+    "stuck update": _deploy("update_config", parallelism=1, delay="1h", monitor="1h"),
+    "update of all tasks at once": _deploy("update_config", parallelism=0, order="stop-first"),
+    "failed update continues": _deploy("update_config", failure_action="continue"),
+    "slow failure detection": partial(_heartbeat, "10m"),
+    "agents cannot connect": partial(_component, RefusesAgents),
+    "heartbeats are ignored": partial(_component, IgnoresHeartbeats),
+    "needless elections": partial(_component, TimesOutEarly),
+    **{
+        f"without {rule}": partial(_without, rule)
+        for rule in ("restart-delay", "stop-before-start", "max-attempts", "dirty-slots", "history-limit")
+    },
+}
