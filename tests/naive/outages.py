@@ -75,12 +75,18 @@ def _measured_from(seen: Observed) -> int:
 
 
 def _moments(service: str, seen: Observed) -> list[Moment]:
-    created: dict[str, int] = {}
+    requested: dict[str, int] = {}
+    slots, replicas, scaled_at = {0}, 0, 0
     for time, sample in seen.during(0, seen.end):
+        stored = sample.store.services.get(service)
+        if stored and stored.replicas != replicas:
+            replicas, scaled_at = stored.replicas, time
         for task in sample.store.tasks:
             if task.service == service:
-                created.setdefault(task.id, time)
-    times = {0, *seen.times, *(time + 2 * SECOND for time in created.values())}
+                # The first task of a slot was requested by the `create` or `scale`.
+                requested.setdefault(task.id, time if task.slot in slots else scaled_at)
+                slots.add(task.slot)
+    times = {0, *seen.times, *(time + 2 * SECOND for time in requested.values())}
     times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
     moments: list[Moment] = []
     was_available: set[str] = set()
@@ -96,10 +102,10 @@ def _moments(service: str, seen: Observed) -> list[Moment]:
         for task in tasks:
             if task.id in starting or task.desired in MEANT_TO_RUN:
                 lost |= task.id in running and not any(container.task == task.id for container in sample.containers)
-                lost |= _is_interrupted(task, sample, away, age=time - created[task.id])
+                lost |= _is_interrupted(task, sample, away, age=time - requested[task.id])
         starting = {task.id for task in tasks if task.desired in MEANT_TO_RUN}
         running = {container.task for container in sample.containers}
-        desired = _desired(service, sample, had_tasks=any(since <= time for since in created.values()))
+        desired = _desired(service, sample, had_tasks=any(since <= time for since in requested.values()))
         moments.append(Moment(time, desired, len(available), lost))
     return moments
 

@@ -38,6 +38,7 @@ class Task(NamedTuple):
     desired: str
     node: str
     error: str
+    slot: int
 
 
 class Service(NamedTuple):
@@ -210,6 +211,7 @@ def _copy(store: Any, before: Store) -> Store:
             task.desired_state.name.lower(),
             task.node_id,
             task.status.err,
+            task.slot,
         )
         for task in store.tasks.values()
     ]
