@@ -9,7 +9,7 @@ import pytest
 
 from swarmsim import cli
 from swarmsim.components import Invariant, Swarm
-from swarmsim.explore.search import look
+from swarmsim.explore.search import look, search
 from swarmsim.explore.situations import LISTED, Situations
 
 from .mutants import NEUTRAL
@@ -80,3 +80,17 @@ def test_the_summary_is_brief() -> None:
 
     assert lines[0] == f"situations: 1 of {LISTED + 3} reached; not reached:"
     assert lines[LISTED + 1 :] == ["  and 2 more, which --json lists"]
+
+
+#: It needs a demotion to be accepted during another manager's outage, which takes more runs.
+RARER = {"a manager leaves the Raft group while another is off"}
+
+
+@pytest.mark.slow
+def test_situations_are_reached_within_the_default_number_of_runs() -> None:
+    """If this fails, add an exercise for the situation to `exercises`, or give its exercise more weight."""
+    situations = Situations()
+    for find in search(NEUTRAL, range(1, 201), 1):
+        situations.add(find.situations)
+
+    assert {name for name, runs in situations.runs.items() if not runs} <= RARER
