@@ -12,10 +12,11 @@ import pickle
 import socket
 import sys
 import threading
+import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Executor, Future
+from concurrent.futures import Executor, Future, InvalidStateError
 from concurrent.futures.process import BrokenProcessPool
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from importlib import invalidate_caches
 from typing import Any, ParamSpec, TypeVar
@@ -29,7 +30,7 @@ from .fingerprint import Fingerprint, Load, fingerprint, program
 P = ParamSpec("P")
 T = TypeVar("T")
 
-#: How long to wait for the scheduler, and then for a first worker, in seconds.
+#: How long to wait for the scheduler, for a first worker, and for another after the last one is gone, in seconds.
 PATIENCE = 30
 
 
@@ -67,29 +68,56 @@ class DaskPool(Executor):
         self._executor = client.get_executor(pure=False)
         seen = _fingerprints(loads, code)
         self._order = _Order(uuid4().hex, os.getcwd(), program(), _pickled((prepare, loads, code)), seen, piped)
+        self._client = client
+        self._pending: set[Future[Any]] = set()
+        self._closed = threading.Event()
+        threading.Thread(target=self._watch_workers, daemon=True).start()
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         asked: Future[T] = self._executor.submit(_work, self._order, *map(_pickled, (fn, args, kwargs)))
         answer: Future[T] = Future()
+        self._pending.add(answer)
+        answer.add_done_callback(self._pending.discard)
         asked.add_done_callback(lambda done: self._hand_on(done, answer))
         return answer
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """What has begun ends on its worker, also where nobody waits for it any more."""
         self._executor.shutdown(wait=wait and not cancel_futures)
+        self._closed.set()
+
+    def _watch_workers(self) -> None:
+        """Fail the pending runs once the cluster has had no worker for too long. Dask would keep them for ever."""
+        address, empty_since = self._client.scheduler.address, None
+        while not self._closed.wait(PATIENCE / 30):
+            try:
+                has_workers = bool(self._client.nthreads())
+            except Exception:  # the scheduler is lost, which cancels the runs
+                continue
+            if has_workers:
+                empty_since = None
+            elif empty_since is None:
+                empty_since = time.monotonic()
+                print(f"--dask: no worker is left; waiting {PATIENCE} s for another", file=sys.stderr)
+            elif time.monotonic() - empty_since >= PATIENCE:
+                text = f"--dask: {address} has had no workers for {PATIENCE} s; start some: dask worker {address}"
+                for answer in self._pending.copy():
+                    with suppress(InvalidStateError):
+                        answer.set_exception(SwarmsimError(text))
 
     def _hand_on(self, done: Future[T], answer: Future[T]) -> None:
-        """In the words of a pool of processes."""
+        """Give the result or the error as a pool of processes would, unless `_watch_workers` has failed the run."""
         from distributed import KilledWorker
 
-        if done.cancelled():
-            answer.set_exception(SwarmsimError("--dask: the connection to the scheduler was lost"))
-        elif (error := done.exception()) is None:
-            answer.set_result(done.result())
-        elif isinstance(error, KilledWorker):
-            answer.set_exception(BrokenProcessPool("every worker that started it died"))
-        else:
-            answer.set_exception(error)
+        with suppress(InvalidStateError):
+            if done.cancelled():
+                answer.set_exception(SwarmsimError("--dask: the connection to the scheduler was lost"))
+            elif (error := done.exception()) is None:
+                answer.set_result(done.result())
+            elif isinstance(error, KilledWorker):
+                answer.set_exception(BrokenProcessPool("every worker that started it died"))
+            else:
+                answer.set_exception(error)
 
 
 def _pickled(value: Any) -> bytes:
@@ -145,8 +173,8 @@ def _work(order: _Order, fn: bytes, args: bytes, kwargs: bytes) -> Any:
         try:
             os.chdir(order.folder)
         except OSError as error:
-            said = f"{_here()} cannot use the folder {order.folder}: {error.strerror}"
-            raise SwarmsimError(f"{said}; make it available to the worker under the same path") from None
+            text = f"{_here()} cannot use the folder {order.folder}: {error.strerror}"
+            raise SwarmsimError(f"{text}; make it available to the worker under the same path") from None
         try:
             if _prepared != [order.name]:
                 _prepared.clear()

@@ -7,6 +7,7 @@ import re
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -25,6 +26,7 @@ from swarmsim.explore.processes import on_dask, pool_of, processors
 from swarmsim.explore.search import search
 from swarmsim.explore.time_limit import limited
 
+LOOPBACK = {"host": "127.0.0.1", "scheduler_port": 0, "dashboard_address": "127.0.0.1:0"}
 SCENARIO = """\
 cluster: {managers: 3, workers: 2}
 services: {web: {image: "nginx:1.27", deploy: {replicas: 4}}}
@@ -56,10 +58,9 @@ class Deadly(BinPack):
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[LocalCluster]:
     """A scheduler with two workers, on the loopback and any free port."""
-    here = {"host": "127.0.0.1", "scheduler_port": 0, "dashboard_address": "127.0.0.1:0"}
     with (
         dask.config.set({"distributed.scheduler.allowed-failures": 1}),
-        LocalCluster(n_workers=2, threads_per_worker=1, **here) as started,
+        LocalCluster(n_workers=2, threads_per_worker=1, **LOOPBACK) as started,
     ):
         yield started
 
@@ -129,6 +130,29 @@ def test_a_run_that_kills_every_worker_is_told_and_the_others_go_on(folder: Path
         assert good.result() == 3
         with pytest.raises(BrokenProcessPool):
             deadly.result()
+
+
+@pytest.mark.slow
+def test_the_command_stops_when_the_last_worker_is_gone(
+    folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The only worker dies in its fourth run, and no nanny restarts it."""
+    monkeypatch.setattr("swarmsim.explore.dask_pool.PATIENCE", 3)
+    with LocalCluster(n_workers=0, **LOOPBACK) as empty, Client(empty, set_as_default=False) as client:
+        address = empty.scheduler_address
+        options = ["--no-nanny", "--no-dashboard", "--nthreads", "1", "--host", "127.0.0.1"]
+        command = [sys.executable, "-m", "distributed.cli.dask_worker", address, *options]
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as worker:
+            try:
+                client.wait_for_workers(1, timeout=120)
+                code = cli.main(["test", "crash.yaml", "--seeds", "1..2000", "--dask", address])
+            finally:
+                worker.kill()
+
+    errors = capsys.readouterr().err
+    assert (code, (folder / "died").exists()) == (2, True)
+    assert errors.count("--dask: no worker is left; waiting 3 s for another") == 1
+    assert f"--dask: {address} has had no workers for 3 s; start some: dask worker {address}" in errors
 
 
 def _die() -> None:
