@@ -157,8 +157,7 @@ def test_the_page_shows_the_catalogue(request: pytest.FixtureRequest) -> None:
     page = ROOT / "docs/limitations.md"
     introduction = page.read_text(encoding="utf-8").partition("\n## ")[0]
     sections = [
-        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. [Scenario](../{one.scenario})\n\n"
-        f"- **Condition:** {one.condition}\n- **What to do:** {one.advice}\n- **Evidence:** {one.evidence}\n"
+        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. [Scenario](../{one.scenario})\n\n{one.advice}\n"
         for one in LIMITATIONS
     ]
     if request.config.getoption("--rewrite"):
