@@ -25,6 +25,7 @@ highlight_language = "text"
 
 html_theme = "furo"
 html_title = f"swarmsim {__version__}"
+html_static_path = html_css_files = ["manual.css"]
 html_show_copyright = False
 html_copy_source = False
 
