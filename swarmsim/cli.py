@@ -14,7 +14,7 @@ import gc
 import os
 import shlex
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -29,7 +29,8 @@ from .commands.import_ import import_
 from .commands.inject import ANY_OPTIONS, Evaluated, env, inject
 from .commands.learn import learn
 from .commands.list import list_
-from .commands.output import say, write_new
+from .commands.output import Force, say, write_new
+from .commands.parsing import Command, Commands
 from .commands.play import play
 from .commands.replay import replay
 from .commands.run import run
@@ -42,12 +43,13 @@ from .commands.test import test
 from .commands.validate import validate
 from .commands.why import why
 from .errors import SwarmsimError, shell_word
-from .files import tracking_inputs
+from .files import is_standard_output, tracking_inputs
 
 MISTAKE, BUG, INTERRUPTED, UNREAD = 2, 3, 130, 141
 
 app = typer.Typer(
     name="swarmsim",
+    cls=Commands,
     help="A deterministic simulator of Docker Swarm's control plane.",
     no_args_is_help=True,
     add_completion=False,
@@ -74,42 +76,19 @@ def every(
     """A deterministic simulator of Docker Swarm's control plane."""
 
 
-app.command(short_help="Run a scenario or a stack file.")(run)
-app.command(short_help="Try the failures that matter on a stack file.")(survive)
-app.command(short_help="Search for scenarios that a swarm does not recover from.")(explore)
-app.command()(test)
-app.command(short_help="Compare settings over many seeds.")(sweep)
-app.command(short_help="Show where two runs differ.")(diff)
-app.command(short_help="Write an HTML report from a saved trace.")(replay)
-app.command(short_help="Explain the state of a task, node, service or check.")(why)
-app.command(short_help="Break a swarm by hand, in a browser.")(play)
-app.command(short_help="Learn Raft and Docker Swarm in a browser.")(learn)
-app.command(short_help="Build the lessons and the playground as a static website.")(site)
-app.command(cls=WithCommand, short_help="Run a swarm that the docker CLI can talk to.")(serve)
-app.command(cls=Evaluated, short_help="Point Docker's clients at a served swarm.")(env)
-app.command(context_settings=ANY_OPTIONS, short_help="Break a served swarm, or control its clock.")(inject)
-app.command(short_help="Minimize a failing scenario.")(shrink)
-app.command(short_help="Reproduce a published experiment with Raft or gossip.")(experiment)
-app.command("import", short_help="Turn a real swarm into a scenario.")(import_)
-app.command(short_help="Check files without running them.")(validate)
-app.command(short_help="Copy the example scenarios and notebooks into a folder.")(examples)
-
-
-@app.command()
-def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")]) -> int:
-    """Create a commented scenario. Never overwrites a file."""
+def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")], force: Force = False) -> int:
+    """Create a commented scenario."""
+    if is_standard_output(file):
+        print(STARTER, end="")
+        return 0
     path = Path(file)
     if path.suffix not in (".yaml", ".yml"):
         raise SwarmsimError(f"{file}: a scenario file needs the extension .yaml; write {file}.yaml")
-    write_new(file, STARTER)
+    write_new(file, STARTER, force)
     print(f"{file} created; run it: swarmsim run {shlex.quote(file)}")
     return 0
 
 
-app.command(short_help="Print a page of the manual.")(docs)
-
-
-@app.command()
 def schema() -> int:
     """Print the JSON Schema of scenario files, for editors."""
     import json
@@ -120,7 +99,54 @@ def schema() -> int:
     return 0
 
 
-app.command("list", short_help="List faults, steps, checks, rules, events and more.")(list_)
+#: The commands with their summaries, in the order of `--help`.
+COMMANDS: dict[str, dict[Callable[..., Any], str]] = {
+    "Test a stack or a swarm": {
+        survive: "Try the failures that matter on a stack file.",
+        run: "Run a scenario or a stack file.",
+        test: "Run scenarios and stack files with many seeds, in parallel.",
+        validate: "Check files without running them.",
+        import_: "Turn a real swarm into a scenario.",
+        new: "Create a commented scenario.",
+    },
+    "Understand a run": {
+        why: "Explain the state of a task, node, service or check.",
+        diff: "Show where two runs differ.",
+        sweep: "Compare settings over many seeds.",
+        replay: "Write an HTML report from a saved trace.",
+    },
+    "Test scripts and tools that use Docker": {
+        serve: "Run a swarm that the docker CLI can talk to.",
+        env: "Point Docker's clients at a served swarm.",
+        inject: "Break a served swarm, or control its clock.",
+    },
+    "Learn and teach": {
+        learn: "Learn Raft and Docker Swarm in a browser.",
+        play: "Break a swarm by hand, in a browser.",
+        experiment: "Reproduce a published experiment with Raft or gossip.",
+        site: "Build the lessons and the playground as a static website.",
+    },
+    "Find bugs in SwarmKit or in your own components": {
+        explore: "Search for scenarios that a swarm does not recover from.",
+        shrink: "Minimize a failing scenario.",
+    },
+    "Look things up": {
+        docs: "Print a page of the manual.",
+        list_: "List faults, steps, checks, rules, events and more.",
+        examples: "Copy the example scenarios and notebooks into a folder.",
+        schema: "Print the JSON Schema of scenario files, for editors.",
+    },
+}
+_CLASSES: dict[object, type[Command]] = {serve: WithCommand, env: Evaluated}
+for _heading, _summaries in COMMANDS.items():
+    for _function, _summary in _summaries.items():
+        app.command(
+            _function.__name__.rstrip("_"),
+            cls=_CLASSES.get(_function, Command),
+            short_help=_summary,
+            rich_help_panel=_heading,
+            context_settings=ANY_OPTIONS if _function is inject else None,
+        )(_function)
 
 
 STARTER = (
@@ -189,7 +215,7 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 
 def _app_for(arguments: list[str]) -> typer.Typer:
     """With only the command that is called, if one is: typer would read the options of all."""
-    called = [one for one in app.registered_commands if getattr(one.callback, "__name__", "") in arguments[:1]]
+    called = [one for one in app.registered_commands if one.name in arguments[:1]]
     smaller = copy.copy(app)
     smaller.registered_commands = called or app.registered_commands
     return smaller

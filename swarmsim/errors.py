@@ -61,6 +61,12 @@ class SwarmsimError(Exception):
     """A mistake that the user can mend: shown as one line, without a traceback, exit code 2."""
 
 
+def needs_extra(what: str, error: ModuleNotFoundError, extra: str) -> str:
+    """The message for a library that only an extra installs."""
+    package = f"'/path/to/swarmsim[{extra}]'"
+    return f"{what} needs {error.name}; run pip install {package}, or with uv: uv tool install --force {package}"
+
+
 @dataclass(frozen=True, order=True)
 class Problem:
     """One thing that is wrong in a file: `FILE:LINE: what is wrong; what to write`.

@@ -71,9 +71,10 @@ KINDS = {
     "markup": "an HTML, XML or SVG file",
 }
 _BEGINNINGS = {
-    "trace": r'\[?\s*\{(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)|\{"at":\d+,"cause":',
-    "recording": r'\{"t": ?\d',
-    "log": r'\{[^\n]*("explored": ?[n{]|"log": ?"[a-z]+", ?"(subject|swarmsim|inputs)")',
+    "trace": r'\[?\s*\{(?=[^{}]*"at": ?"?\d)(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)'
+    r'|\{"at":0,"cause":(0,"elec|0?,?$)',
+    "recording": r'\{"t": ?[\d.e-]+, ?"ev": ?"(start", ?"scenario|mark", ?"what|node", ?"node|service", ?"svc)"',
+    "log": r'\{[^\n]*("draws": ?\d+, ?"explored": ?[n{]|"log": ?"[a-z]+", ?"(subject|swarmsim|inputs)")',
     "baseline": r'\{\s*"seconds short":',
     "markup": r"<[?!A-Za-z]",
 }
@@ -83,6 +84,10 @@ def output_kind(text: str) -> str | None:
     """Which of `KINDS` a file with this beginning is, if any."""
     start = text[:4096].lstrip()
     return next((kind for kind, pattern in _BEGINNINGS.items() if re.match(pattern, start)), None)
+
+
+def is_standard_output(path: str | None) -> bool:
+    return path in ("-", "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1")
 
 
 def is_stream(path: str | os.PathLike[str]) -> bool:
@@ -108,7 +113,7 @@ def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
     if is_stream(path):
         sys.stdout.flush()
         with _open_stream(path) as out:
-            _write(out, chunks)
+            write_chunks(out, chunks)
         return
     target = Path(os.path.realpath(path))
     temporary = target.with_name(f".swarmsim-{os.urandom(6).hex()}.tmp")
@@ -116,7 +121,7 @@ def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
         with open(temporary, "xb") as out:
             with suppress(OSError):  # there is no earlier file, or the file system has no permissions
                 shutil.copymode(target, temporary)
-            _write(out, chunks)
+            write_chunks(out, chunks)
             out.flush()
             os.fsync(out.fileno())
         try:
@@ -138,7 +143,7 @@ def _open_stream(path: str | os.PathLike[str]) -> BinaryIO:
     return open(path, "ab")
 
 
-def _write(out: BinaryIO, chunks: Chunks) -> None:
+def write_chunks(out: BinaryIO, chunks: Chunks) -> None:
     out.writelines(chunk if isinstance(chunk, bytes) else chunk.encode("utf-8", "backslashreplace") for chunk in chunks)
 
 
@@ -147,9 +152,11 @@ __all__ = [
     "Chunks",
     "encoding_of",
     "input_at",
+    "is_standard_output",
     "is_stream",
     "note_input",
     "output_kind",
     "replace_file",
     "tracking_inputs",
+    "write_chunks",
 ]

@@ -10,7 +10,7 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .output import room_in, say, write_new
+from .output import folder_name, room_in, say, write_new
 
 
 def examples(
@@ -22,7 +22,7 @@ def examples(
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write . for the current one")
-    sources = {os.path.join(folder, path.relative_to(FOLDER)): path for path in example_files()}
+    sources = {os.path.join(folder_name(folder), path.relative_to(FOLDER)): path for path in example_files()}
     new = [target for target in sources if not os.path.lexists(target)]
     changed = [target for target in sources if target not in new and not _same(Path(target), sources[target])]
     for parent in dict.fromkeys(map(os.path.dirname, new)):

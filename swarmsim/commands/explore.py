@@ -12,8 +12,8 @@ import typer
 from ..errors import SwarmsimError, shell_path
 from ..scenario.overrides import Overrides
 from .option_groups import FILE_OPTIONS, with_overrides
-from .outcomes import Json, Strict
-from .output import room_for, room_in, say, write, write_numbered
+from .outcomes import Json, LogFile, Strict
+from .output import Force, Outputs, room_in, say, write_numbered
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .times import parse_time
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
-@with_overrides(*FILE_OPTIONS, "without", "with_component")
+@with_overrides(*FILE_OPTIONS, "missing", "without", "with_", "with_component")
 def explore(
     overrides: Overrides,
     file: Annotated[
@@ -36,7 +36,7 @@ def explore(
         ),
     ] = None,
     seeds: Annotated[
-        str, typer.Option(metavar="A..B", help="Generate one scenario for each of these seeds.")
+        str, typer.Option("--seeds", "--seed", metavar="A..B", help="Generate one scenario for each of these seeds.")
     ] = "1..200",
     for_: Annotated[
         str | None, typer.Option("--for", metavar="TIME", help="Stop starting new runs after this time, such as 10m.")
@@ -53,10 +53,9 @@ def explore(
     matrix: Annotated[
         bool, typer.Option("--matrix", help="Crash a node of each role at each step of a service's creation instead.")
     ] = False,
-    log: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Save progress to this file and resume from it.")
-    ] = None,
+    log: LogFile = None,
     json_: Json = None,
+    force: Force = False,
     jobs: Jobs = None,
     dask: Dask = None,
 ) -> int:
@@ -72,7 +71,7 @@ def explore(
     wanted = parse_seeds(seeds)
     limit = parse_time("--for", for_)
     base = _base(file, overrides)
-    room_for(json_, updated=log)
+    outputs = Outputs({"log": log, "explore json": json_}, force)
     room_in(out)
     if file is not None and base is not None:
         _report_ignored(file, base)
@@ -115,7 +114,7 @@ def explore(
         methods = [one.to_json() for one in uncalled or ()]
         failures = [find.to_json() for finds in causes.values() for find in finds]
         summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": failures}
-        write(json_, [json.dumps(summary, indent=2), "\n"])
+        outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
     bad = sum(map(len, causes.values()))
     scenarios = count_of(done, "generated scenario")
     said = f"FAIL: {bad} of {scenarios} failed" if bad else f"PASS: no violation in {scenarios}"

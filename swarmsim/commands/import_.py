@@ -10,10 +10,8 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError, shell_path
-from .output import room_for_new, say, write_new
-
-#: The limit for one input file; the tasks of a large swarm take much more space than any scenario.
-MAX_BYTES = 256 << 20
+from ..files import note_input
+from .output import Force, Outputs, is_file_name, output_option, say
 
 
 def import_(
@@ -26,9 +24,8 @@ def import_(
     from_docker: Annotated[
         bool, typer.Option("--from-docker", help="Read the swarm that your `docker` CLI is connected to (read-only).")
     ] = False,
-    output: Annotated[
-        str | None, typer.Option("-o", "--output", metavar="FILE", help="Write a new file instead of printing.")
-    ] = None,
+    output: Annotated[str | None, output_option("-o", "--output", help="Write a new file instead of printing.")] = None,
+    force: Force = False,
 ) -> int:
     """Turn a real swarm into a scenario: its nodes, services, networks and current task placement."""
     from ..report.columns import WIDTH, wrap
@@ -40,8 +37,9 @@ def import_(
         raise SwarmsimError(
             "give either files of `docker ... inspect` output or --from-docker; see swarmsim docs import"
         )
-    if output is not None:
-        room_for_new(output)
+    for file in files or ():
+        note_input(file)
+    outputs = Outputs({"scenario": output}, force)
     found = Inspected()
     for source, text in inspect_swarm() if from_docker else _read(files or []):
         found.add(text, source)
@@ -49,16 +47,18 @@ def import_(
     if output is None:
         sys.stdout.buffer.write(imported.text.encode())
     else:
-        write_new(output, imported.text)
+        outputs.write("scenario", [imported.text])
     lines = [f"Imported {imported.summary}.", *["Changed or left out:"] * bool(imported.notes)]
     lines += [line for note in imported.notes for line in wrap(note, WIDTH, "  - ", "    ")]
-    lines += [f"Next: swarmsim survive {shell_path(output)}"] if output and found.objects["service"] else []
+    if output and is_file_name(output) and found.objects["service"]:
+        lines.append(f"Next: swarmsim survive {shell_path(output)}")
     say("\n".join(lines), file=sys.stderr)
     return 0
 
 
 def _read(paths: list[str]) -> Iterator[tuple[str, str]]:
     from ..compose.reader import read_text
+    from ..scenario.inspect_output import MAX_JSON_BYTES
 
     for path in paths:
         files = [path]
@@ -67,4 +67,4 @@ def _read(paths: list[str]) -> Iterator[tuple[str, str]]:
             files = sorted(str(one) for one in inside if one.suffix.lower() in (".json", ".jsonl", ".ndjson"))
             if not files:
                 raise SwarmsimError(f"{path}: there are no .json files in this folder")
-        yield from ((file, read_text(file, MAX_BYTES)) for file in files)
+        yield from ((file, read_text(file, MAX_JSON_BYTES)) for file in files)

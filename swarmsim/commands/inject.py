@@ -6,13 +6,13 @@ import os
 import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Annotated, Any
+from typing import Annotated, Any, get_args
 
 import typer
-from typer.core import TyperCommand
 
 from ..errors import SwarmsimError, shell_path
-from .output import room_for_new, say, write_new
+from .output import Force, Outputs, divert_text, is_file_name, say
+from .parsing import Command
 
 SocketDir = Annotated[
     str | None, typer.Option(metavar="DIR", help="The server's socket folder; only needed if several are running.")
@@ -32,7 +32,7 @@ CONTROLS = {
 }
 
 
-class Evaluated(TyperCommand):
+class Evaluated(Command):
     """`eval` ignores the exit code, so after any error the next `docker` command would reach the user's real daemon."""
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
@@ -70,6 +70,7 @@ def inject(
     ctx: typer.Context,
     action: Annotated[str, typer.Argument(metavar="ACTION [TARGET] [--SETTING VALUE]...", help="See above.")],
     socket_dir: SocketDir = None,
+    force: Force = False,
 ) -> int:
     """Inject a fault into a served swarm, or control its clock.
 
@@ -93,6 +94,8 @@ def inject(
     """
     from ..engine_api.discovery import call, find_server
 
+    if force and action != "save":
+        raise SwarmsimError("--force applies only to `swarmsim inject save`")
     if action not in CONTROLS:
         words = _fault(action, ctx.args)
         say(call(find_server(socket_dir), "inject", words=words))
@@ -102,9 +105,9 @@ def inject(
         raise SwarmsimError(f"usage: swarmsim inject {action} {takes}".rstrip())
     server, value = find_server(socket_dir), next(iter(ctx.args), None)
     if action == "save" and value is not None:
-        room_for_new(value)
-        exported = call(server, "export", file=os.path.abspath(value))
-        write_new(value, exported["text"])
+        outputs = Outputs({"scenario": divert_text(ctx, value)}, force)
+        exported = call(server, "export", file=os.path.abspath(value if is_file_name(value) else "-"))
+        outputs.write("scenario", [exported["text"]])
         say(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shell_path(value)}")
     elif action == "report":
         report = call(server, "report")
@@ -146,6 +149,11 @@ def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
             parts[key].append(argument)
     if not parts[verb]:
         raise SwarmsimError(f"the target is missing; write it after the fault, as in: swarmsim inject {verb} TARGET")
+    fields = BY_VERB[verb].model_fields if verb in BY_VERB else {}
+    switches = [field.alias or name for name, field in fields.items() if bool in get_args(field.annotation)]
+    for key in (field.alias or name for name, field in fields.items()):
+        if parts.get(key) == [] and key not in switches:
+            raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + ", such as 30s" * (key == "for"))
     return {key: _value(" ".join(words)) if words else True for key, words in parts.items()}
 
 

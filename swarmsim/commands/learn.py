@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 import typer
 
-from ..errors import SwarmsimError, said
+from ..errors import SwarmsimError, needs_extra, said
 from .output import say
 
 
@@ -42,7 +42,7 @@ def learn(
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"`swarmsim learn` needs {error.name}; run pip install '/path/to/swarmsim[play]'") from None
+        raise SwarmsimError(needs_extra("`swarmsim learn`", error, "play")) from None
 
     def started(address: str) -> None:
         import webbrowser

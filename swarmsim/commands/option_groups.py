@@ -10,6 +10,7 @@ from typing import Annotated, Any
 import typer
 
 from ..scenario.overrides import OPTIONS, STACK_OPTIONS, Overrides, flags
+from .parsing import STACK_HEADING
 
 Command = Callable[..., Any]
 
@@ -45,7 +46,10 @@ def with_overrides(*names: str) -> Callable[[Command], Command]:
 def _parameter(name: str) -> inspect.Parameter:
     field = OPTIONS[name]
     kind: Any = bool if field.default is False else list[str] | None if field.default == () else str | None
-    option = typer.Option(*flags(name), metavar=field.metadata["metavar"], help=field.metadata["help"])
+    heading = STACK_HEADING if name in STACK_OPTIONS else None
+    option = typer.Option(
+        *flags(name), metavar=field.metadata["metavar"], help=field.metadata["help"], rich_help_panel=heading
+    )
     default = False if kind is bool else None
     return inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=default, annotation=Annotated[kind, option])
 

@@ -1,4 +1,4 @@
-"""Options about the outcomes of runs, shared by several commands (docs/checks.md#outcomes)."""
+"""Options about the outcomes of runs and their reports, shared by several commands (docs/checks.md#outcomes)."""
 
 from __future__ import annotations
 
@@ -6,7 +6,17 @@ from typing import Annotated
 
 import typer
 
+from .output import output_option
+
 Strict = Annotated[
     bool, typer.Option("--strict", help="Also fail if a run ends in a SwarmKit limitation or is not judged.")
 ]
-Json = Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the outcomes and violations as JSON.")]
+Json = Annotated[str | None, output_option("--json", help="Write the results as JSON.")]
+Junit = Annotated[str | None, output_option(help="Write a JUnit report.")]
+FigureFolder = Annotated[
+    str | None, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure; default: out.")
+]
+FigureFile = Annotated[
+    str | None, output_option(help="Write the figure to this SVG, PNG or PDF file instead; '' for no figure.")
+]
+LogFile = Annotated[str | None, output_option(help="Save progress to this file and resume from it.")]

@@ -1,23 +1,37 @@
 """What a command writes: text for a terminal, and files (docs/running.md#output-files).
 
-A command loads its inputs, calls `room_for` once with all its output paths, runs, and then calls `write` for each.
-Scenarios are saved with `write_new` or `write_numbered`, which never replace a file.
+A command loads its inputs, creates one `Outputs` with all its output paths, runs, and then writes each of them.
+Its options for these paths are made by `output_option`.
 """
 
 from __future__ import annotations
 
 import errno
+import io
 import itertools
 import os
 import re
-from collections.abc import Iterator
-from contextlib import contextmanager
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, redirect_stdout
 from pathlib import Path
-from typing import TextIO
+from typing import TYPE_CHECKING, Annotated, Any, TextIO
+
+import typer
 
 from ..errors import SwarmsimError, from_here, printable
-from ..files import Chunks, input_at, is_stream, replace_file
+from ..files import Chunks, input_at, is_standard_output, is_stream, replace_file, write_chunks
 from .replaceable import reason_to_keep
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+Force = Annotated[
+    bool, typer.Option("--force", help="Let outputs replace files of another kind. An input is never replaced.")
+]
+
+#: The descriptor of the real standard output, while the text of a command goes to the standard error.
+_diverted: list[int] = []
 
 
 def say(text: object, file: TextIO | None = None) -> None:
@@ -30,58 +44,150 @@ def file_name(name: str) -> str:
     return re.sub(r"[^\w.-]+", "-", name).strip(".-")[:100] or "run"
 
 
-def room_for(*paths: str | None, updated: str | None = None) -> None:
-    """Refuse, before the run, output paths that hold anything but an earlier report, are given twice or not writable.
+def output_option(*flags: str, help: str) -> Any:
+    """An option that names an output file. If that is the standard output, the text goes to the standard error."""
+    return typer.Option(*flags, metavar="FILE", help=help, callback=divert_text)
 
-    `updated` is a log or a baseline. The command reads it first, which checks its content.
+
+def divert_text(ctx: typer.Context, path: str | None) -> str | None:
+    if is_standard_output(path) and not _diverted:
+        ctx.find_root().with_resource(_text_to_standard_error())
+    return path
+
+
+@contextmanager
+def _text_to_standard_error() -> Iterator[None]:
+    """The descriptor is redirected too, because components print in other processes."""
+    sys.stdout.flush()
+    _diverted.append(os.dup(1))
+    os.dup2(2, 1)
+    try:
+        with redirect_stdout(sys.stderr):
+            yield
+    finally:
+        os.dup2(_diverted[0], 1)
+        os.close(_diverted.pop())
+
+
+class Refused(SwarmsimError):
+    """An existing file holds something that the output must not replace."""
+
+
+class Outputs:
+    """The files that a command writes, by their kind in `replaceable.NAMES`; None for one that was not asked for.
+
+    Creating it refuses a path that is an input, holds something else, is given twice or cannot be written.
+    The command reads a log or a baseline too, so `force` does not apply to these.
     """
-    seen: dict[object, str] = {}
-    for path in (updated, *paths):
-        if path is None or is_stream(path):
-            continue
+
+    def __init__(self, paths: Mapping[str, str | None], force: bool = False) -> None:
+        self.paths = {kind: path for kind, path in paths.items() if path is not None}
+        self.force = force
+        seen: dict[object, str] = {}
+        for kind, path in self.paths.items():
+            if is_standard_output(path):
+                if kind in _UPDATED:
+                    raise SwarmsimError(f"--{kind} is read as well as written, so it needs a file, not {path}")
+                identity: object = 1
+            elif is_stream(path):
+                continue
+            else:
+                self._check(kind)
+                identity = os.stat(path)[1:3] if os.path.exists(path) else os.path.normcase(os.path.realpath(path))
+            if identity in seen:
+                also = "" if seen[identity] == path else f" (also as {seen[identity]})"
+                raise SwarmsimError(f"{path}: two outputs would be written to this file{also}; give each its own name")
+            seen[identity] = path
+        for path in filter(is_file_name, seen.values()):
+            with _writing(path):
+                _prepare_folder(os.path.dirname(os.path.realpath(path)))
+
+    def __contains__(self, kind: str) -> bool:
+        return kind in self.paths
+
+    def write(self, kind: str, chunks: Chunks) -> None:
+        """Write one of the files atomically. It is checked again, because the run may have read or created it."""
+        path = self.paths[kind]
+        if is_file_name(path):
+            self._check(kind)
         with _writing(path):
-            _check_replaceable(path, is_updated=path == updated)
-            identity = os.stat(path)[1:3] if os.path.exists(path) else os.path.normcase(os.path.realpath(path))
-        if identity in seen:
-            also = "" if seen[identity] == path else f" (also as {seen[identity]})"
-            raise SwarmsimError(f"{path}: two outputs would be written to this file{also}; give each its own name")
-        seen[identity] = path
-    for path in seen.values():
+            if is_standard_output(path):
+                sys.stdout.flush()
+                with open(_diverted[0] if _diverted else 1, "wb", closefd=False) as out:
+                    write_chunks(out, chunks)
+            else:
+                replace_file(path, chunks)
+
+    def _check(self, kind: str) -> None:
+        path = self.paths[kind]
+        if not path:
+            raise SwarmsimError("the name of an output file is empty")
         with _writing(path):
-            _prepare_folder(os.path.dirname(os.path.realpath(path)))
+            if os.path.isdir(path) or path.endswith(("/", os.sep)):
+                raise IsADirectoryError(errno.EISDIR, "it is a folder")
+            try:
+                source = input_at(path)
+            except (FileNotFoundError, NotADirectoryError):
+                return
+            if source is not None:
+                same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
+                what = "an input of this command" if same else f"the same file as the input {from_here(source)}"
+                raise Refused(f"{path}: is {what} and is not overwritten; choose another name for the output")
+            reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind)
+            if reason is not None:
+                way_out = "; choose another name" + ", or replace it with --force" * (kind not in _UPDATED)
+                raise Refused(f"{path}: {reason}{'' if reason.endswith('?') else way_out}")
+            if not os.access(path, os.W_OK):
+                raise PermissionError(errno.EACCES, "Permission denied")
+
+
+_UPDATED = ("log", "baseline")
+
+
+def is_file_name(path: str) -> bool:
+    """Whether the output can be opened later under this name, unlike one that goes to a pipe or a terminal."""
+    return not is_standard_output(path) and not is_stream(path)
+
+
+def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> str | None:
+    """Where `--figure` or `--out` put the figure. If neither is given, a file in its way only causes a warning."""
+    if figure is not None and out is not None:
+        raise SwarmsimError("--figure and --out cannot be used together")
+    if figure and is_file_name(figure) and not figure.lower().endswith((".svg", ".png", ".pdf")):
+        raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
+    if figure is not None or out == "":
+        return figure or None
+    path = os.path.join(folder_name("out" if out is None else out), name)
+    try:
+        if out is None:
+            Outputs({"figure": path}, force)
+    except Refused as error:
+        say(f"warning: no figure was written: {error}", file=sys.stderr)
+        return None
+    return path
+
+
+def write_figure(outputs: Outputs, figure: Figure) -> None:
+    picture, kind = io.BytesIO(), outputs.paths["figure"].lower()[-3:]
+    figure.savefig(picture, format=kind if kind in ("png", "pdf") else "svg")
+    outputs.write("figure", [picture.getvalue()])
+
+
+def folder_name(folder: str) -> str:
+    if is_standard_output(folder):
+        raise SwarmsimError(f"a folder cannot be written to the standard output; name one instead of {folder}")
+    return folder
 
 
 def room_in(folder: str) -> None:
     """Refuse, before the run, a folder in which no file can be created."""
     with _writing(folder):
-        _prepare_folder(folder or os.curdir)
+        _prepare_folder(folder_name(folder) or os.curdir)
 
 
-def write(path: str, chunks: Chunks) -> None:
-    """Write an output file atomically. An earlier report is replaced; any other file is not."""
-    room_for(path)
-    with _writing(path):
-        replace_file(path, chunks)
-
-
-def update(path: str, chunks: Chunks) -> None:
-    """Like `write`, for the new version of a file that the command has read."""
-    room_for(updated=path)
-    with _writing(path):
-        replace_file(path, chunks)
-
-
-def room_for_new(path: str, advice: str = "choose another name") -> None:
-    """Like `room_for`, for a file that must not exist yet."""
-    if os.path.lexists(path) and not is_stream(path):
-        raise SwarmsimError(f"{path}: already exists and is not overwritten; {advice}")
-    room_for(path)
-
-
-def write_new(path: str, text: str) -> None:
-    """Write a file that must not exist yet."""
-    room_for_new(path)
-    write(path, [text])
+def write_new(path: str, text: str, force: bool = False) -> None:
+    """Write a scenario, or another file that people edit. Without `force`, it replaces only an empty file."""
+    Outputs({"scenario": path}, force).write("scenario", [text])
 
 
 def write_numbered(path: str, text: str) -> str:
@@ -113,24 +219,4 @@ def _prepare_folder(folder: str) -> None:
         raise NotADirectoryError(errno.ENOTDIR, f"{from_here(folder)} is a file, not a folder")
     os.makedirs(folder, exist_ok=True)
     if not os.access(folder, os.W_OK):
-        raise PermissionError(errno.EACCES, "Permission denied")
-
-
-def _check_replaceable(path: str, is_updated: bool) -> None:
-    if not path:
-        raise SwarmsimError("the name of an output file is empty")
-    if os.path.isdir(path) or path.endswith(("/", os.sep)):
-        raise IsADirectoryError(errno.EISDIR, "it is a folder")
-    try:
-        source = input_at(path)
-    except (FileNotFoundError, NotADirectoryError):
-        return
-    if source is not None:
-        same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
-        what = "an input of this command" if same else f"the same file as the input {from_here(source)}"
-        raise SwarmsimError(f"{path}: is {what} and is not overwritten; choose another name for the output")
-    reason = reason_to_keep(path, is_updated)
-    if reason is not None:
-        raise SwarmsimError(f"{path}: {reason}")
-    if not os.access(path, os.W_OK):
         raise PermissionError(errno.EACCES, "Permission denied")

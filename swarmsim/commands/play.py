@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from ..errors import SwarmsimError
+from ..errors import SwarmsimError, needs_extra
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .seeds import Seed
@@ -17,7 +17,8 @@ def play(
     overrides: Overrides,
     file: Annotated[str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file.")] = None,
     raft: Annotated[
-        bool, typer.Option("--raft", help="Start five Raft servers, slowed down so that you can follow them.")
+        bool,
+        typer.Option("--raft", help="Start Raft servers (five by default), slowed down so that you can follow them."),
     ] = False,
     seed: Seed = None,
     port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
@@ -29,23 +30,24 @@ def play(
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"`swarmsim play` needs {error.name}; run pip install '/path/to/swarmsim[play]'") from None
+        raise SwarmsimError(needs_extra("`swarmsim play`", error, "play")) from None
     from ..play.session import EXAMPLE, RAFT, SAVED_AS, Session, with_heartbeats
-    from ..scenario.loader import Scenario
     from ..scenario.run_spec import RunSpec
+    from ..scenario.words import number_word
 
     def told(address: str) -> None:
         print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
         if browser:
             webbrowser.open(address)
 
-    if file is None and overrides.given():
-        raise SwarmsimError("these options change a scenario or a stack file, but no file is named")
     if file is not None and raft:
         raise SwarmsimError("--raft starts a cluster of its own; leave out either --raft or the file")
     if file is not None:
         scenario = RunSpec(file, overrides).load()
     else:
-        scenario = Scenario.of_words(RAFT if raft else EXAMPLE, SAVED_AS)
-        scenario.question = "how do five Raft servers agree?" if raft else "how does a swarm keep a service running?"
+        scenario = RunSpec(SAVED_AS, overrides, RAFT if raft else EXAMPLE).load()
+        servers = number_word(len(scenario.managers))
+        scenario.question = (
+            f"how do {servers} Raft servers agree?" if raft else "how does a swarm keep a service running?"
+        )
     serve(Session(with_heartbeats(scenario), seed), port, told)

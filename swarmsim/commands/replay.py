@@ -7,28 +7,24 @@ from typing import Annotated
 
 import typer
 
-from ..errors import SwarmsimError
-from ..files import is_stream
-from .output import room_for, say, write
+from .output import Force, Outputs, is_file_name, output_option, say
 from .traces import open_trace
 
 
 def replay(
     file: Annotated[str, typer.Argument(metavar="TRACE", help="A trace that `swarmsim run --trace` has written.")],
     html: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Where to write the page; default: TRACE.html beside it.")
+        str | None,
+        output_option("-o", "--output", "--html", help="Where to write the page; default: TRACE.html beside it."),
     ] = None,
+    force: Force = False,
 ) -> int:
     """Write an interactive HTML report from a saved trace."""
-    from ..trace.reader import is_trace_file
     from ..web import page_of_trace
 
     trace, _ = open_trace(file)
     out = html or f"{file.removesuffix('.gz').removesuffix('.jsonl')}.html"
-    room_for(out)
-    if is_trace_file(out):
-        raise SwarmsimError(f"{out}: is a trace and is not overwritten; is the name of the output file missing?")
-    write(out, [page_of_trace(trace, Path(file).name)])
-    if not is_stream(out):
+    Outputs({"html": out}, force).write("html", [page_of_trace(trace, Path(file).name)])
+    if is_file_name(out):
         say(f"{out} written: open it in a browser")
     return 0

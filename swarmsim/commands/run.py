@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import io
 import sys
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -12,8 +10,8 @@ import typer
 from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
-from .outcomes import Strict
-from .output import file_name, room_for, say, write
+from .outcomes import FigureFile, FigureFolder, Strict
+from .output import Force, Outputs, figure_path, file_name, output_option, say, write_figure
 from .progress import run_progress
 from .seeds import Seed
 
@@ -26,15 +24,14 @@ def run(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
     overrides: Overrides,
     seed: Seed = None,
-    out: Annotated[str, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure.")] = "out",
+    out: FigureFolder = None,
+    figure: FigureFile = None,
     record: Annotated[
-        str | None,
-        typer.Option(
-            metavar="FILE", help="Write the store's changes in the format used for recordings of real clusters."
-        ),
+        str | None, output_option(help="Write the store's changes in the format used for recordings of real clusters.")
     ] = None,
-    trace: Annotated[str | None, typer.Option(metavar="FILE", help="Write the trace: one JSON line per event.")] = None,
-    html: Annotated[str | None, typer.Option(metavar="FILE", help="Write an interactive HTML report.")] = None,
+    trace: Annotated[str | None, output_option(help="Write the trace: one JSON line per event.")] = None,
+    html: Annotated[str | None, output_option(help="Write an interactive HTML report.")] = None,
+    force: Force = False,
     strict: Strict = False,
     quiet: Annotated[
         bool, typer.Option("--quiet", "-q", help="Print only the summary and the checks that did not pass.")
@@ -43,7 +40,7 @@ def run(
         list[str] | None,
         typer.Option(
             metavar="WHAT",
-            help="Also explain the placement of a task (web.3, or its ID), or the state of a node, service or leader.",
+            help="Also explain a task (web.3, or its ID), a node, a service, a check or `leader`, as `why` does.",
         ),
     ] = None,
     pipeline: Annotated[
@@ -59,9 +56,9 @@ def run(
 
     scenario = RunSpec(file, overrides).load()
     seed = scenario.seed if seed is None else seed
-    out = "" if quiet and out == "out" else out
-    figure = str(Path(out) / f"{file_name(scenario.name)}-{seed}.svg") if out else None
-    room_for(trace, record, html, figure)
+    if not quiet or out is not None or figure is not None:
+        figure = figure_path(figure, out, f"{file_name(scenario.name)}-{seed}.svg", force)
+    outputs = Outputs({"trace": trace, "recording": record, "html": html, "figure": figure}, force)
     from ..runner.run import run as run_scenario
 
     with run_progress(scenario.duration) as hear:
@@ -70,25 +67,25 @@ def run(
     if trace is not None:
         from ..report.saved import trace_lines
 
-        write(trace, trace_lines(result))
+        outputs.write("trace", trace_lines(result))
     if record is not None:
         from ..report import recording
 
-        write(record, (line + "\n" for line in recording.lines(result.trace, scenario.name)))
+        outputs.write("recording", (line + "\n" for line in recording.lines(result.trace, scenario.name)))
     if html is not None:
-        write(html, [result.html()])
+        outputs.write("html", [result.html()])
     _say_why(result, why or [])
     _print_pipelines(result, pipeline or [])
-    _report(result, figure, quiet)
+    _report(result, outputs, quiet)
     return result.exit_code
 
 
 def _say_why(result: Result, subjects: list[str]) -> None:
-    from ..report.why import placement_or_causes
+    from ..report.why import explain
 
     for subject in subjects:
         try:
-            say(placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
+            say(explain(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
         except SwarmsimError as error:
             raise SwarmsimError(f"--why: {error}") from None
 
@@ -101,19 +98,19 @@ def _print_pipelines(result: Result, subjects: list[str]) -> None:
         say("\n".join((*pipeline(result.history, full_name(result.history, result.scenario.stack.name, subject)), "")))
 
 
-def _report(result: Result, figure: str | None, quiet: bool) -> None:
+def _report(result: Result, outputs: Outputs, quiet: bool) -> None:
     """Drawing takes longer than the run: whoever waits for the verdicts has them before it."""
     from ..report import page as report
 
     try:
-        report.print_run(result, quiet=quiet, figure=figure)
+        report.print_run(result, quiet=quiet, figure=outputs.paths.get("figure"))
         sys.stdout.flush()
     finally:  # also where nobody reads the output to its end
-        if figure:
-            _draw(result, figure)
+        if "figure" in outputs:
+            _draw(result, outputs)
 
 
-def _draw(result: Result, path: str) -> None:
+def _draw(result: Result, outputs: Outputs) -> None:
     from matplotlib import artist
 
     # For the help of each of its classes matplotlib lists all properties: half the time of its import.
@@ -122,6 +119,4 @@ def _draw(result: Result, path: str) -> None:
         from .. import plots
     finally:
         artist.kwdoc = listed
-    picture = io.BytesIO()
-    plots.save_run_figure(result).savefig(picture, format="svg")
-    write(path, [picture.getvalue()])
+    write_figure(outputs, plots.save_run_figure(result))

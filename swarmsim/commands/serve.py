@@ -9,12 +9,13 @@ import sys
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
-from typer.core import TyperCommand
 
-from ..errors import SwarmsimError, shell_path
+from ..errors import SwarmsimError, needs_extra, shell_path
 from ..scenario.overrides import Overrides, count_or_names
 from .option_groups import with_overrides
-from .output import room_for_new, say, write_new, write_numbered
+from .outcomes import Strict
+from .output import Force, Outputs, output_option, say, write_numbered
+from .parsing import Command
 from .seeds import Seed
 
 if TYPE_CHECKING:
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 FAILED = os.path.join("out", "served.yaml")
 
 
-class WithCommand(TyperCommand):
+class WithCommand(Command):
     """Keeps the words after `--` apart, in `ctx.meta`; they would otherwise be taken for FILE."""
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
@@ -64,8 +65,10 @@ def serve(
         ),
     ] = None,
     save: Annotated[
-        str | None, typer.Option(metavar="FILE", help="At the end, save what happened as a scenario.")
+        str | None, output_option("-o", "--output", "--save", help="At the end, save what happened as a scenario.")
     ] = None,
+    force: Force = False,
+    strict: Strict = False,
     view: Annotated[bool, typer.Option("--view", help="Also serve the live viewer, and print its address.")] = False,
     seed: Seed = None,
 ) -> int:
@@ -81,16 +84,17 @@ def serve(
     try:
         from ..engine_api.server import Server
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"`swarmsim serve` needs {error.name}; install swarmsim with the extra [serve]") from None
+        raise SwarmsimError(needs_extra("`swarmsim serve`", error, "serve")) from None
 
     from ..runner.unused import unused_images
 
     command: list[str] | None = ctx.meta["command"]
     if command == []:
         raise SwarmsimError("a command is missing after --; write for instance: swarmsim serve -- ./deploy.sh")
+    if strict and command is None:
+        raise SwarmsimError("--strict applies to the report after a command; add -- COMMAND")
     scenario = _scenario(file, hosts, overrides)
-    if save is not None:
-        room_for_new(save)
+    outputs = Outputs({"scenario": save}, force)
     server = Server(
         scenario,
         seed,
@@ -107,13 +111,13 @@ def serve(
         code = asyncio.run(server.run(lambda: _run_command(server, command) if command else _until_stopped(server)))
     except KeyboardInterrupt:
         if save is not None:
-            _save(server, save)
+            _save(server, outputs)
         raise
     if save is not None:
-        _save(server, save)
+        _save(server, outputs)
     for one in unused_images(server.images, server.simulation.cluster):
         say(one.warning, sys.stderr)
-    return code if command is None else _report(server, command, code)
+    return code if command is None else _report(server, command, code, strict)
 
 
 def _scenario(file: str | None, hosts: str | None, overrides: Overrides) -> Scenario:
@@ -215,11 +219,12 @@ async def _run_command(server: Server, command: list[str]) -> int:
     return code if code >= 0 else 128 - code
 
 
-def _save(server: Server, path: str) -> None:
+def _save(server: Server, outputs: Outputs) -> None:
     from ..engine_api.control import scenario_text
 
+    path = outputs.paths["scenario"]
     result = server.simulation.result(path)
-    write_new(path, scenario_text(result))
+    outputs.write("scenario", [scenario_text(result)])
     say(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
 
 
@@ -241,7 +246,7 @@ def _before_teardown(result: Result) -> Result:
     return run(result.scenario.but(timeline=entries, duration=None, stop_at=None), result.seed)
 
 
-def _report(server: Server, command: list[str], code: int) -> int:
+def _report(server: Server, command: list[str], code: int, strict: bool) -> int:
     from ..engine_api.control import report_lines, scenario_text
     from ..report.page import print_run, spell
 
@@ -251,6 +256,7 @@ def _report(server: Server, command: list[str], code: int) -> int:
     if _is_dissolved(server):
         say("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
+    result.strict = strict
     if code or not result.passed:
         result.scenario = result.scenario.saved_as(write_numbered(FAILED, scenario_text(result)))
         print_run(result)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 from typing import Annotated
 
@@ -11,7 +12,7 @@ from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import Strict
-from .output import room_for_new, say, write_new
+from .output import Force, Outputs, divert_text, is_file_name, output_option, say
 from .progress import progress_line
 from .seeds import MAX_SEED
 
@@ -26,26 +27,39 @@ def shrink(
     seed: Annotated[
         int | None, typer.Option(min=0, max=MAX_SEED, help="A seed that fails; default: the seed in the file.")
     ] = None,
+    output: Annotated[
+        str | None, output_option("-o", "--output", help="Output file; default: NAME.small.yaml next to the input.")
+    ] = None,
     out: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Output file; default: NAME.small.yaml next to the input.")
+        str | None,
+        typer.Option(
+            metavar="DIR",
+            help="Write NAME.small.yaml to this folder. Unless it exists or ends in /, this is the same as --output.",
+            callback=divert_text,
+        ),
     ] = None,
     save: Annotated[
-        bool, typer.Option("--save", help=f"Save the result in {REGRESSIONS} as a regression test.")
+        bool, typer.Option("--regression", "--save", help=f"Save the result in {REGRESSIONS} as a regression test.")
     ] = False,
+    force: Force = False,
     strict: Strict = False,
 ) -> int:
-    """Minimize a failing scenario by removing everything that the failure does not need. Never overwrites a file."""
+    """Minimize a failing scenario by removing everything that the failure does not need."""
     from ..explore.shrink import left
     from ..explore.shrink import shrink as smaller
     from ..scenario.run_spec import RunSpec
     from ..scenario.writer import as_file, moved
 
     scenario = RunSpec(file, overrides).load()
-    if save and out:
-        raise SwarmsimError("--save and --out cannot be used together")
+    if len(given := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
+        raise SwarmsimError(f"{given[0]} and {given[1]} cannot be used together")
     name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
-    path = str(Path(REGRESSIONS) / name) if save else out or str(Path(file).with_suffix(".small.yaml"))
-    room_for_new(path, "choose another name with --out")
+    beside = Path(file).with_suffix(".small.yaml")
+    if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
+        out = os.path.join(out, beside.name)
+    path = str(Path(REGRESSIONS) / name) if save else output or out or str(beside)
+    outputs = Outputs({"scenario": path}, force)
+    path = path if is_file_name(path) else "-"  # the paths in a scenario on a stream start from the current folder
     scenario.of_words(moved(scenario.words, scenario.file, path), path)  # fails if a component is not found from there
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
@@ -57,7 +71,7 @@ def shrink(
     wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *overrides.arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
-    write_new(path, as_file(moved(found.words, scenario.file, path), comments))
+    outputs.write("scenario", [as_file(moved(found.words, scenario.file, path), comments)])
     for verdict in found.result.verdicts:
         if not verdict.passed:
             say(verdict)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import json
 import os
+import re
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -13,10 +14,10 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ..errors import SwarmsimError
-from ..files import is_stream
 from ..scenario.overrides import Overrides
 from .option_groups import FILE_OPTIONS, with_overrides
-from .output import file_name, room_for, room_for_new, room_in, say, write, write_new
+from .outcomes import Json, Junit
+from .output import Force, Outputs, file_name, is_file_name, output_option, room_in, say
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .times import parse_time
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
     from ..scenario.run_spec import RunSpec
 
 
-@with_overrides(*FILE_OPTIONS, "request")
+@with_overrides(*FILE_OPTIONS, "request", "without", "with_", "with_component")
 def survive(
     file: Annotated[
         str, typer.Argument(metavar="FILE", help="A stack file or an imported swarm; - reads the standard input.")
@@ -52,22 +53,28 @@ def survive(
     ] = None,
     fix: Annotated[
         str | None,
-        typer.Option(metavar="FILE", help="Write the fixes as a new Compose override, and run all failures with it."),
+        output_option(help="Write the fixes as a new Compose override, and run all failures with it."),
     ] = None,
     all_: Annotated[bool, typer.Option("--all", help="Show every fix, and a table of all failures.")] = False,
     seeds: Annotated[
         str | None,
-        typer.Option(metavar="A..B", help="Seeds for each failure; default: 1..3, and 1 for those that only warn."),
+        typer.Option(
+            "--seeds",
+            "--seed",
+            metavar="A..B",
+            help="Seeds for each failure; default: 1..3, and 1 for those that only warn.",
+        ),
     ] = None,
     failure: Annotated[
         list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
     ] = None,
-    junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
-    json_: Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the results as JSON.")] = None,
-    markdown: Annotated[str | None, typer.Option(metavar="FILE", help="Write a Markdown summary for CI.")] = None,
+    junit: Junit = None,
+    json_: Json = None,
+    markdown: Annotated[str | None, output_option(help="Write a Markdown summary for CI.")] = None,
     html: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Write a matrix of services and failures, with the worst runs.")
+        str | None, output_option(help="Write a matrix of services and failures, with the worst runs.")
     ] = None,
+    force: Force = False,
     jobs: Jobs = None,
     dask: Dask = None,
 ) -> int:
@@ -95,11 +102,10 @@ def survive(
     if not is_stack(spec.file):
         check_starting_state(scenario)
     chosen(scenario, failure or [])
-    if fix is not None:
-        room_for_new(fix, "remove it or choose another name for --fix")
-    room_for(junit, json_, markdown, html, fix)
-    if html is not None and not is_stream(html):
-        room_in(str(_runs_folder(html)))
+    paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
+    outputs = Outputs(paths, force)
+    if html is not None and is_file_name(html):
+        _check_runs_folder(_runs_folder(html), failure or [], wanted, force)
 
     def spec_of(failure: str) -> RunSpec:
         """Without --failure, `run` may take the name of a shipped stack file for the scenario of that name."""
@@ -113,17 +119,17 @@ def survive(
         # The override is in a temporary file, so the fixes are tested on this machine.
         repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
     report = Report(survey, wanted, policy, repaired, fix or "")
-    if fix is not None:
-        write_new(fix, report.override_text([file, *overrides.over], fix))
+    if fix is not None and repaired.after is not None:
+        outputs.write("override", [report.override_text([file, *overrides.over], fix)])
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
-        write(junit, [suite_reports.junit(survey.trials)])
+        outputs.write("junit", [suite_reports.junit(survey.trials)])
     if json_ is not None:
-        write(json_, [json.dumps(report_as_json(report), indent=2, ensure_ascii=False) + "\n"])
+        outputs.write("survive json", [json.dumps(report_as_json(report), indent=2, ensure_ascii=False) + "\n"])
     if markdown is not None:
-        write(markdown, [as_markdown(report)])
+        outputs.write("markdown", [as_markdown(report)])
     if html is not None:
-        _write_html(report, html, spec_of)
+        _write_html(report, outputs, spec_of)
     return report.exit_code
 
 
@@ -172,18 +178,29 @@ def _runs_folder(html: str) -> Path:
     return Path(f"{os.path.splitext(html)[0]}-runs")
 
 
-def _write_html(report: Report, path: str, spec_of: Callable[[str], RunSpec]) -> None:
+def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], force: bool) -> None:
+    """Which runs get a page is known only afterwards, so every file is checked that one of them could replace."""
+    from ..scenario.failure_cases import KINDS
+
+    room_in(str(folder))
+    names = "|".join(re.escape(file_name(name)) for name in ["start", *(failures or (kind.word for kind in KINDS))])
+    for page in sorted(folder.iterdir()):
+        if (found := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(found[1]) in seeds:
+            Outputs({"html": str(page)}, force)
+
+
+def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
     """The page, and the viewer pages of the worst runs in a folder beside it."""
     from ..explore.survive.html import html, worst_runs
     from ..explore.survive.runs import run_patiently
 
-    pages = {}
-    for trial in [] if is_stream(path) else worst_runs(report):
+    path, pages = outputs.paths["survive html"], {}
+    for trial in worst_runs(report) if is_file_name(path) else []:
         result = run_patiently(spec_of(trial.failure).load(), trial.seed)
         page = _runs_folder(path) / f"{file_name(trial.failure or 'start')}-{trial.seed}.html"
-        write(str(page), [result.html()])
+        Outputs({"html": str(page)}, outputs.force).write("html", [result.html()])
         pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
-    write(path, [html(report, pages)])
+    outputs.write("survive html", [html(report, pages)])
 
 
 __all__ = ["survive"]

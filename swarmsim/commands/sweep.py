@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import io
 import json
 import time
 from collections.abc import Callable, Iterator
 from decimal import Decimal
 from itertools import chain
 from math import inf, isinf, isnan
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -17,7 +15,8 @@ import typer
 from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
-from .output import file_name, room_for, say, write
+from .outcomes import FigureFile, FigureFolder, Json, LogFile
+from .output import Force, Outputs, figure_path, file_name, output_option, say, write_figure
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .where import Dask, Jobs, runs_on
@@ -27,7 +26,6 @@ if TYPE_CHECKING:
     from ..explore.intervals import Estimate
     from ..runner.result import Result
 
-FORMATS = ("svg", "png", "pdf")
 Measures = Annotated[
     list[str] | None,
     typer.Option(
@@ -41,21 +39,17 @@ Measures = Annotated[
 def sweep(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
     overrides: Overrides,
-    seeds: Annotated[str, typer.Option(metavar="A..B", help="Run every variant with these seeds.")] = "1..100",
+    seeds: Annotated[
+        str, typer.Option("--seeds", "--seed", metavar="A..B", help="Run every variant with these seeds.")
+    ] = "1..100",
     measure: Measures = None,
     service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
-    figure: Annotated[
-        str | None,
-        typer.Option(
-            metavar="FILE",
-            help="Write the figure to this SVG, PNG or PDF file; '' for no figure; default: out/NAME-sweep.svg.",
-        ),
-    ] = None,
-    csv: Annotated[str | None, typer.Option(metavar="FILE", help="Write one row for each run.")] = None,
-    json_: Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the statistics and runs.")] = None,
-    log: Annotated[
-        str | None, typer.Option(metavar="FILE", help="Save progress to this file and resume from it.")
-    ] = None,
+    out: FigureFolder = None,
+    figure: FigureFile = None,
+    csv: Annotated[str | None, output_option(help="Write one row for each run.")] = None,
+    json_: Json = None,
+    log: LogFile = None,
+    force: Force = False,
     jobs: Jobs = None,
     dask: Dask = None,
 ) -> int:
@@ -73,24 +67,19 @@ def sweep(
     measures = [_Function(name, file) if ":" in name else name for name in dict.fromkeys(names)]
     axes = [Axis.parse(text) for text in overrides.set]
     plan = Plan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
-    figure = f"out/{file_name(plan.name)}-sweep.svg" if figure is None else figure
-    kind = Path(figure).suffix.lower().lstrip(".")
-    if figure and kind not in FORMATS:
-        raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
-    room_for(figure or None, csv, json_, updated=log)
+    figure = figure_path(figure, out, f"{file_name(plan.name)}-sweep.svg", force)
+    outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force)
     saved = None if log is None else plan.open_log(log)
     if saved is not None and saved.outdated:
         say(f"{log}: {count_of(len(saved.outdated), 'result')} from another version of swarmsim, kept but not used")
     with runs_on(dask, jobs), progress_bar() as progress:
         grid = plan.run(jobs, saved, progress)
     if csv is not None:
-        write(csv, grid.csv_lines())
+        outputs.write("csv", grid.csv_lines())
     if json_ is not None:
-        write(json_, _json(grid))
+        outputs.write("sweep json", _json(grid))
     if figure:
-        picture = io.BytesIO()
-        grid.plot().savefig(picture, format=kind)
-        write(figure, [picture.getvalue()])
+        write_figure(outputs, grid.plot())
     for line in chain(_report(grid, plan.has_clients), _warnings(grid)):
         say(line)
     reused = saved.reused if saved is not None else 0

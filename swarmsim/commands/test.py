@@ -12,9 +12,9 @@ import typer
 from ..errors import SwarmsimError
 from ..files import note_input
 from ..scenario.overrides import Overrides
-from .option_groups import FILE_OPTIONS, with_overrides
-from .outcomes import Json, Strict
-from .output import room_for, say, update, write
+from .option_groups import with_overrides
+from .outcomes import Json, Junit, Strict
+from .output import Force, Outputs, is_file_name, output_option, say
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .where import Dask, Jobs, runs_on
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from ..explore.suite import FileReport
 
 
-@with_overrides(*FILE_OPTIONS, "with_component")
+@with_overrides()
 def test(
     paths: Annotated[
         list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders that contain them.")
@@ -32,7 +32,12 @@ def test(
     overrides: Overrides,
     seeds: Annotated[
         str | None,
-        typer.Option(metavar="A..B", help="Seeds such as 1..5, or a single seed; default: the seed in each file."),
+        typer.Option(
+            "--seeds",
+            "--seed",
+            metavar="A..B",
+            help="Seeds such as 1..5, or a single seed; default: the seed in each file.",
+        ),
     ] = None,
     twice: Annotated[
         bool, typer.Option("--twice", help="Check determinism: run each file's first seed again in another process.")
@@ -43,15 +48,15 @@ def test(
             "--mutate", help="Also run each scenario on broken swarms, and fail if an expectation never fails."
         ),
     ] = False,
-    junit: Annotated[str | None, typer.Option(metavar="FILE", help="Write a JUnit report.")] = None,
+    junit: Junit = None,
     json_: Json = None,
+    force: Force = False,
     strict: Strict = False,
     jobs: Jobs = None,
     dask: Dask = None,
     baseline: Annotated[
         str | None,
-        typer.Option(
-            metavar="FILE",
+        output_option(
             help="Fail if a service is under-replicated for longer than this file records. A missing file is created.",
         ),
     ] = None,
@@ -71,7 +76,6 @@ def test(
     updated = baseline if kept.writes else None
     if baseline is not None and not kept.writes:
         note_input(baseline)
-    room_for(junit, json_, updated=updated)
     chosen = choose([found(path) for path in paths])
     if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
@@ -80,7 +84,7 @@ def test(
     started = time.perf_counter()
     if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
         _note_inputs(chosen.files, overrides)
-        room_for(junit, json_, updated=updated)
+    outputs = Outputs({"baseline": updated, "junit": junit, "test json": json_}, force)
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
@@ -92,16 +96,16 @@ def test(
             reports.append(report)
     for file in chosen.deployed:
         say(f"skipped because a scenario deploys it: {file}")
-    kept.end(reports)
+    kept.end(reports, outputs)
     outcomes = [outcome for report in reports for outcome in report.outcomes]
     code = suite.exit_code(outcomes)
     for line in tally_lines(suite_reports.tally(outcomes)):
         say(line)
     print(suite_reports.summary(reports, time.perf_counter() - started, code))
     if junit is not None:
-        write(junit, [suite_reports.junit(outcomes)])
+        outputs.write("junit", [suite_reports.junit(outcomes)])
     if json_ is not None:
-        write(json_, [suite_reports.as_json(outcomes)])
+        outputs.write("test json", [suite_reports.as_json(outcomes)])
     return code
 
 
@@ -128,7 +132,7 @@ class _Kept:
                 raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
             return cls(None, tolerated, False)
         said = "" if seeds is None else f"{seeds[0]}..{seeds[-1]}"
-        there = read_baseline(path) if Path(path).exists() else None
+        there = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
         if there is None or (anew and there.seeds != said):
             return cls(Baseline(path, said), tolerated, True)
         if there.seeds != said:
@@ -140,12 +144,12 @@ class _Kept:
         if self.baseline is not None and not self.writes and not self.baseline.judge(report, self.tolerated):
             self.unknown.append(report.file)
 
-    def end(self, reports: list[FileReport]) -> None:
+    def end(self, reports: list[FileReport], outputs: Outputs) -> None:
         if self.baseline is None:
             return
         if self.writes:
             self.baseline.take(reports)
-            update(self.baseline.path, [self.baseline.text()])
+            outputs.write("baseline", [self.baseline.text()])
             say(f"{self.baseline.path} written")
         for file in self.unknown:
             say(f"not in {self.baseline.path}: {file}; --update-baseline adds it")

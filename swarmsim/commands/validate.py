@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import sys
-from typing import TYPE_CHECKING, Annotated
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from itertools import product
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ..errors import SwarmsimError
+from ..errors import ApiError, ScenarioError, SwarmsimError
 from ..scenario.overrides import Overrides
-from .option_groups import FILE_OPTIONS, with_overrides
+from .option_groups import with_overrides
 from .output import say
 
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 
-@with_overrides(*FILE_OPTIONS)
+@with_overrides()
 def validate(
     files: Annotated[
         list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders that contain them.")
@@ -36,6 +40,7 @@ def validate(
     for file in [*scenarios, *stacks]:
         try:
             scenario = RunSpec.one_of_many(file, overrides).load()
+            _check_deployment(scenario)
         except SwarmsimError as error:
             say(error, file=sys.stderr)
             bad += 1
@@ -44,6 +49,34 @@ def validate(
             say(f"{file}: warning: {warning}")
         say(f"{file}: OK, {_said(scenario)}" + (" (a stack file)" if file in stacks else ""))
     return MISTAKE if bad else 0
+
+
+def _check_deployment(scenario: Scenario) -> None:
+    """Raises `ScenarioError` for what the manager would refuse at the first deployment, whatever the swarm's state."""
+    from ..manager.controlapi.files import CONFIGS, SECRETS, check_file_spec
+    from ..manager.validation import check_name, check_service_spec
+
+    def check_service(spec: Any) -> None:
+        container = replace(spec.task.container, secrets=(), configs=())  # these get their IDs only at deployment
+        check_service_spec(replace(spec, task=replace(spec.task, container=container)))
+
+    checks: dict[str, Callable[[Any], None]] = {
+        "network": lambda spec: check_name(spec.name),
+        "secret": partial(check_file_spec, SECRETS),
+        "config": partial(check_file_spec, CONFIGS),
+        "service": check_service,
+    }
+    problems = []
+    for stack, kind in product(scenario.stack.parts, checks):
+        for spec in getattr(stack, f"{kind}s"):
+            try:
+                if spec.name not in stack.external.get(kind, ()):
+                    checks[kind](spec)
+            except ApiError as error:
+                path = (f"{kind}s", spec.name.removeprefix(f"{stack.name}_"))
+                problems.append(stack.problem_at(path, f"Docker refuses to create {kind} {spec.name}: {error.text}"))
+    if problems:
+        raise ScenarioError(problems)
 
 
 def _said(scenario: Scenario) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Annotated
 
 import typer
@@ -27,15 +28,14 @@ def why(
     overrides: Overrides,
     at: Annotated[
         str | None,
-        typer.Option(metavar="DURATION", help="Explain the state at this time; default: the end of the run."),
+        typer.Option(metavar="TIME", help="Explain the state at this time; default: the end of the run."),
     ] = None,
     seed: Seed = None,
 ) -> None:
     """Explain the state of a task, node, service, check or the leader as a chain of causes, latest first."""
     from ..checks.verdict import seconds
     from ..history import History
-    from ..report.causes import causes
-    from ..report.why import full_name
+    from ..report.why import explain
     from ..runner.run import run as simulate
     from ..scenario.run_spec import RunSpec
     from ..trace.reader import is_trace_file
@@ -52,5 +52,6 @@ def why(
         result = simulate(RunSpec(file, overrides).load(), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
     if moment is not None and moment > history.end + ROUNDING:
-        raise SwarmsimError(f"--at {at} is too late: {ending} at {seconds(history.end)}")
-    say("\n".join(causes(history, verdicts, full_name(history, stack, subject), moment)))
+        say(f"warning: {ending} at {seconds(history.end)}, before --at {at}; this is the state then", file=sys.stderr)
+        moment = None
+    say(explain(history, verdicts, stack, subject, moment))

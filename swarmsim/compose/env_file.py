@@ -6,11 +6,12 @@ dropped where there is none. Side files are read with a limit, so that no device
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from ..errors import Problem, ScenarioError
-from ..files import note_input
+from ..errors import Problem, ScenarioError, said
+from ..files import encoding_of, note_input
 
 #: More than this neither the client nor the manager would take.
 MAX_BYTES = 1 << 20
@@ -39,12 +40,19 @@ def read_side_file(path: Path) -> bytes:
 
 def parse(data: bytes, env: Mapping[str, str]) -> dict[str, str | None]:
     """The variables of a file, in its order; raises `ValueError` in Docker's words."""
-    found: dict[str, str | None] = {}
+    return {name: value for _, name, value in _variables(data, env)}
+
+
+def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, str]]:
+    """The line, name and value of each variable."""
     for number, raw in enumerate(data.removeprefix(b"\xef\xbb\xbf").split(b"\n"), 1):
         try:
             line = raw.removesuffix(b"\r").decode("utf-8").lstrip()
         except UnicodeDecodeError:
-            raise ValueError(f"invalid utf8 bytes at line {number}") from None
+            is_utf16 = encoding_of(data) == "utf-16"
+            raise ValueError(
+                f"invalid utf8 bytes at line {number}{' (the file is UTF-16; save it as UTF-8)' * is_utf16}"
+            ) from None
         if not line or line.startswith("#"):
             continue
         name, equals, value = line.partition("=")
@@ -53,19 +61,27 @@ def parse(data: bytes, env: Mapping[str, str]) -> dict[str, str | None]:
         if any(letter.isspace() for letter in name):
             raise ValueError(f"variable '{name[:60]}' contains whitespaces")
         if equals:
-            found[name] = value
+            yield number, name, value
         elif name in env:
-            found[name] = env[name]
-    return found
+            yield number, name, env[name]
 
 
-def shell_variables(file: str) -> dict[str, str]:
-    """The variables of a file that people source before they deploy, `.env`: quotes around a value are the shell's."""
+def shell_variables(file: str) -> dict[str, tuple[str, str]]:
+    """The value and the `FILE:LINE` of each variable in a file that people source before they deploy, `.env`.
+
+    Quotes around a value are the shell's.
+    """
     try:
-        found = parse(read_side_file(Path(file)), {})
+        data = read_side_file(Path(file))
+        data = data.decode("utf-16").encode() if encoding_of(data) == "utf-16" else data
+        if broken := re.search(rb"(?m)^(.*?)\r+[^\r\n]", data):
+            text = f"{said(broken[1].decode(errors='replace'))} ends with a carriage return instead of a line feed"
+            line = data.count(b"\n", 0, broken.start()) + 1
+            raise ScenarioError([Problem(file, line, f"{text}; save the file with LF line endings")])
+        data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(b"\xef\xbb\xbf"))
+        return {name: (_unquoted(value), f"{file}:{line}") for line, name, value in _variables(data, {})}
     except (ValueError, OSError) as error:
         raise ScenarioError([Problem(file, 0, f"{error}; write lines such as TAG=1.4")]) from None
-    return {name.removeprefix("export "): _unquoted(value or "") for name, value in found.items()}
 
 
 def _unquoted(value: str) -> str:

@@ -122,8 +122,10 @@ class Stack:
         part = self.of(service)
         name = part.short(service)
         written = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
-        path = ("services", name, *(("x-sim", "needs") if written else ("depends_on",)))
-        source = max(reversed(part._loaded.sources), key=lambda source: source.depth(path))
+        return part.problem_at(("services", name, *(("x-sim", "needs") if written else ("depends_on",))), text)
+
+    def problem_at(self, path: KeyPath, text: str) -> Problem:
+        source = max(reversed(self._loaded.sources), key=lambda source: source.depth(path))
         return Problem(source.file, source.line(path), text)
 
     def without(self, services: Iterable[str]) -> Stack:

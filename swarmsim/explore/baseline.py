@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ..errors import SwarmsimError, relative, said
+from ..files import encoding_of
 from .suite import FileReport, Outcome
 
 #: Shorter differences are no drift, whatever their share, in seconds.
@@ -97,19 +98,22 @@ def longest(outcomes: Sequence[Outcome], method: str = "services") -> dict[str, 
     return found
 
 
-def read_baseline(path: str) -> Baseline:
-    """Raises `SwarmsimError` if it cannot be read, or is something else."""
+def read_baseline(path: str) -> Baseline | None:
+    """None for an empty file. Raises `SwarmsimError` if it cannot be read, or is something else."""
     try:
-        text = Path(path).read_text(encoding="utf-8-sig")
+        data = Path(path).read_bytes()
+        text = data.decode(encoding_of(data))
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
     except UnicodeDecodeError:
         raise SwarmsimError(f"{path}: is not a text file; {_OTHER}") from None
+    if not text.strip():
+        return None
     try:
         words = json.loads(text)
     except json.JSONDecodeError as error:
         # Only a damaged baseline may be deleted. Anything else is a file of the user's that was named by mistake.
-        advice = _ANEW if not text.strip() or '"seconds short"' in text else _OTHER
+        advice = _ANEW if '"seconds short"' in text else _OTHER
         raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
     short = words.get("seconds short") if isinstance(words, dict) else None
     if not isinstance(short, dict):

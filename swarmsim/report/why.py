@@ -18,15 +18,27 @@ from .causes import causes
 Standing = tuple[int, int, int, int]  # failures that count, tasks of the service, all tasks, nodes
 
 
-def why(trace: Trace, task: str) -> str:
-    """`task`: a name, an id or the beginning of an id."""
-    said = [_told(r) for r in trace.of(TaskPlaced, TaskNotPlaced) if r.event.name == task]
-    said = said or [_told(r) for r in trace.of(TaskPlaced, TaskNotPlaced) if r.event.task.startswith(task)]
+def why(trace: Trace, task: str, at: int | None = None) -> str:
+    """`task`: a name, an id or the beginning of an id. `at`: leave out later decisions."""
+    decisions = [r for r in trace.of(TaskPlaced, TaskNotPlaced) if at is None or r.at <= at]
+    said = [_told(r) for r in decisions if r.event.name == task]
+    said = said or [_told(r) for r in decisions if r.event.task.startswith(task)]
     return "\n".join(said) if said else f"the scheduler has made no decision about {task}"
 
 
+def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: str, at: int | None = None) -> str:
+    """The answer of `why` and `run --why`: the chain of causes, and for a task also its placement."""
+    name = full_name(history, stack, subject)
+    if not _is_task(history, name):
+        return "\n".join(causes(history, verdicts, name, at))
+    tasks = [one.last for one in history.tasks.by_id.values()]
+    if all(one.name != name for one in tasks):
+        name = next(one.task for one in tasks if one.task.startswith(name))
+    return "\n".join([*causes(history, verdicts, name, at), "", "placement:", why(history.trace, name, at)])
+
+
 def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: str, subject: str) -> str:
-    """The answer of `run --why` and `Cluster.why`: for a task its placement, for anything else the chain of causes."""
+    """The answer of `Cluster.why`: for a task its placement, for anything else the chain of causes."""
     name = full_name(history, stack, subject)
     return why(history.trace, name) if _is_task(history, name) else "\n".join(causes(history, verdicts, name))
 

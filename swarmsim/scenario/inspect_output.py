@@ -44,6 +44,8 @@ _TABLES = {
     "network": r"NETWORK ID\s+NAME\s",
 }
 _SUMMARIES = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
+#: The limit for one file; the tasks of a large swarm take much more space than any scenario.
+MAX_JSON_BYTES = 256 << 20
 _EXPECTED = {str: "a string", bool: "true or false without quotes", float: "a number without quotes"}
 _SKIPPED = re.compile(
     r"(?:[\s\ufeff]+|(?:#|//|```|HTTP/\d|WARNING|[A-Z][\w -]{0,60}: |[^\n\"{]{0,200}?\b(?:docker|curl) ).*)*"
@@ -129,6 +131,10 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
         data = None
     if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _entries(data)):
         return data
+    if isinstance(data, dict) and data.keys() & {"services", "cluster"}:
+        what = "a scenario" if "cluster" in data else "a stack file"
+        instead = "`swarmsim run` and `swarmsim survive` read it as it is"
+        raise ScenarioError([Problem(file, 0, f"this is {what}, not output of `docker ... inspect`; {instead}")])
     what, line = "this is not JSON", 0
     if isinstance(error, json.JSONDecodeError):
         line = error.lineno

@@ -128,7 +128,8 @@ class Overrides:
     def files(self) -> list[str]:
         """The files that these options name."""
         later = [text.rpartition("@")[0] for text in self.deploy]
-        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *later]
+        others = [text if os.path.exists(text) else text.partition("=")[2] or text for text in self.with_stack]
+        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *later, *others]
 
     def settings(self) -> list[Setting]:
         from .settings import Setting
@@ -146,25 +147,31 @@ class Overrides:
             for text in texts:
                 where, colon, rest = text.partition(":")
                 key, equals, value = rest.partition("=")
-                if not (where.strip() and colon and key.strip() and equals):
+                if not (where.strip(", ") and colon and key.strip() and equals):
                     example = "w1..w2:zone=a" if option == "label" else "w1:memory=32GiB"
                     raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
-                keys = found.setdefault(where.strip(), {})
                 part, dot, label = ("labels", ".", key.strip()) if option == "label" else key.strip().partition(".")
-                if dot and not isinstance(keys.get(part, {}), dict):
-                    raise SwarmsimError(f"--{option}: {where.strip()} is given both `{part}` and `{part}.{label}`")
-                if dot:
-                    _label(keys.setdefault(part, {}), label, value, f"--{option}: {where.strip()}")
-                else:
-                    keys[part] = _value(part, value)
+                for nodes in filter(None, map(str.strip, where.split(","))):
+                    keys = found.setdefault(nodes, {})
+                    if dot and not isinstance(keys.get(part, {}), dict):
+                        raise SwarmsimError(f"--{option}: {nodes} is given both `{part}` and `{part}.{label}`")
+                    if dot:
+                        _label(keys.setdefault(part, {}), label, value, f"--{option}: {nodes}")
+                    else:
+                        keys[part] = _value(part, value)
         return found
+
+    def variables_of_files(self) -> dict[str, tuple[str, str]]:
+        """The value and the `FILE:LINE` of each variable that comes from `--env-file`."""
+        from ..compose.env_file import shell_variables
+
+        given = {text.partition("=")[0].strip() for text in self.env}
+        return {name: one for file in self.env_file for name, one in shell_variables(file).items() if name not in given}
 
     def variables(self) -> dict[str, str]:
         from ..compose.env_file import shell_variables
 
-        found: dict[str, str] = {}
-        for file in self.env_file:
-            found |= shell_variables(file)
+        found = {name: value for file in self.env_file for name, (value, _) in shell_variables(file).items()}
         for text in self.env:
             name, equals, value = text.partition("=")
             if not name.strip() or not equals:

@@ -135,7 +135,12 @@ def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) ->
             return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
         case "value_error":
             named = f"`{key}`" if isinstance(key, str) and key else where
-            return f"{named}: {item['ctx']['error']}"
+            text = str(item["ctx"]["error"])
+            if item["input"] is None:
+                text = "; ".join(["the value is missing", *text.split("; ")[1:]])
+            return f"{named}: {text}"
+        case "int_type" | "float_type" if re.fullmatch(r"\d+", item["input"] if isinstance(item["input"], str) else ""):
+            return f'`{key}`: "{item["input"]}" is a string; write {item["input"]} without quotes'
         case "literal_error":
             return (
                 f"`{key}`: `{item['input']}` is not a valid value; write {item['ctx']['expected'].replace(chr(39), '')}"

@@ -15,7 +15,7 @@ from ..api.docker_json.shapes import Json
 from ..compose.reader import line_in, parse_yaml, read_text
 from ..errors import Problem, ScenarioError
 from .imported_nodes import hostname, is_down, is_manager, leader_first, node_keys
-from .inspect_output import COMMAND, inspected_nodes
+from .inspect_output import COMMAND, MAX_JSON_BYTES, inspected_nodes
 from .problems import Problems
 from .schema import ClusterWords
 
@@ -24,9 +24,9 @@ HOW = f"write `cluster:` as in a scenario, or: {COMMAND}"
 
 def read_nodes(file: str) -> dict[str, Any]:
     """The words of `cluster:` that a file gives; raises `ScenarioError`."""
-    text = read_text(file)
+    text = read_text(file, MAX_JSON_BYTES)
     inspected = inspected_nodes(text, file)
-    data, lines = (None, {}) if inspected else parse_yaml(text, file=file)
+    data, lines = (None, {}) if inspected else parse_yaml(read_text(file), file=file)
     prefix: tuple[Any, ...] = ()
     if inspected:
         words = _of_inspect(inspected)
@@ -44,7 +44,7 @@ def read_nodes(file: str) -> dict[str, Any]:
 
 def down_warnings(file: str) -> list[str]:
     """What is assumed about the nodes that the file lists as down."""
-    nodes = inspected_nodes(read_text(file), file) or []
+    nodes = inspected_nodes(read_text(file, MAX_JSON_BYTES), file) or []
     down = _still_down(nodes)
     managers = [hostname(node) for node in down if is_manager(node)]
     workers = [hostname(node) for node in down if not is_manager(node)]

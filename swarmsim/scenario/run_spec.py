@@ -17,8 +17,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ..compose.reader import read_yaml
-from ..errors import ScenarioError, SwarmsimError, shell_path
+from ..compose.reader import read_text, read_yaml
+from ..errors import Problem, ScenarioError, SwarmsimError, said, shell_path
 from . import loader
 from .failure_cases import check_starting_state, chosen
 from .finding import is_stack_file
@@ -86,7 +86,13 @@ class RunSpec:
                 "--failure is given more than once, but a run takes one failure; "
                 "use `swarmsim survive` to try several, or write a scenario to combine them"
             )
-        scenario = _read(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
+        try:
+            scenario = _read(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
+        except ScenarioError as error:
+            if not options.env_file or not is_stack_file(self.path):
+                raise
+            variables = options.variables_of_files()
+            raise ScenarioError([_with_variables(problem, variables) for problem in error.problems]) from None
         if options.failure:
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)
@@ -148,6 +154,17 @@ def _read(file: str, options: Overrides) -> Scenario:
     if options.stack_flags() and read_yaml(file)[0]:  # an empty file is reported as such
         options.check_no_stack_options()
     return loader.load(file, options.entries(), options.settings())
+
+
+def _with_variables(problem: Problem, variables: Mapping[str, tuple[str, str]]) -> Problem:
+    """The mistake may be in an env file, so name the variables that the problem's line takes from one."""
+    with suppress(ScenarioError):
+        line = "".join(read_text(problem.file).split("\n")[problem.line - 1 : problem.line])
+        for name in dict.fromkeys(re.findall(r"\$\{?(\w+)", line)):
+            if name in variables:
+                value, where = variables[name]
+                problem = replace(problem, text=f"{problem.text} ({where} sets {name} to {said(value)})")
+    return problem
 
 
 def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:

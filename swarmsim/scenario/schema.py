@@ -57,6 +57,10 @@ def parse_counts(value: Any) -> Counts:
 
 
 def _no_counts(value: Any) -> str:
+    if value is None:
+        return "the value is missing; write 12, 10..12, 6.. or ..6"
+    if isinstance(value, str) and value.isdecimal():
+        return f'"{value}" is a string; write {value} without quotes'
     compared = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
     if compared is None:
         return f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"

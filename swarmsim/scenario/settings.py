@@ -28,6 +28,13 @@ _NAMED = (
     *COMPOSE_KEYS, "depends_on", "driver_opts", "expect", "extra_hosts", "images", "missing", "needs", "nodes",
     "options", "paths", "stacks", "timeline",
 )  # fmt: skip
+#: Keys that are often set on the service itself, and their path under `deploy`.
+_UNDER_DEPLOY = {
+    **{key: key for key in ("replicas", "mode", "placement", "resources", "endpoint_mode", "restart_policy")},
+    **{key: key for key in ("update_config", "rollback_config")},
+    "scale": "replicas",
+    "constraints": "placement.constraints",
+}
 
 
 class Setting(NamedTuple):
@@ -88,6 +95,9 @@ def with_settings(words: Mapping[str, Any], settings: Sequence[Setting], keep: S
         if keys[0] not in TOP_KEYS:
             raise SwarmsimError(f"{setting}: {_unknown(keys, out)}")
         _refuse_extension(setting)
+        if keys[0] == "services" and len(keys) > 2 and keys[2] in _UNDER_DEPLOY and setting.value is not None:
+            meant = setting._replace(path=".".join([*keys[:2], "deploy", _UNDER_DEPLOY[keys[2]], *keys[3:]]))
+            raise SwarmsimError(f"{setting}: a service has no key `{keys[2]}`; write {meant}")
         if isinstance(out.get("stack"), str) and keys[0] in ("stack", *COMPOSE_KEYS):
             out["stack"] = {"file": out["stack"]}
         try:

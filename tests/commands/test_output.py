@@ -3,23 +3,29 @@
 from __future__ import annotations
 
 import errno
+import gzip
 import json
 import os
 import stat
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
-from swarmsim.commands.output import room_for, write, write_numbered
+from swarmsim.commands.output import Outputs, write_numbered
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input, tracking_inputs
 
-from .conftest import FILES, Command
+from .conftest import FILES, TESTDATA, Command
 
 posix = pytest.mark.skipif(sys.platform == "win32", reason="needs links, pipes or permissions")
+
+
+def write(path: str, chunks: Iterable[str], kind: str = "junit") -> None:
+    Outputs({kind: path}).write(kind, chunks)
 
 
 def contents() -> dict[Path, bytes]:
@@ -49,16 +55,21 @@ def contents() -> dict[Path, bytes]:
         "explore app.yml --log api.env",
         "survive app.yml --json app.yml",
         "survive app.yml --junit api.env",
+        "survive app.yml --fix app.yml",
+        "shrink late.yaml --output late.yaml",
+        "import hosts -o hosts",
+        "serve tiny.yaml --save tiny.yaml",
     ],
 )
-def test_an_input_is_refused_as_an_output_before_the_run(command: Command, line: str) -> None:
+@pytest.mark.parametrize("force", ["", "--force"])
+def test_an_input_is_refused_as_an_output_before_the_run(command: Command, line: str, force: str) -> None:
     before = contents()
 
-    code, out, err = command(line)
+    code, out, err = command(f"{line} {force}")
 
     assert (code, out) == (2, "")
     assert err.startswith(f"{line.rsplit(maxsplit=1)[-1]}: is ")
-    assert "and is not overwritten" in err
+    assert "is an input of this command and is not overwritten" in err
     assert contents() == before
 
 
@@ -110,31 +121,154 @@ def test_a_yaml_file_is_recognised_by_its_name_or_its_content(tmp_path: Path, na
     assert (tmp_path / name).read_bytes() == data
 
 
-@pytest.mark.parametrize("name", ["report", "report.yaml"])
+SURVIVE = "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1"
+#: A command that writes each kind of report.
+WRITERS = {
+    "html": "run app.yml -q --html",
+    "trace": "run app.yml -q --trace",
+    "recording": "run app.yml -q --record",
+    "junit": "test tiny.yaml -j1 --junit",
+    "test json": "test tiny.yaml -j1 --json",
+    "explore json": "explore app.yml --seeds 1 -j1 --json",
+    "csv": "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv",
+    "sweep json": "sweep tiny.yaml --seeds 1 -j1 --figure '' --json",
+    "survive html": f"{SURVIVE} --html",
+    "markdown": f"{SURVIVE} --markdown",
+    "survive json": f"{SURVIVE} --json",
+}
+
+
+def replaced_by(path: str) -> list[str]:
+    kinds = []
+    for kind in [*WRITERS, "figure", "log", "baseline", "override", "scenario"]:
+        with suppress(SwarmsimError):
+            Outputs({kind: path})
+            kinds.append(kind)
+    return kinds
+
+
+@pytest.mark.parametrize("kind", WRITERS)
+@pytest.mark.mostly_slow(keep_every=3)
+def test_a_report_is_replaced_only_by_its_own_kind_whatever_its_name(command: Command, kind: str) -> None:
+    assert command(f"{WRITERS[kind]} report.yaml").code in (0, 1)
+
+    assert replaced_by("report.yaml") == [kind]
+
+
+@pytest.mark.parametrize("file", sorted((TESTDATA / "earlier-outputs").iterdir()), ids=lambda file: file.name)
+def test_the_outputs_of_earlier_releases_are_recognised(file: Path) -> None:
+    assert replaced_by(str(file)) == [file.stem.partition("-")[2].replace("-", " ")]
+
+
+@pytest.mark.parametrize("kind", WRITERS)
+@pytest.mark.mostly_slow(keep_every=4)
+def test_the_standard_output_gets_only_the_report_and_the_text_goes_to_standard_error(
+    command: Command, kind: str
+) -> None:
+    code, out, err = command(f"{WRITERS[kind]} -")
+
+    assert code in (0, 1)
+    assert not list(Path().glob("-*"))
+    assert err.splitlines()[-1] not in out
+    Path("report").write_text(out)
+    assert replaced_by("report") == [kind]
+
+
+def test_what_a_component_prints_stays_out_of_the_standard_output(command: Command) -> None:
+    Path("loud.py").write_text(FILES["first_node.py"] + "\n\nimport os\nos.write(1, b'hello')\nprint('again')\n")
+
+    _, out, err = command("test app.yml -j1 --with-component loud:First --json /dev/stdout")
+
+    assert (len(json.loads(out)["runs"]), "helloagain" in err) == (1, True)
+    assert command("run tiny.yaml -q").out
+
+
 @pytest.mark.parametrize(
     "line",
     [
-        "run app.yml -q --html",
-        "run app.yml -q --trace",
-        "run app.yml -q --record",
-        "test tiny.yaml -j1 --junit",
-        "test tiny.yaml -j1 --json",
-        "explore app.yml --seeds 1 -j1 --json",
-        "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv",
-        "sweep tiny.yaml --seeds 1 -j1 --figure '' --json",
-        "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --html",
-        "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --markdown",
-        "survive app.yml --nodes hosts --failure gone:w1 --seeds 1 -j1 --json",
+        "test tiny.yaml --baseline -",
+        "explore --log -",
+        "run tiny.yaml --out -",
+        "explore --out -",
+        "examples -",
+        "run tiny.yaml --trace - --html /dev/stdout",
     ],
 )
-@pytest.mark.mostly_slow(keep_every=4)
-def test_an_earlier_report_is_replaced_whatever_its_name(command: Command, line: str, name: str) -> None:
-    assert command(f"{line} {name}").code in (0, 1)
-    assert Path(name).stat().st_size
+def test_the_standard_output_is_refused_where_it_cannot_work(command: Command, line: str) -> None:
+    assert command(line)[:2] == (2, "")
+    assert not Path("-").exists()
 
-    write(name, ["new"])
 
-    assert Path(name).read_text() == "new"
+@pytest.mark.parametrize(
+    ("kind", "change"),
+    [
+        ("junit", lambda data: data.replace(b"\n", b"\n<!-- mine -->\n", 1)),
+        ("test json", lambda data: data[:30]),
+        ("test json", lambda data: b'{"mine": 1, "report": ' + data + b"}"),
+        ("trace", gzip.compress),
+    ],
+)
+def test_force_replaces_a_report_that_was_changed(
+    command: Command, kind: str, change: Callable[[bytes], bytes]
+) -> None:
+    line, report = f"{WRITERS[kind]} report", Path("report")
+    command(line)
+    report.write_bytes(change(report.read_bytes()))
+
+    code, _, err = command(line)
+
+    assert (code, "replace it with --force" in err) == (2, True)
+    assert (command(f"{line} --force").code, replaced_by("report")) == (0, [kind])
+
+
+@pytest.mark.parametrize("line", ["explore --seeds 1 --log", "test tiny.yaml --update-baseline --baseline"])
+def test_force_does_not_apply_to_a_log_or_a_baseline(command: Command, line: str) -> None:
+    assert command(f"{line} key.pem --force").code == 2
+    assert Path("key.pem").read_text() == FILES["key.pem"]
+
+
+@pytest.mark.parametrize(
+    ("line", "figure"), [("run tiny.yaml", "out/tiny-1.svg"), ("sweep tiny.yaml --seeds 1 -j1", "out/tiny-sweep.svg")]
+)
+def test_a_file_in_the_way_of_the_default_figure_only_causes_a_warning(
+    command: Command, line: str, figure: str
+) -> None:
+    Path("out").mkdir()
+    Path(figure).write_text("<svg>mine</svg>")
+
+    code, out, err = command(line)
+
+    assert (code, ".svg" in out, Path(figure).read_text()) == (0, False, "<svg>mine</svg>")
+    assert err.startswith("warning: no figure was written")
+    assert command(f"{line} --out out").code == 2
+
+
+@pytest.mark.parametrize("line", [f"{SURVIVE} --fix", "test tiny.yaml -j1 --baseline", "new"])
+def test_an_empty_file_counts_as_a_new_one(command: Command, line: str) -> None:
+    Path("empty.yml").touch()
+
+    assert command(f"{line} empty.yml").code in (0, 1)
+    assert Path("empty.yml").read_text()
+
+
+def test_the_pages_of_survive_are_checked_before_the_runs(command: Command) -> None:
+    Path("r-runs").mkdir()
+    for name in ("about-1.html", "gone-w1-1.html"):
+        Path("r-runs", name).write_text("<html>mine</html>")
+
+    code, out, err = command(f"{SURVIVE} --html r.html")
+
+    assert (code, out) == (2, "")
+    assert "gone-w1-1.html: is not the HTML report of a run" in err
+
+
+def test_no_override_is_written_for_a_stack_that_does_not_come_up(command: Command) -> None:
+    Path("down.yml").write_text("services:\n  a.b: {image: a}\n")
+
+    code, out, _ = command("survive down.yml -j1 --seeds 1 --fix f.yml --markdown m.md")
+
+    assert (code, Path("f.yml").exists(), "f.yml" in Path("m.md").read_text()) == (1, False, False)
+    assert "did not write f.yml" in out
 
 
 @pytest.mark.parametrize("kind", ["svg", "png", "pdf"])
@@ -146,21 +280,20 @@ def test_an_earlier_figure_is_replaced(command: Command, kind: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "data"),
+    ("kind", "data"),
     [
-        ("report.md", b""),
-        ("result.json", b"{}\n"),
-        ("report.html", b"not run yet\n"),
-        ("junit.xml", b'<?xml version="1.0"?><testsuites><testsuite name="pytest"/></testsuites>'),
-        ("sorted.json", b'{"assumed":[],"failures":[],"file":"a.yml","nodes":{},"seeds":[1]}'),
+        ("markdown", b""),
+        ("test json", b"{}\n"),
+        ("junit", b'<?xml version="1.0"?><testsuites><testsuite name="pytest"/></testsuites>'),
+        ("survive json", b'{"assumed" : [],"failures" : [],"file":"a.yml","nodes":{},"seeds":[1]}'),
     ],
 )
-def test_a_placeholder_or_a_reformatted_report_is_replaced(tmp_path: Path, name: str, data: bytes) -> None:
-    (tmp_path / name).write_bytes(data)
+def test_a_placeholder_or_a_reformatted_report_is_replaced(tmp_path: Path, kind: str, data: bytes) -> None:
+    (tmp_path / "report").write_bytes(data)
 
-    write(str(tmp_path / name), ["new"])
+    write(str(tmp_path / "report"), ["new"], kind)
 
-    assert (tmp_path / name).read_text() == "new"
+    assert (tmp_path / "report").read_text() == "new"
 
 
 @pytest.mark.parametrize(
@@ -171,6 +304,12 @@ def test_a_placeholder_or_a_reformatted_report_is_replaced(tmp_path: Path, name:
         ("run tiny.yaml --html index.html", b"<!DOCTYPE html><title>Notes on swarmsim</title>"),
         ("run tiny.yaml --html notes.txt", b"call Ann\n"),
         ("run tiny.yaml --trace orders.jsonl", b'{"id": 1}\n'),
+        ("run tiny.yaml --html notes.html", b"call Ann\n"),
+        ("run tiny.yaml --html page.html", "<!DOCTYPE html><title>Notes · swarmsim</title>".encode()),
+        ("run tiny.yaml --record rain.jsonl", b'{"t": 1, "mm": 3}\n'),
+        ("run tiny.yaml --record doors.jsonl", b'{"t": 0.0, "ev": "start", "door": 3}\n'),
+        ("run tiny.yaml --trace outages.jsonl", b'{"at":12,"cause":4}\n'),
+        ("test tiny.yaml --json poll.json", b'{"outcomes": [], "reasons": []}'),
         ("test tiny.yaml --junit pom.xml", b'<?xml version="1.0"?>\n<project/>'),
         ("test tiny.yaml --json baseline.json", b'{"seconds short": {}}'),
         ("test tiny.yaml --json search.jsonl", b'{"draws": 1, "explored": null}\n'),
@@ -252,12 +391,12 @@ def test_a_replaced_report_keeps_its_symbolic_link_and_its_permissions(tmp_path:
 
 
 @posix
-def test_the_standard_output_gets_the_trace_and_then_the_report(command: Command) -> None:
-    code, out, _ = command("run tiny.yaml -q --trace /dev/stdout --record /dev/null --html /dev/null")
+def test_the_standard_output_gets_the_trace_and_devices_are_written_to(command: Command) -> None:
+    code, out, err = command("run tiny.yaml -q --trace /dev/stdout --record /dev/null --html /dev/null")
 
     assert code == 0
     assert json.loads(out.splitlines()[0])["seq"] == 1
-    assert out.splitlines()[-1] == "again: swarmsim run tiny.yaml --seed 1"
+    assert err.splitlines()[-1] == "again: swarmsim run tiny.yaml --seed 1"
 
 
 @posix
@@ -267,7 +406,6 @@ def test_a_named_pipe_is_written_to_and_not_replaced(tmp_path: Path) -> None:
     reader = threading.Thread(target=lambda: received.append(pipe.read_text()), daemon=True)
     reader.start()
 
-    room_for(str(pipe))
     write(str(pipe), ["<report/>"])
 
     reader.join(10)

@@ -199,10 +199,11 @@ def test_why_refuses_options_that_cannot_change_a_trace(command: Command, text: 
 
 
 @pytest.mark.parametrize("file", ["late.yaml", "t.jsonl"])
-def test_why_does_not_answer_for_a_time_after_the_end(command: Command, text: str, file: str) -> None:
+def test_why_answers_for_the_end_of_the_run_if_the_time_is_later(command: Command, text: str, file: str) -> None:
     Path("t.jsonl").write_text(text)
 
-    assert command(f"why {file} w1 --at 10h") == (2, "", "--at 10h is too late: the run ends at 30.0 s\n")
+    warning = "warning: the run ends at 30.0 s, before --at 10h; this is the state then\n"
+    assert command(f"why {file} w1 --at 10h") == (0, command(f"why {file} w1").out, warning)
     assert command(f"why {file} w1 --at 30s").code == 0
 
 

@@ -173,7 +173,7 @@ def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
         (["--within", "30"], "--within: `30` has no unit; write 30s"),
         (["--seeds", "5..1"], "--seeds: `5..1` is in descending order"),
         (["--fail-on", "data,outages"], "--fail-on: `outages` is not a category; choose from outage, data"),
-        (["--fix", "shop.yml"], "shop.yml: already exists and is not overwritten"),
+        (["--fix", "shop.yml"], "shop.yml: is an input of this command"),
         (["--failure", "flood"], "there is no failure `flood` of this stack"),
     ],
 )

@@ -68,7 +68,7 @@ class Remedy(NamedTuple):
 
 @dataclass
 class Repair:
-    """`written` are the fixes of the override; `after` is the stack with them, under all failures if `thorough`."""
+    """`written` are the fixes of the override; `after` is the stack with them, if `thorough` and it comes up."""
 
     remedies: dict[Key, list[Remedy]] = field(default_factory=dict)
     written: list[Fix] = field(default_factory=list)
@@ -126,7 +126,7 @@ class _Search:
             self._improve(THOROUGH_ROUNDS, everything=True)
         remedies = {key: self._written(hit) for key, hit in self.before.hits.items()}
         self._add_manual(remedies)
-        if not thorough:
+        if not thorough or self.latest.ready_after is None:
             return Repair(remedies, self.applied, runs=self.runs)
         return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, self.runs)
 

@@ -28,7 +28,7 @@ class Report:
     seeds: Sequence[int]
     policy: Policy = field(default_factory=Policy)
     repair: Repair = field(default_factory=Repair)
-    override: str = ""  # the path of the file that `--fix` has written
+    override: str = ""  # the path of the file that `--fix` names
 
     @property
     def exit_code(self) -> int:

@@ -194,7 +194,8 @@ def _after(report: Report) -> list[str]:
     """What the override changes."""
     after = report.repair.after
     if after is None:
-        return []
+        reason = f"did not write {report.override}: no override was found with which the stack comes up"
+        return ["", reason] if report.override else []
     if not report.repair.written:
         return ["", f"wrote {report.override}, which changes nothing: there is no fix that an override can make"]
     fixes = count_of(len(report.repair.written), "change")

@@ -1,0 +1,47 @@
+"""What all commands have in common: headings in `--help`, and an error for an option whose value was forgotten."""
+
+from __future__ import annotations
+
+from itertools import pairwise, takewhile
+from typing import Any
+
+from typer.core import TyperCommand, TyperGroup
+
+
+def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
+    for heading in sorted(dict.fromkeys(heading for heading, _ in rows), key=lambda heading: heading == last):
+        with formatter.section(heading):
+            formatter.write_dl([row for its_heading, row in rows if its_heading == heading])
+
+
+#: The heading of the options that only a stack file takes.
+STACK_HEADING = "Options for stack files"
+
+
+class Command(TyperCommand):
+    """Typer shows the heading of an option, `rich_help_panel`, only in help that Rich draws."""
+
+    def format_options(self, ctx: Any, formatter: Any) -> None:
+        rows = []
+        for one in self.get_params(ctx):
+            if (record := one.get_help_record(ctx)) is not None:
+                rows.append((getattr(one, "rich_help_panel", None) or f"{one.param_type_name.title()}s", record))
+        _write_sections(formatter, rows, last=STACK_HEADING)
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        """Refuses `--fix --all`, where the parser would take `--all` for the name of a file."""
+        options = [one for one in self.get_params(ctx) if one.param_type_name == "option"]
+        takes_value = {flag: not getattr(one, "is_flag", False) for one in options for flag in one.opts}
+        for flag, value in pairwise(takewhile(lambda word: word != "--", args)):
+            if takes_value.get(flag) and (value.startswith("--") or value.rstrip("0123456789") in takes_value):
+                ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
+        return super().parse_args(ctx, args)
+
+
+class Commands(TyperGroup):
+    """Lists the commands under the headings of their audiences."""
+
+    def format_commands(self, ctx: Any, formatter: Any) -> None:
+        commands: dict[str, Any] = dict(self.commands)
+        rows = [(one.rich_help_panel, (name, one.get_short_help_str(80))) for name, one in commands.items()]
+        _write_sections(formatter, rows)
