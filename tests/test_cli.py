@@ -212,8 +212,9 @@ def test_why_a_task_is_where_it_is_stands_before_the_page(folder: Path, capsys: 
     cli.main(["run", "small.yaml", "--out", "", "--quiet", "--why", "web.1"])
 
     out = capsys.readouterr().out.splitlines()
-    assert " web.1 → " in out[0]
-    assert "of the service" in out[1]
+    at = out.index("placement:")
+    assert " web.1 → " in out[at + 1]
+    assert "of the service" in out[at + 2]
     assert out[-1] == "again: swarmsim run small.yaml --seed 1"
 
 

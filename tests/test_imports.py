@@ -44,7 +44,8 @@ def test_a_file_is_checked_without_the_simulation() -> None:
     """`validate` reads the language of scenarios; nothing that runs them is needed for it."""
     file = Path(__file__).parents[1] / "scenarios" / "worker-crash.yaml"
     code = f"from swarmsim import cli; assert cli.main(['validate', {str(file)!r}]) == 0"
-    running = ("swarmsim.manager", "swarmsim.agent", "swarmsim.node", "swarmsim.raft", "swarmsim.gossip")
+    manager = ("swarmsim.manager.component", "swarmsim.manager.controlapi", "swarmsim.store")  # but its rules for specs
+    running = (*manager, "swarmsim.agent", "swarmsim.node", "swarmsim.raft", "swarmsim.gossip")
 
     loaded = loaded_after(code, (*HEAVY, *running, "swarmsim.runner", "swarmsim.ablation", "multiprocessing"))
 

@@ -53,8 +53,7 @@ def validate(
 
 def _check_deployment(scenario: Scenario) -> None:
     """Raises `ScenarioError` for what the manager would refuse at the first deployment, whatever the swarm's state."""
-    from ..manager.controlapi.files import CONFIGS, SECRETS, check_file_spec
-    from ..manager.validation import check_name, check_service_spec
+    from ..manager.validation import CONFIGS, SECRETS, check_file_spec, check_name, check_service_spec
 
     def check_service(spec: Any) -> None:
         container = replace(spec.task.container, secrets=(), configs=())  # these get their IDs only at deployment

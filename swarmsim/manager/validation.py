@@ -1,4 +1,4 @@
-"""What a service's spec may say: SwarmKit's rules with its texts (manager/controlapi/service.go, common.go).
+"""What the spec of a service, secret or config may say: SwarmKit's rules with its texts (manager/controlapi/service.go, common.go).
 
 Every refusal is an `ApiError` as gRPC carries it.
 """
@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..api.constraints import ConstraintError, parse_constraints
 from ..api.ids import by_id
 from ..api.objects import Config, Secret, Service
 from ..api.specs import (
+    ConfigSpec,
     ContainerSpec,
     EndpointSpec,
     FileReference,
@@ -25,6 +26,7 @@ from ..api.specs import (
     ReplicatedJob,
     ResolutionMode,
     Resources,
+    SecretSpec,
     ServiceSpec,
     TaskSpec,
     UpdateConfig,
@@ -45,6 +47,19 @@ MAX_SECRET_SIZE = 500 * 1024  # bytes (api/validation/secrets.go)
 MIN_MEMORY = 4 << 20
 MODES = (Replicated, Global, ReplicatedJob, GlobalJob)
 PREDEFINED = "com.docker.swarm.predefined"
+_FILE_NAME = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?", re.ASCII)
+
+
+class Rules(NamedTuple):
+    """What differs between secrets and configs."""
+
+    kind: type
+    word: str
+    too_big: int  # bytes
+
+
+SECRETS = Rules(Secret, "secret", MAX_SECRET_SIZE)
+CONFIGS = Rules(Config, "config", 1000 * 1024)
 
 
 def invalid(text: str) -> ApiError:
@@ -62,6 +77,23 @@ def check_name(name: str) -> None:
         raise invalid("name must be valid as a DNS name component")
     if len(name) > 63:
         raise invalid("name must be 63 characters or fewer")
+
+
+def check_file_spec(rules: Rules, spec: SecretSpec | ConfigSpec) -> None:
+    if not spec.name:
+        raise invalid("name must be provided")
+    if len(spec.name) > 64 or not _FILE_NAME.fullmatch(spec.name):
+        text = (
+            "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, "
+            "and the start and end character must be [a-zA-Z0-9]"
+        )
+        raise invalid(text)
+    if isinstance(spec, SecretSpec) and spec.driver is not None:
+        if not spec.driver.name:
+            raise invalid("secret driver must have a name")
+        return  # the data comes from the plugin
+    if not 0 < len(spec.data) < rules.too_big:
+        raise invalid(f"{rules.word} data must be larger than 0 and less than {rules.too_big} bytes")
 
 
 def check_service_spec(spec: ServiceSpec | None) -> None:

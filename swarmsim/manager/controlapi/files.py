@@ -2,33 +2,20 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Generator
 from dataclasses import replace
-from typing import Any, NamedTuple
+from typing import Any
 
 from ...api import messages as m
 from ...api.ids import by_id, new_id
-from ...api.objects import Config, Secret, Service
+from ...api.objects import Secret, Service
 from ...api.specs import ConfigSpec, SecretSpec
 from ...errors import ApiError
 from ...machine import Outbox
 from ...store.memory_store import MemoryStore
 from ...store.transaction import NameConflictError
-from ..validation import MAX_SECRET_SIZE
+from ..validation import CONFIGS, SECRETS, Rules, check_file_spec
 from .lookup import Serves, find, invalid_argument, still
-
-_NAME = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?", re.ASCII)
-
-
-class Rules(NamedTuple):
-    kind: type
-    word: str
-    too_big: int  # bytes
-
-
-SECRETS = Rules(Secret, "secret", MAX_SECRET_SIZE)
-CONFIGS = Rules(Config, "config", 1000 * 1024)
 
 Serving = Generator[Any, Any, Any]
 Spec = SecretSpec | ConfigSpec
@@ -91,23 +78,6 @@ class Files:
 def without_data(file: Any) -> Any:
     """As it leaves the manager: a secret without its data, a config whole (secret.go)."""
     return file.evolve(spec=replace(file.spec, data=b"")) if isinstance(file, Secret) else file
-
-
-def check_file_spec(rules: Rules, spec: Spec) -> None:
-    if not spec.name:
-        raise invalid_argument("name must be provided")
-    if len(spec.name) > 64 or not _NAME.fullmatch(spec.name):
-        text = (
-            "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, "
-            "and the start and end character must be [a-zA-Z0-9]"
-        )
-        raise invalid_argument(text)
-    if isinstance(spec, SecretSpec) and spec.driver is not None:
-        if not spec.driver.name:
-            raise invalid_argument("secret driver must have a name")
-        return  # the data comes from the plugin
-    if not 0 < len(spec.data) < rules.too_big:
-        raise invalid_argument(f"{rules.word} data must be larger than 0 and less than {rules.too_big} bytes")
 
 
 def _check_unused(rules: Rules, name: str, tx: Any) -> None:
