@@ -1,4 +1,4 @@
-"""What the spec of a service, secret or config may say: SwarmKit's rules with its texts (manager/controlapi/service.go, common.go).
+"""What a spec may say: SwarmKit's rules with its texts (manager/controlapi/service.go, secret.go, common.go).
 
 Every refusal is an `ApiError` as gRPC carries it.
 """
