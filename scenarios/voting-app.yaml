@@ -16,8 +16,8 @@ timeline:
   - {at: steady + 5s, crash: one of workers, for: 60s}
   - {at: crash.end + 20s, update: vote, image: "example/vote:1.5"}
 expect:
-  - {service: db, running: 1, from: steady}                      # it is bound to a manager
-  - {service: visualizer, running: 3, from: steady}
+  - {service: db, running: 1, from: steady, nothing_happens: true}    # it is bound to a manager
+  - {service: visualizer, running: 3, from: steady, nothing_happens: true}
   - {service: vote, running: 4, within: 25s, after: crash}
   - {service: vote, running: 4..6, from: update}
   - {service: worker, running: 2}

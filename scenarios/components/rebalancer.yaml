@@ -9,4 +9,4 @@ timeline:
   - {at: steady + 5s, join: w3}
 expect:
   - {node: w3, running: 3, within: 30s, after: join}
-  - {service: web, running: 8.., from: join}
+  - {service: web, running: 8.., from: join, nothing_happens: true}

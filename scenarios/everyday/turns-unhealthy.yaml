@@ -12,6 +12,6 @@ timeline:
   - {at: steady + 1s, request: web, rate: 10/s, to: m1}
   - {at: steady + 5s, unhealthy: web.1}
 expect:
-  - {service: web, running: 2, from: unhealthy, until: unhealthy + 20s}
+  - {service: web, running: 2, from: unhealthy, until: unhealthy + 20s, nothing_happens: true}
   - {service: web, serving: 2, within: 35s..50s, after: unhealthy}
   - {service: web, lost: 100..150}

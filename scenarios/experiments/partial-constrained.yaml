@@ -15,5 +15,5 @@ timeline:
   - {at: 0s, partition: s4, peers: s5}
 expect:
   - {leader: none, from: cut + 1s}
-  - {leader_changes: 0, from: cut}
+  - {leader_changes: 0, from: cut, nothing_happens: true}
   - {convergence: waived}

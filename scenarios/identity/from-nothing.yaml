@@ -11,7 +11,7 @@ timeline:
   - {at: 10s, join: workers, name: workers-join}
   - {at: 15s, update: web, force: true}     # a swarm leaves tasks where they are; this spreads them
 expect:
-  - {leader: none, until: init_swarm}
+  - {leader: none, until: init_swarm, nothing_happens: true}
   - {leader: m1}
   - {node: nodes, state: ready}
   - {service: web, running: 6}

@@ -14,7 +14,7 @@ timeline:
   - {at: 55s, remove_node: m3}
   - {at: 60s, join: m3, as: manager, name: anew}
 expect:
-  - {leader: m1}
+  - {leader: m1, nothing_happens: true}
   - {node: m3, state: down, from: 30s, until: remove_node}
   - {node: m3, state: ready, within: 5s, after: anew}
   - {service: web, running: 5, within: 30s, after: crash}

@@ -15,6 +15,6 @@ timeline:
   - {at: 8s, update: web, image: "nginx:1.28"}
 expect:
   - {service: web, pending: 1, error: no suitable node (host-mode port already in use on 4 nodes), from: 600ms, until: fewer}
-  - {node: nodes, running: 0..1}
+  - {node: nodes, running: 0..1, from: create}
   - {service: web, running: 3..4, from: update}
   - {service: web, update: completed, within: 10.4s..12.4s, after: update}

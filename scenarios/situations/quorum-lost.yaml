@@ -15,7 +15,7 @@ timeline:
   - {at: 2.5s, crash: followers, how: process, for: 40s}
   - {at: 6s, scale: web, replicas: 8, refused: "rpc error"}
 expect:
-  - {leader: any, from: crash, until: crash + 9s}
+  - {leader: any, from: crash, until: crash + 9s, nothing_happens: true}
   - {leader: none, from: crash + 20s, until: crash.end}
   - {service: web, running: 6, from: crash, until: crash.end}
   - {service: web, running: 6..8}                 # what was refused may be in a log that wins
