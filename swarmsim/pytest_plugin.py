@@ -19,8 +19,8 @@ import pytest
 from .files import is_yaml
 
 if TYPE_CHECKING:
+    from .batch.record import RunRecord
     from .engine_api.testing import ServedSwarm
-    from .explore.suite import Outcome
 
 #: The YAML files that were not collected, each with its kind.
 _LEFT_OUT = pytest.StashKey[dict[str, str]]()
@@ -143,29 +143,29 @@ class Run(pytest.Item):
         self.seed = seed
 
     def runtest(self) -> None:
-        from .explore.suite import run_one
         from .scenario.run_spec import RunSpec
+        from .suite.runs import run_one
 
         spec = RunSpec(_shown(self.path, self.config)).adding(
             with_component=self.config.getoption("--swarmsim-component")
         )
-        outcome = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
-        if outcome.judgement is not None:
-            self.user_properties.append(("outcome", outcome.judgement.outcome.value))
-            if outcome.judgement.is_expected:
+        record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
+        if record.judgement is not None:
+            self.user_properties.append(("outcome", record.judgement.outcome.value))
+            if record.judgement.is_expected:
                 self.user_properties.append(("expected", "true"))
-            self.user_properties += [("disabled", text) for text in outcome.judgement.disabled]
-            self.user_properties += [("unused", json.dumps(one)) for one in outcome.unused or ()]
-        if outcome.state != "PASS":
-            raise NotPassed(outcome)
+            self.user_properties += [("disabled", text) for text in record.judgement.disabled]
+            self.user_properties += [("unused", json.dumps(one)) for one in record.unused or ()]
+        if record.state != "PASS":
+            raise NotPassed(record)
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """What was seen, and the command that shows it again, instead of our own traceback."""
         if not isinstance(excinfo.value, NotPassed):
             return super().repr_failure(excinfo, style)
-        outcome = excinfo.value.outcome
-        first, *more = outcome.lines  # the first one stands in pytest's summary, too
-        return "\n".join([f"{outcome.state} {first}", *more, *outcome.again()])
+        record = excinfo.value.record
+        first, *more = record.lines  # the first one stands in pytest's summary, too
+        return "\n".join([f"{record.state} {first}", *more, *record.again()])
 
     def reportinfo(self) -> tuple[Path, int, str]:
         return self.path, 0, f"{_shown(self.path, self.config)}, {self.name}"
@@ -174,9 +174,9 @@ class Run(pytest.Item):
 class NotPassed(Exception):
     """A run that is not PASS."""
 
-    def __init__(self, outcome: Outcome) -> None:
-        super().__init__(outcome.state)
-        self.outcome = outcome
+    def __init__(self, record: RunRecord) -> None:
+        super().__init__(record.state)
+        self.record = record
 
 
 def _shown(path: Path, config: pytest.Config) -> str:

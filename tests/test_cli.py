@@ -463,9 +463,9 @@ def another_digest(spec: object, seed: int | None) -> str:
 def test_a_run_that_cannot_be_repeated_is_exit_4(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    from swarmsim.explore import suite
+    from swarmsim.suite import twice
 
-    monkeypatch.setattr(suite, "digest_elsewhere", another_digest)
+    monkeypatch.setattr(twice, "digest_elsewhere", another_digest)
 
     assert cli.main(["test", "small.yaml", "--twice"]) == 4
     assert "  again: swarmsim test small.yaml --seeds 1 --twice" in lines_of(capsys)

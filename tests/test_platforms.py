@@ -14,7 +14,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import relative
-from swarmsim.explore.survive.branch import Deployment
+from swarmsim.survive.branch import Deployment
 
 POSIX_ONLY = {
     "signal": "SIGVTALRM SIGALRM SIGPROF SIGKILL SIGPIPE SIGHUP SIGUSR1 ITIMER_VIRTUAL setitimer alarm pthread_kill",

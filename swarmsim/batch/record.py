@@ -95,9 +95,14 @@ class RunRecord:
         """The line that ends the report of a run that did not pass."""
         return [f"again: {self.command}"] if self.state != "PASS" and self.command else []
 
-    def report(self) -> list[str]:
-        """For a command that lists only the runs that have no result."""
-        return [f"{self.state} {self.name}: {' '.join(self.lines)}", *(f"  {line}" for line in self.again())]
+    @property
+    def headline(self) -> str:
+        """The state, the name and the reasons on one line."""
+        return " ".join(f"{self.state} {self.name}: {' '.join(self.lines)}".splitlines())
+
+    def report(self, command: str = "") -> list[str]:
+        """For a list of the runs that have no result. `command` repeats a run that its spec alone does not describe."""
+        return [self.headline, f"  again: {command or self.command}"]
 
     def to_json(self) -> dict[str, Any]:
         """See docs/ci.md for the keys."""

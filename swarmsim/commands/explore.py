@@ -20,7 +20,7 @@ from .times import parse_time
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
-    from ..explore.log import Log
+    from ..batch.log import Log
     from ..explore.matrix import Cell
     from ..explore.search import Find
     from ..scenario.loader import Scenario
@@ -141,12 +141,12 @@ def _command(file: str | None, overrides: Overrides) -> str:
 
 def _report_outdated(log: Log[Find]) -> None:
     """What another version found is shown, but not counted."""
-    from ..explore.suite import seeds_said
+    from ..batch.record import format_seeds
     from ..scenario.words import count_of
 
     failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
     results = f"{count_of(len(log.outdated), 'result')} from another version of swarmsim"
-    failures = f"failed: {seeds_said(failed)}" if failed else "none failed"
+    failures = f"failed: {format_seeds(failed)}" if failed else "none failed"
     say(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
 
 
@@ -179,7 +179,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
 
 def _end(said: str, is_bad: bool, runs: int, started: float) -> int:
     """The last line, and the exit code."""
-    from ..explore.suite import FAILED
+    from ..batch.record import FAILED
     from ..scenario.words import count_of
 
     code = FAILED if is_bad else 0

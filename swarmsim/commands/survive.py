@@ -25,10 +25,10 @@ from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
     from ..compose.findings import Category
-    from ..explore.survive.report import Report
     from ..scenario.failure_cases import Failure, Placement
     from ..scenario.loader import Scenario
     from ..scenario.run_spec import RunSpec
+    from ..survive.report import Report
 
 
 @with_overrides(*FILE_OPTIONS, "request", "without", "with_", "with_component")
@@ -79,18 +79,18 @@ def survive(
     dask: Dask = None,
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
-    from ..explore import suite_reports
-    from ..explore.survive import text
-    from ..explore.survive.findings import Surveyor
-    from ..explore.survive.json_report import report_as_json
-    from ..explore.survive.markdown import markdown as as_markdown
-    from ..explore.survive.repair import repair
-    from ..explore.survive.report import Report
-    from ..explore.survive.trial import Policy
+    from ..batch.junit import junit as as_junit
     from ..scenario.failure_cases import check_starting_state, chosen
     from ..scenario.loader import is_stack
     from ..scenario.run_spec import RunSpec
     from ..scenario.shipped import found
+    from ..survive import text
+    from ..survive.findings import Surveyor
+    from ..survive.json_report import report_as_json
+    from ..survive.markdown import markdown as as_markdown
+    from ..survive.repair import repair
+    from ..survive.report import Report
+    from ..survive.trial import Policy
 
     started = time.perf_counter()
     named, spec = RunSpec(file, overrides), RunSpec(found(file, stack=True), overrides)
@@ -115,7 +115,7 @@ def survive(
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
         surveyor = Surveyor(wanted, policy, functools.partial(_failures, failure or []), progress, jobs, all_seeds)
         with runs_on(dask, jobs):
-            survey = surveyor.survey(spec.load, lambda name, seed: spec_of(name).command(seed), scenario)
+            survey = surveyor.survey(spec.load, spec_of, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
         repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
     report = Report(survey, wanted, policy, repaired, fix or "")
@@ -123,7 +123,7 @@ def survive(
         outputs.write("override", [report.override_text([file, *overrides.over], fix)])
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
-        outputs.write("junit", [suite_reports.junit(survey.trials)])
+        outputs.write("junit", [as_junit(survey.trials)])
     if json_ is not None:
         outputs.write("survive json", [json.dumps(report_as_json(report), indent=2, ensure_ascii=False) + "\n"])
     if markdown is not None:
@@ -191,8 +191,8 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
 
 def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
     """The page, and the viewer pages of the worst runs in a folder beside it."""
-    from ..explore.survive.html import html, worst_runs
-    from ..explore.survive.runs import run_patiently
+    from ..survive.html import html, worst_runs
+    from ..survive.runs import run_patiently
 
     path, pages = outputs.paths["survive html"], {}
     for trial in worst_runs(report) if is_file_name(path) else []:

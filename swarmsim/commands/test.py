@@ -20,8 +20,8 @@ from .seeds import parse_seeds
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
-    from ..explore.baseline import Baseline
-    from ..explore.suite import FileReport
+    from ..suite.baseline import Baseline
+    from ..suite.results import FileReport
 
 
 @with_overrides()
@@ -66,10 +66,13 @@ def test(
     ] = False,
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel."""
-    from ..explore import suite, suite_reports
+    from ..batch.junit import junit as as_junit
+    from ..batch.record import exit_code
     from ..report.outcomes import tally_lines
     from ..scenario.finding import choose, is_stack_file
     from ..scenario.shipped import found
+    from ..suite.reports import as_json, summary, tally
+    from ..suite.runs import run_all
 
     wanted = parse_seeds(seeds) if seeds is not None else None
     kept = _Kept.of(baseline, wanted, tolerance, update_baseline)
@@ -88,24 +91,22 @@ def test(
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        for report in suite.run_all(
-            chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict, mutate
-        ):
+        for report in run_all(chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict, mutate):
             kept.judge(report)
             _tell(report, width)
             reports.append(report)
     for file in chosen.deployed:
         say(f"skipped because a scenario deploys it: {file}")
     kept.end(reports, outputs)
-    outcomes = [outcome for report in reports for outcome in report.outcomes]
-    code = suite.exit_code(outcomes)
-    for line in tally_lines(suite_reports.tally(outcomes)):
+    records = [record for report in reports for record in report.runs]
+    code = exit_code(records)
+    for line in tally_lines(tally(records)):
         say(line)
-    print(suite_reports.summary(reports, time.perf_counter() - started, code))
+    print(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
-        outputs.write("junit", [suite_reports.junit(outcomes)])
+        outputs.write("junit", [as_junit(records)])
     if json_ is not None:
-        outputs.write("test json", [suite_reports.as_json(outcomes)])
+        outputs.write("test json", [as_json(records)])
     return code
 
 
@@ -120,8 +121,8 @@ class _Kept:
 
     @classmethod
     def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, anew: bool) -> _Kept:
-        from ..explore.baseline import Baseline, read_baseline
         from ..faults.loss import parse_share
+        from ..suite.baseline import Baseline, read_baseline
 
         try:
             tolerated = parse_share(tolerance)
@@ -148,7 +149,7 @@ class _Kept:
         if self.baseline is None:
             return
         if self.writes:
-            self.baseline.take(reports)
+            self.baseline.record(reports)
             outputs.write("baseline", [self.baseline.text()])
             say(f"{self.baseline.path} written")
         for file in self.unknown:

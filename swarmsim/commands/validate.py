@@ -28,7 +28,7 @@ def validate(
     overrides: Overrides,
 ) -> int:
     """Check files without running them, and report all errors."""
-    from ..explore.suite import MISTAKE
+    from ..batch.record import MISTAKE
     from ..scenario.finding import collect
     from ..scenario.run_spec import RunSpec
     from ..scenario.shipped import found

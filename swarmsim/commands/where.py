@@ -23,7 +23,7 @@ Dask = Annotated[
 
 def runs_on(dask: str | None, jobs: int | None) -> AbstractContextManager[None]:
     """All runs inside the block go to this cluster, or stay on this machine."""
-    from ..explore.processes import on_dask
+    from ..batch.processes import on_dask
 
     if dask is not None and jobs is not None:
         raise SwarmsimError("--jobs cannot be used with --dask, which uses every worker of the Dask cluster")

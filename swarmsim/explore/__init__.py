@@ -6,12 +6,8 @@
     scenario = swarmsim.load("scenarios/leader-crash.yaml")
     times = sweep(scenario, range(1, 1001), partial(Span, HostCrashed, BecameLeader))
 
-The modules, by the job that they belong to:
+Running in parallel and resuming are in `batch/`. The modules here, by the job that they belong to:
 
-    running in parallel     in_order (the one loop), processes, dask_pool, time_limit
-    resuming                log, fingerprint (hashes of code and files, also for Dask)
-    `swarmsim test`         suite, suite_reports, baseline
-    `swarmsim survive`      survive, failures
     `swarmsim explore`      search, situations, smallest, matrix
     generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:
                             sequence, after_election, churn, comeback, exercises, objects, outage, phases, rollouts,

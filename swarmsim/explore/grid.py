@@ -22,6 +22,10 @@ from math import inf, isnan, prod
 from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
+from ..batch.fingerprint import fingerprint
+from ..batch.in_order import DIED, InOrder
+from ..batch.log import Log
+from ..batch.processes import processors
 from ..errors import ScenarioError, SwarmsimError
 from ..history.metrics import METRICS, Reading, has_recovered
 from ..runner.run import Result, run
@@ -30,11 +34,7 @@ from ..scenario.run_spec import RunSpec
 from ..scenario.settings import Setting
 from ..scenario.words import did_you_mean, listed
 from .axes import Axis
-from .fingerprint import fingerprint
 from .grid_results import Grid, Run, Variant
-from .in_order import DIED, InOrder
-from .log import Log
-from .processes import processors
 
 #: The name of one of `METRICS`, or the user's function, which gives a number for a run.
 MeasureOf = str | Callable[[Result], float]

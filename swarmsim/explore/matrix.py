@@ -11,12 +11,12 @@ from enum import IntEnum
 from functools import partial
 from typing import Any, NamedTuple
 
+from ..batch.in_order import DIED, InOrder
 from ..checks.slots import LEFT_EMPTY
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.selectors import NODE_OF_EVENT
 from .begin import NOT_OF_BASE
-from .in_order import DIED, InOrder
 
 Words = dict[str, Any]
 

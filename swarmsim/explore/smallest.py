@@ -11,6 +11,7 @@ from contextlib import suppress
 from itertools import islice
 
 from ..api.values import format_duration
+from ..batch.time_limit import limited
 from ..invariants import PROBE
 from ..runner.run import run
 from ..scenario.loader import Scenario
@@ -19,7 +20,6 @@ from .begin import Words
 from .draw import file_of
 from .search import PROCESS_DIED, REFUSED, REPORTED, TIMED_OUT, Find, drawn, judged, observed
 from .shrink import minimal
-from .time_limit import limited
 
 #: So many finds of a cause are shrunk at most, to get one with so few entries.
 SHRUNK, FEW = 10, 3

@@ -16,8 +16,8 @@ from .measure import Measure
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
+    from ..batch.fingerprint import Load
     from ..scenario.loader import Scenario
-    from .fingerprint import Load
 
 T = TypeVar("T")
 Factory = Callable[[], Measure[T]]
@@ -56,8 +56,8 @@ def spread(
     loads: Sequence[Load] = (),
 ) -> list[T]:
     """What `work` finds for each seed, in their order; it gets some of them at a time."""
-    from .in_order import InOrder
-    from .processes import processors
+    from ..batch.in_order import InOrder
+    from ..batch.processes import processors
 
     chunks = [seeds[i : i + CHUNK] for i in range(0, len(seeds), CHUNK)]
     here = pool is None and min(workers or processors(), len(chunks)) <= 1
@@ -77,7 +77,7 @@ def _died(seeds: Sequence[int]) -> list[Any]:
 
 def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]:
     """Processes for several sweeps, one after the other."""
-    from .processes import pool_of, processors
+    from ..batch.processes import pool_of, processors
 
     return pool_of(workers or processors())
 

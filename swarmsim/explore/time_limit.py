@@ -1,42 +1,5 @@
-"""A limit on the processor time of one run among many.
+"""Moved to `batch/`; only `search.py` still imports it from here."""
 
-A second thread watches the clock. Unlike a timer signal, this works on every platform and outside the main thread,
-where a Dask worker does its runs.
-"""
-
-from __future__ import annotations
-
-import ctypes
-import threading
-import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-
-#: Seconds of processor time that a run may take; most take less than one.
-LIMIT = 60
-
-
-@contextmanager
-def limited() -> Iterator[None]:
-    """Raise `TimeoutError` inside the block after `LIMIT`: a run that never ends must not hold up all others."""
-    thread, over = threading.get_ident(), threading.Event()
-    until = time.process_time() + LIMIT  # a process does one run at a time
-
-    def watch() -> None:
-        while not over.wait(0.5):
-            if time.process_time() > until:
-                # Only a class can be raised in another thread, so the class carries the message.
-                error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {LIMIT} s"})
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(error))
-                return
-
-    watcher = threading.Thread(target=watch, daemon=True)
-    watcher.start()
-    try:
-        yield
-    finally:
-        over.set()
-        watcher.join()
-
+from ..batch.time_limit import limited
 
 __all__ = ["limited"]

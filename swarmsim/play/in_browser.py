@@ -33,13 +33,13 @@ def handle(request: str) -> str:
 
 def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
     """`swarmsim survive stack.yml --stand-in --seeds 1` as `lines` and `html`, or an `error`."""
-    from ..explore.survive.findings import Surveyor
-    from ..explore.survive.html import html
-    from ..explore.survive.repair import repair
-    from ..explore.survive.report import Report
-    from ..explore.survive.text import lines
-    from ..explore.survive.trial import Policy
     from ..scenario.failure_cases import failures
+    from ..survive.findings import Surveyor
+    from ..survive.html import html
+    from ..survive.repair import repair
+    from ..survive.report import Report
+    from ..survive.text import lines
+    from ..survive.trial import Policy
 
     began = time.perf_counter()
     with TemporaryDirectory() as folder, chdir(folder):
@@ -50,7 +50,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
                 raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
             spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
             surveyor = Surveyor([1], Policy(), failures, progress, jobs=1)
-            survey = surveyor.survey(spec.load, lambda name, seed: spec.adding(failure=name or None).command(seed))
+            survey = surveyor.survey(spec.load, lambda name: spec.adding(failure=name or None))
             # An assumed cluster gets the labels that an override needs by itself.
             repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)
             report = Report(survey, [1], Policy(), repaired)

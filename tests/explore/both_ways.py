@@ -14,12 +14,12 @@ import sys
 from typing import NamedTuple
 
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState
+from swarmsim.batch.processes import pool_of
+from swarmsim.batch.time_limit import limited
 from swarmsim.bugs import bug_said
 from swarmsim.explore.begin import Words
 from swarmsim.explore.draw import draw
-from swarmsim.explore.processes import pool_of
 from swarmsim.explore.search import observed
-from swarmsim.explore.time_limit import limited
 from swarmsim.invariants import wrong_in
 from swarmsim.invariants.ends import moving_tasks
 from swarmsim.runner.run import Result, run

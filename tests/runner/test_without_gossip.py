@@ -10,9 +10,9 @@ import pytest
 
 import swarmsim
 from swarmsim.explore.draw import draw
-from swarmsim.explore.suite import run_one
 from swarmsim.runner.run import Result, needs_gossip
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.suite.runs import run_one
 from swarmsim.trace.events import BY_GOSSIP, ContainerStarted, EndpointLearned, PeerSuspected
 
 ROOT = Path(__file__).parents[2]

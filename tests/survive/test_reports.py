@@ -15,14 +15,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.explore.survive import branch
-from swarmsim.explore.survive.findings import Survey, Surveyor
-from swarmsim.explore.survive.report import Report
-from swarmsim.explore.survive.trial import Policy
 from swarmsim.report.summary import services
 from swarmsim.runner.run import run as run_scenario
 from swarmsim.scenario.failure_cases import Group, chosen, failures
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.survive import branch
+from swarmsim.survive.findings import Survey, Surveyor
+from swarmsim.survive.report import Report
+from swarmsim.survive.trial import Policy
 from tests.survive.conftest import Survive, on, write_stack
 
 ROOT = Path(__file__).parents[2]
@@ -50,7 +50,7 @@ SERVICES = st.fixed_dictionaries(
 
 
 def surveyed(stack: dict[str, Any], seed: int) -> Survey:
-    return Surveyor([seed], Policy(), failures, jobs=1).survey(RunSpec(write_stack(stack)).load, lambda *_: "")
+    return Surveyor([seed], Policy(), failures, jobs=1).survey(RunSpec(write_stack(stack)).load)
 
 
 @pytest.mark.slow

@@ -1,0 +1,150 @@
+"""`--log FILE`: the results of many runs, saved as they arrive, so that an interrupted command can resume.
+
+The file has one JSON object per line: a header that says what was run and with which code, then a record for each run.
+Lines are only ever appended. A log of another scenario, or of other files or components, is refused. A log of another
+version of swarmsim opens and keeps its lines, but its runs are repeated, below a new header.
+
+The first releases wrote the header `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from pathlib import Path
+from typing import Any, Generic, TypeVar
+
+from ..errors import SwarmsimError
+from .fingerprint import NO_SOURCE, Fingerprint, program
+
+R = TypeVar("R")
+Json = dict[str, Any]
+
+_INSTEAD = "name another file, or delete this one"
+
+
+class Log(Generic[R]):
+    """The records of one command in one file.
+
+    `subject`: what is run, as JSON data. `key` tells which run a record belongs to. `encode` and `decode` convert
+    between a record and a JSON object, which must not have the key `log`.
+    """
+
+    def __init__(
+        self,
+        path: str,
+        command: str,
+        subject: Any,
+        inputs: Fingerprint,
+        *,
+        key: Callable[[R], Hashable],
+        encode: Callable[[R], Json],
+        decode: Callable[[Json], R],
+    ) -> None:
+        self.path = path
+        self.reused = 0  # results that `keep` has passed on from the file, not from a run
+        self.outdated: list[Json] = []  # records of other versions of swarmsim, as they were written
+        self._key, self._encode = key, encode
+        self._known: dict[Hashable, R] = {}
+        for name, digest in inputs.modules.items():
+            if digest == NO_SOURCE:
+                raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
+        header = {"log": command, "swarmsim": program(), "subject": subject, "inputs": inputs._asdict()}
+        self._header: Json = json.loads(json.dumps(header, default=str))
+        current = False
+        for number, line in self._lines():
+            try:
+                if number == 1 or "log" in line:
+                    current = self._is_current(line)
+                elif current:
+                    record = decode(line)
+                    self._known[key(record)] = record
+                else:
+                    self.outdated.append(line)
+            except (KeyError, TypeError, ValueError):
+                raise self._damaged(number) from None
+        self._append("" if current else json.dumps(self._header) + "\n")
+
+    def get(self, key: Hashable) -> R | None:
+        """The result of this run, if the file had it."""
+        return self._known.get(key)
+
+    def keep(self, results: Iterable[R]) -> Iterator[R]:
+        """Pass the results on, and save those that are new."""
+        for record in results:
+            if self._key(record) in self._known:
+                self.reused += 1
+            else:
+                self._append(json.dumps(self._encode(record)) + "\n")
+            yield record
+
+    def _is_current(self, header: Json) -> bool:
+        """Did this version of swarmsim write it? Raises if it describes other runs."""
+        ours = self._header
+        if "log" not in header:
+            command, same = "explore", _without_cluster(header["explored"]) == _without_cluster(ours["subject"])
+        else:  # compared as text, because the order of services matters
+            command, same = header["log"], json.dumps(header["subject"]) == json.dumps(ours["subject"])
+        if command != ours["log"]:
+            raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_INSTEAD}")
+        if not same:
+            raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_INSTEAD}")
+        if "log" not in header:
+            return False
+        changed = Fingerprint(**header["inputs"]).differences(Fingerprint(**ours["inputs"]))
+        if changed:
+            raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_INSTEAD}")
+        return bool(header["swarmsim"] == ours["swarmsim"])
+
+    def _lines(self) -> Iterator[tuple[int, Json]]:
+        """With their numbers. A last record that was only partly written is removed."""
+        try:
+            with Path(self.path).open("rb") as file:
+                text, size = b"\n", 0
+                for number, text in enumerate(file, 1):
+                    line = _parsed(text)
+                    if line is not None:
+                        yield number, line
+                    elif number > 1 and not text.endswith(b"\n"):
+                        break
+                    elif number == 1 or text.strip():
+                        raise self._damaged(number)
+                    size += len(text)
+            if not text.endswith(b"\n"):
+                with Path(self.path).open("r+b") as writable:
+                    writable.truncate(size)
+                self._append("\n" if line is not None else "")
+        except FileNotFoundError:
+            return
+        except OSError as error:
+            raise SwarmsimError(f"{self.path}: cannot be used as a log: {error.strerror}") from None
+
+    def _damaged(self, number: int) -> SwarmsimError:
+        if number == 1:
+            return SwarmsimError(f"{self.path}: is not a swarmsim log; name another file")
+        return SwarmsimError(f"{self.path}:{number}: this line of the log is damaged; {_INSTEAD}")
+
+    def _append(self, text: str) -> None:
+        try:
+            with Path(self.path).open("ab") as file:
+                file.write(text.encode())
+        except OSError as error:
+            raise SwarmsimError(f"{self.path}: cannot be written: {error.strerror}") from None
+
+
+def _without_cluster(subject: Any) -> Any:
+    """The cluster for a stack file is assumed, and the first releases assumed other labels than this one does."""
+    if isinstance(subject, dict) and "stack" in subject:
+        return {key: value for key, value in subject.items() if key != "cluster"}
+    return subject
+
+
+def _parsed(text: bytes) -> Json | None:
+    try:
+        line = json.loads(text)
+    except (ValueError, RecursionError):
+        return None
+    return line if isinstance(line, dict) else None
+
+
+__all__ = ["Log"]

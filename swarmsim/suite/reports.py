@@ -1,0 +1,46 @@
+"""The results of all runs of `swarmsim test`: the summary line and the JSON report."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from itertools import groupby
+
+from ..checks.outcome import Tally
+from ..scenario.words import count_of
+from .results import FileReport, SuiteRun
+
+
+def tally(records: Iterable[SuiteRun]) -> Tally:
+    counted = Tally()
+    for record in records:
+        if record.judgement is not None:
+            counted.add(record.judgement, record.seed)
+    return counted
+
+
+def summary(reports: list[FileReport], seconds: float, code: int) -> str:
+    """`1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
+    labels = {
+        "PASS": "passed",
+        "FAIL": "failed",
+        "UNKNOWN": "unknown",
+        "ERROR": "in error",
+        "DIFFERED": "not repeatable",
+        "BUG": "stopped by a bug",
+        "SKIPPED": "skipped",
+    }
+    states = [r.state for r in reports]
+    parts = [f"{states.count(s)} {label}" for s, label in labels.items() if s in states]
+    runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
+    return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
+
+
+def as_json(records: Sequence[SuiteRun]) -> str:
+    runs = [
+        record.to_json() | ({} if record.fails_with is None else {"fails_with": record.fails_with})
+        for record in records
+    ]
+    reports = [FileReport(file, list(some)) for file, some in groupby(records, lambda record: record.file)]
+    unused = [{"file": report.file, **one.to_json()} for report in reports for one in report.unused]
+    return json.dumps({**tally(records).to_json(), "unused": unused, "runs": runs}, indent=2) + "\n"

@@ -1,0 +1,88 @@
+"""`swarmsim test --twice`: a run is repeated in a fresh interpreter with another PYTHONHASHSEED."""
+
+from __future__ import annotations
+
+import os
+import pickle
+import subprocess
+import sys
+
+from ..batch.record import MISTAKE
+from ..bugs import bug_said
+from ..errors import SwarmsimError
+from ..scenario.run_spec import RunSpec
+from .results import SuiteRun
+
+#: What the other process does: its exit code is `swarmsim run`'s, and what went wrong is its last line of errors.
+_RUN_ONE = """
+import pickle, sys
+from swarmsim.batch.record import exit_code
+from swarmsim.suite.runs import run_one
+record = run_one(*pickle.load(sys.stdin.buffer))
+if not record.digest:
+    print(record.lines[0], file=sys.stderr)
+    sys.exit(exit_code([record]))
+print(record.digest)
+"""
+
+
+#: The same, but it prints the trace.
+_TRACE_ONE = """
+import pickle, sys
+from swarmsim.runner.run import run
+spec, seed = pickle.load(sys.stdin.buffer)
+print("", *run(spec.load(), seed, gossip=False).trace.lines(), sep="\\n")
+"""
+
+
+def run_again(first: SuiteRun) -> None:
+    """Repeat the run, and fail `first` unless the digests are equal."""
+    try:
+        digest = digest_elsewhere(first.spec, first.seed)
+    except Exception as error:
+        is_mistake = isinstance(error, SwarmsimError)
+        message = str(error) if is_mistake or type(error) is RuntimeError else bug_said(error)
+        first.state, first.twice = "ERROR" if is_mistake else "BUG", True
+        first.lines = [f"the second run of seed {first.seed}, in another process, failed: {message}"]
+        return
+    if first.digest != digest:
+        first.state, first.twice = "DIFFERED", True
+        first.lines = [f"two runs of seed {first.seed} differed: digests {first.digest[:12]} and {digest[:12]}"]
+        first.lines += _first_difference(first.spec, first.seed)
+
+
+def digest_elsewhere(spec: RunSpec, seed: int | None) -> str:
+    """The digest of the same run in a fresh interpreter whose sets and dicts hash differently.
+
+    Raises SwarmsimError if the file cannot be run any more, and RuntimeError if the other process gives no digest.
+    """
+    return _elsewhere(_RUN_ONE, spec, seed)
+
+
+def _first_difference(spec: RunSpec, seed: int) -> list[str]:
+    """What `swarmsim diff` shows. Both runs are repeated for it, because no trace is kept while digests agree."""
+    from ..files import output_kind
+    from ..history import History
+    from ..report.diff import first_exact
+    from ..runner.run import run
+    from ..trace.reader import read_trace
+
+    try:
+        printed = _elsewhere(_TRACE_ONE, spec, seed).splitlines()
+        lines = [line for line in printed if output_kind(line) == "trace"]  # a component may print, too
+        found = list(first_exact(run(spec.load(), seed, gossip=False).history, History(read_trace(lines, spec.file))))
+    except (SwarmsimError, RuntimeError) as error:
+        return [f"repeating the two runs to compare them failed: {error}"]
+    return found or ["when they were repeated to compare them, they did not differ"]
+
+
+def _elsewhere(program: str, spec: RunSpec, seed: int | None) -> str:
+    environment = {**os.environ, "PYTHONHASHSEED": "4711"}
+    command, asked = [sys.executable, "-c", program], pickle.dumps((spec, seed))
+    done = subprocess.run(command, env=environment, input=asked, capture_output=True, check=False)
+    if done.returncode == 0:
+        return done.stdout.decode().strip()
+    message = (done.stderr.decode(errors="replace").strip() or "it printed nothing").splitlines()[-1]
+    if done.returncode == MISTAKE:
+        raise SwarmsimError(message)
+    raise RuntimeError(f"exit code {done.returncode}: {message}")

@@ -1,0 +1,16 @@
+"""`swarmsim survive`: what can take each service of a stack down, for how long, and what fixes it (docs/survive.md).
+
+The failure cases are in `scenario/failure_cases.py`. From there:
+
+    trial.py      one failure under one seed, and one failure under all seeds
+    impact.py     what a run did to each service, read from `History.downtime`
+    diagnose.py   from an impact to its cause; the causes are listed in `compose/findings.py`
+    runs.py       runs the trials in parallel; `patience.py` stops a run whose outcome is certain
+    branch.py     simulates the deployment only once per seed
+    findings.py   groups the problems of all trials by cause, worst first
+    fixes.py      the changes that are proposed for each cause; `facts.py` has what they depend on
+    experiment.py the fixes that an override cannot express
+    repair.py     applies the fixes, runs the failures again, and withdraws fixes that do harm
+    override.py   writes the fixes as a Compose file
+    report.py     all that is reported; `text.py`, `markdown.py`, `html.py` and `json_report.py` format it
+"""

@@ -1,0 +1,92 @@
+"""Changes that a Compose override cannot express, applied to a scenario in order to measure their effect."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, fields, replace
+from itertools import count
+from typing import Any
+
+from ..api.specs import ServiceSpec
+from ..scenario.deploys import stack_items
+from ..scenario.loader import Scenario
+from ..scenario.schema import HostWords
+from .override import Setting, as_mapping
+
+
+@dataclass(frozen=True)
+class Experiment:
+    settings: tuple[Setting, ...] = ()  # Compose keys, of any file version
+    elsewhere: tuple[tuple[str, Setting], ...] = ()  # the same for the other stacks, each with the stack's name
+    unconstrained: tuple[str, ...] = ()  # services that lose their constraints
+    shared: tuple[str, ...] = ()  # services whose local data moves to shared storage
+    more_nodes: tuple[tuple[str, str], ...] = ()  # the node that a new one is like, and its role
+    labels: tuple[tuple[str, str, str], ...] = ()  # node, key, value
+    heartbeat: str = ""
+
+    @classmethod
+    def of_all(cls, experiments: Iterable[Experiment]) -> Experiment:
+        """All of them at once; equal ones count once."""
+        distinct: list[Experiment] = []
+        for one in experiments:
+            if one not in distinct:
+                distinct.append(one)
+        lists: dict[str, Any] = {
+            field.name: tuple(item for one in distinct for item in getattr(one, field.name))
+            for field in fields(cls)
+            if field.name != "heartbeat"
+        }
+        return cls(**lists, heartbeat=next((one.heartbeat for one in distinct if one.heartbeat), ""))
+
+    def apply(self, scenario: Scenario) -> Scenario:
+        stacks = {"stacks": list(self._other_stacks(scenario))} if self.elsewhere else {}
+        changed = scenario.but(cluster=self._cluster(scenario), **stacks, **as_mapping(self.settings))
+        if not self.unconstrained and not self.shared:
+            return changed
+        changed.stack = changed.stack.with_specs(self._service)
+        return changed.then([])
+
+    def _other_stacks(self, scenario: Scenario) -> Iterator[dict[str, Any]]:
+        items = stack_items(scenario.words, scenario.stack)
+        for other in scenario.stack.others:
+            settings = (setting for name, setting in self.elsewhere if name == other.name)
+            yield as_mapping(settings, over=items[other.name])
+
+    def _service(self, spec: ServiceSpec) -> ServiceSpec:
+        task = spec.task
+        if spec.name in self.unconstrained and task.placement is not None:
+            task = replace(task, placement=replace(task.placement, constraints=()))
+        if spec.name in self.shared:
+            mounts = tuple(
+                replace(m, source=m.source or "named") if m.type == "volume" else m for m in task.container.mounts
+            )
+            behaviour = replace(task.container.behaviour, shared=tuple(m.source for m in mounts if m.source))
+            task = replace(task, container=replace(task.container, mounts=mounts, behaviour=behaviour))
+        return replace(spec, task=task)
+
+    def _cluster(self, scenario: Scenario) -> dict[str, Any]:
+        names = {"manager": scenario.managers, "worker": scenario.workers}
+        hosts = {host.name: host for host in scenario.hosts}
+        nodes: dict[str, Any] = {}
+        for like, role in self.more_nodes:
+            name = next(name for i in count(1) if (name := f"{role[0]}{i}") not in hosts and name not in nodes)
+            names[role].append(name)
+            nodes[name] = _keys_of(hosts[like])
+        for name, key, value in self.labels:
+            nodes.setdefault(name, {}).setdefault("labels", {})[key] = value
+        swarm = {"swarm": {"dispatcher_heartbeat": self.heartbeat}} if self.heartbeat else {}
+        return {"managers": names["manager"], "workers": names["worker"], "nodes": nodes, **swarm}
+
+
+def _keys_of(host: HostWords) -> dict[str, Any]:
+    """A node as `cluster: {nodes: ...}` describes it."""
+    keys = {
+        "cpus": host.cpus,
+        "memory": f"{host.memory}B",
+        "labels": dict(host.labels),
+        "engine_labels": dict(host.engine_labels),
+        "platform": str(host.platform),
+        "generic_resources": [f"{one.kind}={one.count or len(one.names)}" for one in host.generic_resources],
+        "plugins": [f"{kind.lower()}:{name}" for kind, name in host.plugins],
+    }
+    return {key: value for key, value in keys.items() if value}

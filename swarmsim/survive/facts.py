@@ -1,0 +1,160 @@
+"""What the spec of a service and the cluster say about it, as far as diagnoses and fixes depend on that."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import cached_property
+
+from ..api.health import Health, first_verdict, health_check
+from ..api.mounts import local_data, shared_data
+from ..api.specs import (
+    DEFAULT_MONITOR,
+    GlobalJob,
+    Placement,
+    Replicated,
+    ReplicatedJob,
+    RestartPolicy,
+    UpdateConfig,
+    UpdateOrder,
+)
+from ..api.values import Micros
+from ..scenario.loader import Scenario
+from ..scenario.placeable import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
+from ..scenario.schema import HostWords
+from ..sim.registry import repository
+
+#: Images of databases and queues, whose instances do not share their data unless they are configured to.
+_DATA_STORES = (
+    "cassandra", "clickhouse-server", "couchdb", "elasticsearch", "etcd", "influxdb", "kafka", "mariadb", "minio",
+    "mongo", "mongodb", "mysql", "neo4j", "opensearch", "postgis", "postgres", "postgresql", "prometheus", "rabbitmq",
+    "redis", "timescaledb", "valkey", "zookeeper",
+)  # fmt: skip
+#: Files that a container only reads, although they are often mounted without `:ro`. JSON is also used for data.
+_CONFIG_FILES = (".cfg", ".cnf", ".conf", ".ini", ".properties", ".sh", ".toml", ".xml", ".yaml", ".yml", "Caddyfile")
+
+
+class Facts:
+    """About one service, given by its full name. Missing parts of the spec have Docker's defaults."""
+
+    def __init__(self, scenario: Scenario, name: str) -> None:
+        self.scenario = scenario
+        self.name = name
+        self.spec = scenario.services[name]
+        self.container = self.spec.task.container
+        self.placement = self.spec.task.placement or Placement()
+        self.update = self.spec.update or UpdateConfig()
+        self.rollback = self.spec.rollback or UpdateConfig()
+        self.restart = self.spec.task.restart or RestartPolicy()
+        self.replicas = self.spec.mode.replicas if isinstance(self.spec.mode, Replicated) else None  # None: global
+        self.is_job = isinstance(self.spec.mode, ReplicatedJob | GlobalJob)
+        self.local_data = local_data(self.container)
+        self.has_healthcheck = health_check(self.container) is not None
+
+    @property
+    def is_single_writer(self) -> bool:
+        """Would a second container of a slot endanger its data? Then it gets no more replicas and no start-first."""
+        on_its_node = bool(self.local_data or self.anonymous_volumes)
+        return on_its_node or (self.replicas == 1 and bool(shared_data(self.container)))
+
+    @property
+    def is_data_store(self) -> bool:
+        return repository(self.container.image).rpartition("/")[2] in _DATA_STORES
+
+    @property
+    def has_only_config_files(self) -> bool:
+        """Is all of its local data configuration files on the host? They belong in `configs`, not on a pinned node."""
+        is_config = (not one.startswith("volume ") and one.endswith(_CONFIG_FILES) for one in self.local_data)
+        return bool(self.local_data) and all(is_config) and not self.anonymous_volumes
+
+    @property
+    def anonymous_volumes(self) -> list[str]:
+        """Where it mounts volumes without a name. Every task gets new ones."""
+        return [m.target for m in self.container.mounts if m.type == "volume" and not m.source and not m.read_only]
+
+    @cached_property
+    def local_storage(self) -> set[str]:
+        """The local volumes and host paths that it mounts, also those that it only reads."""
+        mounts = tuple(replace(m, read_only=False) for m in self.container.mounts if "{{" not in m.source)
+        return set(local_data(replace(self.container, mounts=mounts)))
+
+    @cached_property
+    def neighbours(self) -> list[Facts]:
+        """The other services that must run on its node, because one of the two writes local data that both mount.
+
+        Services whose constraints keep them apart are meant to have separate copies, and so are global ones.
+        """
+        if not self.replicas or not self.local_storage:
+            return []
+        others = (Facts(self.scenario, name) for name in self.scenario.services if name != self.name)
+        return [
+            other
+            for other in others
+            if other.replicas
+            and self.local_storage & other.local_storage & {*self.local_data, *other.local_data}
+            and any(host in self.eligible for host in other.eligible)
+        ]
+
+    @property
+    def data_group(self) -> list[Facts]:
+        """The service, its neighbours and theirs, sorted by name."""
+        group = [self]
+        for member in group:
+            group += [other for other in member.neighbours if all(other.name != one.name for one in group)]
+        return sorted(group, key=lambda member: member.name)
+
+    @property
+    def depends_on_its_node(self) -> bool:
+        """Does it write or read data that other nodes do not have?"""
+        return bool(self.local_data or self.neighbours)
+
+    @property
+    def starts_first(self) -> bool:
+        """Does an update or a rollback start the new container before it stops the old one?"""
+        return UpdateOrder.START_FIRST in (self.update.order, self.rollback.order)
+
+    def watches_for(self, time: Micros) -> bool:
+        """Does an update notice a task that fails so long after its start?"""
+        return (self.update.monitor or DEFAULT_MONITOR) > time
+
+    @property
+    def startup(self) -> Micros:
+        """How long after its start a container may fail its health probes."""
+        behaviour = self.container.behaviour
+        return (behaviour.health or behaviour.listen)[1]
+
+    @property
+    def is_unhealthy_at_first(self) -> bool:
+        """Can its health check give up before the program has started?"""
+        check = health_check(self.container)
+        return check is not None and first_verdict(check, self.startup).health is Health.UNHEALTHY
+
+    @property
+    def has_host_port(self) -> bool:
+        return has_host_port(self.spec)
+
+    @property
+    def uses_host_network(self) -> bool:
+        """Then two of its containers on one node compete for a port, which the scheduler does not know."""
+        return any(network.target == "host" for network in self.spec.task.networks)
+
+    @cached_property
+    def matching(self) -> list[HostWords]:
+        """The nodes that satisfy its constraints."""
+        constraints = constraints_of(self.spec)
+        return [] if constraints is None else [host for host in self.scenario.hosts if satisfies(host, constraints)]
+
+    @cached_property
+    def eligible(self) -> list[HostWords]:
+        """Those of them that are active."""
+        return eligible(self.matching, ())
+
+    @property
+    def is_confined(self) -> bool:
+        """Do its constraints leave it a single node?"""
+        return len(self.eligible) == 1 and bool(self.placement.constraints)
+
+    @property
+    def capacity(self) -> int | None:
+        """How many of its tasks fit on the eligible nodes at once, if host ports or a limit per node restrict that."""
+        per_node = tasks_per_node(self.spec)
+        return per_node * len(self.eligible) if per_node else None

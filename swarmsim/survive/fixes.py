@@ -1,0 +1,544 @@
+"""The changes that are proposed for each cause, in the order in which they are tried.
+
+A fix is *written* if a Compose override can express it and it needs no knowledge of the application. Other fixes are
+tested with an `Experiment` and left to the user. A fix with neither is advice.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import math
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from typing import Any
+
+from ..api.specs import FailureAction, NetworkSpec, RestartCondition, UpdateOrder
+from ..api.values import Micros
+from ..compose import origin
+from ..compose.findings import Category, Cause
+from ..compose.source import KeyPath
+from ..report.phrases import both
+from ..scenario.failure_cases import LATE_CRASH
+from ..scenario.loader import Scenario
+from .experiment import Experiment
+from .facts import Facts
+from .impact import LONG_DELAY
+from .override import Setting, as_mapping
+from .trial import ServiceProblem
+
+S: Micros = 1_000_000
+#: What can come to light once a service no longer stays down for another reason.
+_UNCOVERED = (
+    Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD, Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM,
+    Cause.EMPTY_VOLUME, Cause.STALE_WRITER, Cause.SLOW_RECOVERY, Cause.SLOW_ROLLBACK, Cause.DEPENDENCY,
+)  # fmt: skip
+#: What stopping the old container first can cause.
+_GAPS = (Cause.STOP_FIRST, Cause.ONE_WRITER, Cause.PINNED, Cause.SLOW_ROLLBACK, Cause.SLOW_RECOVERY)
+
+
+@dataclass(frozen=True)
+class Fix:
+    """One change. `introduces`: the findings that the service may have afterwards; `trade_off` says so in words."""
+
+    change: str
+    where: origin.Location | None = None
+    settings: tuple[Setting, ...] = ()
+    experiment: Experiment | None = None
+    trade_off: str = ""
+    introduces: tuple[Cause, ...] = ()
+    label: tuple[str, str] | None = None  # the node and the label that it needs, in a cluster that the user has given
+    cause: Cause = Cause.NO_RECOVERY
+    service: str = ""
+
+    @property
+    def is_written(self) -> bool:
+        return bool(self.settings) and self.experiment is None
+
+    @property
+    def pins(self) -> bool:
+        return any(path[-1] == "constraints" for path, _ in self.settings)
+
+
+def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) -> Iterator[Fix]:
+    """The fixes for a problem of `current`, which is the `original` stack with the fixes that were applied so far."""
+    if problem.cause in _OF_THE_CLUSTER:
+        found = _OF_THE_CLUSTER[problem.cause](problem, current)
+    else:
+        found = _OF_A_SERVICE[problem.cause](_Service(problem, original, current))
+    for fix in found:
+        stack = original.stack.of(problem.service)
+        needed = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written else ""
+        if needed:
+            fix = _manual(replace(fix, change=f'{fix.change}, which needs version: "{needed}"'))
+        if stack.name != original.stack.name:
+            fix = _in_another_stack(fix, stack.name)
+        yield replace(fix, cause=problem.cause, service=problem.service)
+
+
+def _manual(fix: Fix) -> Fix:
+    """The same change, tested but left to the user."""
+    labels = () if fix.label is None else ((*fix.label, "true"),)
+    return replace(fix, experiment=Experiment(settings=fix.settings, labels=labels))
+
+
+def _in_another_stack(fix: Fix, stack: str) -> Fix:
+    """The override is for the first stack only. In the others, only the keys of services can be tested."""
+    experiment = _manual(fix).experiment if fix.is_written else fix.experiment
+    if experiment is None or any(path[0] != "services" for path, _ in experiment.settings):
+        return replace(fix, settings=(), experiment=None)
+    elsewhere = tuple((stack, setting) for setting in experiment.settings)
+    return replace(fix, experiment=replace(experiment, settings=(), elsewhere=elsewhere))
+
+
+class _Service:
+    """Proposes fixes for one service. Each method yields the fixes that apply to the service as it is `now`."""
+
+    def __init__(self, problem: ServiceProblem, original: Scenario, current: Scenario) -> None:
+        self.problem = problem
+        self.name = problem.service
+        self.stack = original.stack.of(self.name)
+        self.path = ("services", self.stack.short(self.name))
+        self.written, self.now = Facts(original, self.name), Facts(current, self.name)
+        self.behaviour = self.now.container.behaviour
+
+    def _at(self, key: str) -> origin.Location:
+        return origin.locate(self.stack, (*self.path, *key.split(".")))
+
+    def _set(self, key: str, value: Any, trade_off: str = "", introduces: tuple[Cause, ...] = ()) -> Fix:
+        *_, parent, leaf = ("", *key.split("."))
+        is_ambiguous = leaf in ("order", "delay", "interval") or parent == "rollback_config"
+        change = f"{parent}.{leaf}: {value}" if is_ambiguous else f"{leaf}: {value}"
+        return Fix(change, self._at(key), (((*self.path, *key.split(".")), value),), None, trade_off, introduces)
+
+    def _advice(self, text: str, key: str = "image") -> Fix:
+        return Fix(text, self._at(key))
+
+    @property
+    def _may_be_one_off(self) -> bool:
+        """A task that ends by itself, or is never restarted, must not be run twice."""
+        rarely = self.written.restart.condition is RestartCondition.NONE or (self.now.restart.delay or 0) >= LONG_DELAY
+        return rarely or self.behaviour.run is not None
+
+    @property
+    def _use_configs(self) -> str:
+        return f"move {both(self.now.local_data, 2)} to configs (or add :ro if every node has a copy)"
+
+    # -- steps that several causes share --
+    def _replicas(self, count: int) -> Iterator[Fix]:
+        now = self.now
+        fits = len(now.eligible) > 1 and (now.capacity is None or now.capacity >= count)
+        if now.replicas is None or now.replicas >= count or not fits:
+            return
+        if now.is_single_writer or now.depends_on_its_node or self._may_be_one_off:
+            return
+        trade_off = "the application must work with several instances"
+        if now.is_data_store:
+            trade_off = "each instance has its own data unless you set up replication"
+        introduces: tuple[Cause, ...] = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
+        if now.capacity is not None and len(now.eligible) <= count:
+            trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
+        fix = self._set("deploy.replicas", count, trade_off, introduces)
+        yield _manual(fix) if now.is_data_store else fix
+
+    def _start_first(self) -> Iterator[Fix]:
+        now = self.now
+        has_room = now.capacity is None or (now.replicas is not None and now.capacity > now.replicas)
+        unchanged = now.update.order is self.written.update.order is UpdateOrder.STOP_FIRST
+        may_overlap = not (now.is_single_writer or now.uses_host_network or self._may_be_one_off)
+        if unchanged and has_room and may_overlap:
+            trade_off = "the old and the new version run side by side"
+            introduces = () if now.has_healthcheck else (Cause.NO_HEALTHCHECK,)
+            yield self._set("deploy.update_config.order", "start-first", trade_off, introduces)
+
+    def _stop_first(self) -> Iterator[Fix]:
+        for key, config in (("update_config", self.now.update), ("rollback_config", self.now.rollback)):
+            if config.order is UpdateOrder.START_FIRST:
+                yield self._set(f"deploy.{key}.order", "stop-first", "a replica is missing during updates", _GAPS)
+
+    def _one_at_a_time(self) -> Iterator[Fix]:
+        count = self.now.replicas or len(self.now.eligible)
+        if count > 1 and not 0 < self.now.update.parallelism < count:
+            yield self._set("deploy.update_config.parallelism", 1, "updates take longer")
+
+    def _one_per_node(self, spare: int) -> Iterator[Fix]:
+        now = self.now
+        if now.replicas and now.placement.max_replicas != 1 and len(now.eligible) >= now.replicas + spare:
+            trade_off = "a replica stays pending when no node is free"
+            yield self._set("deploy.placement.max_replicas_per_node", 1, trade_off, () if spare else (Cause.NO_ROOM,))
+
+    def _probe_sooner(self) -> Iterator[Fix]:
+        """During `start_period`, the probes come every 5 s instead of once per `interval`."""
+        check = self.now.container.healthcheck
+        if check is not None and self.now.has_healthcheck and not check.start_period:
+            if (check.interval or 30 * S) >= 10 * S:
+                period = f"{max(30, self._start_period)}s"
+                yield self._set("healthcheck.start_period", period, "this needs Docker Engine 25 or later")
+
+    def _restart_sooner(self) -> Iterator[Fix]:
+        """Not with `max_attempts`, which would be used up sooner."""
+        policy = self.now.restart
+        if (
+            (5 * S if policy.delay is None else policy.delay) > S
+            and not policy.max_attempts
+            and not self._may_be_one_off
+        ):
+            yield self._restart_policy("delay", "1s", "a crashing container is restarted more often")
+
+    @property
+    def _start_period(self) -> int:
+        """Half as much again as the start takes, in seconds, rounded up to a multiple of ten."""
+        return math.ceil(1.5 * self.now.startup / (10 * S)) * 10
+
+    def _pin(self, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Fix]:
+        """Tie the service to one node, together with the services that use the same local data."""
+        group = self.now.data_group
+        nodes = [host for host in self.now.eligible if all(host in member.eligible for member in group)]
+        if self.now.is_confined or not nodes or any(member.replicas != 1 for member in group):
+            return
+        label = None
+        pinned = next((member for member in self.written.data_group if member.is_confined), None)
+        if pinned is not None:
+            constraints = [one for one in pinned.placement.constraints if one not in self.now.placement.constraints]
+        else:
+            sources = (source for member in group for source in member.local_data if source.startswith("volume "))
+            name = next(sources, group[0].name).removeprefix("volume ")
+            node = min(nodes, key=lambda host: (host.role == "manager", len(host.labels))).name
+            label = node, "data." + re.sub(r"[^\w.-]+", "-", name, flags=re.ASCII)
+            constraints = [f"node.labels.{label[1]} == true"]
+        fix = self._set("deploy.placement.constraints", constraints, trade_off, introduces)
+        fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label)
+        # On one node, start-first would put two writers on the volume.
+        for order in self._stop_first() if self.now.is_single_writer else ():
+            fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
+        yield fix
+
+    def healthcheck(self) -> Iterator[Fix]:
+        given = self.now.container.healthcheck
+        if given is not None and given.test[:1] == ("NONE",):  # another file cannot undo that
+            yield self._advice("enable the healthcheck", "healthcheck")
+        elif not self.now.has_healthcheck:
+            start_period = f"{self.behaviour.listen[1] // S + 10}s"
+            check = {"test": ["CMD", "probe"], "interval": "5s", "start_period": start_period}
+            experiment = Experiment(settings=(((*self.path, "healthcheck"), check),))
+            yield Fix("add a healthcheck", self._at("healthcheck"), (), experiment)
+
+    # -- outages --
+    def one_replica(self) -> Iterator[Fix]:
+        yield from self._replicas(2)
+        if self.now.depends_on_its_node:
+            yield self._advice("move its data to shared storage, then run a second replica", "volumes")
+        yield self._advice("run a second replica if the application allows it", "deploy.replicas")
+
+    def one_writer(self) -> Iterator[Fix]:
+        """The stack file can only shorten this outage. That is beside the point while the data can still be lost."""
+        if self.now.has_only_config_files:
+            yield self._advice(f"{self._use_configs}, then run a second replica", "volumes")
+            return
+        accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(origin.accepted(self.stack, self.name))
+        if not self.now.local_data or accepts_loss:
+            yield from self._probe_sooner()
+            if self.problem.subject != "update" and (self.problem.severe or self.now.local_data):
+                yield from self._restart_sooner()  # on shared storage, this also lets a second writer start sooner
+        yield self._advice("let the application replicate to a standby service with its own volume", "volumes")
+
+    def not_spread(self) -> Iterator[Fix]:
+        now, label = self.now, self.problem.subject
+        if label and now.replicas and f"node.labels.{label}" not in now.placement.preferences:
+            fix = self._set("deploy.placement.preferences", [{"spread": f"node.labels.{label}"}])
+            yield replace(fix, change=f"preferences: [spread: node.labels.{label}]")
+        if not label:
+            yield from self._one_per_node(spare=1)
+            yield from self._replicas(len(now.scenario.managers) // 2 + 2) if len(now.eligible) > 2 else ()
+        if not label and now.replicas and len(now.eligible) <= now.replicas:
+            yield from self.no_room()
+        yield self._advice(f"allow nodes with another {label}" if label else "add replicas", "deploy.placement")
+
+    def stop_first(self) -> Iterator[Fix]:
+        yield from self._start_first()
+        yield from self._one_at_a_time()
+        yield from self._replicas(2)
+        yield from self.healthcheck() if self.behaviour.listen[1] else ()
+        yield self._advice("make room for a second container, then use order: start-first", "deploy.update_config")
+
+    def slow_recovery(self) -> Iterator[Fix]:
+        """The subject is the longest part of the outage. Every outage ends with a wait for the first probe."""
+        if self.problem.subject == "update":
+            yield from self._start_first()
+        yield from self._probe_sooner()
+        if self.problem.subject in ("health check", "startup"):
+            interval = self.now.container.healthcheck.interval if self.now.container.healthcheck else None
+            if self.now.has_healthcheck and (interval or 30 * S) > 5 * S and not self.behaviour.listen[1]:
+                yield self._set("healthcheck.interval", "5s", "the health check also gives up sooner")
+        elif self.problem.subject == "detection":
+            experiment = Experiment(heartbeat="2s")
+            trade_off = "a short network hiccup moves tasks"
+            yield Fix("docker swarm update --dispatcher-heartbeat 2s", None, (), experiment, trade_off)
+        elif self.problem.subject != "update":
+            yield from self._restart_sooner()
+        yield self._advice("shorten the start of the application, or raise --within")
+
+    def _restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Fix:
+        """A `restart_policy` replaces the service's `restart:`, so the condition is always given."""
+        fix = self._set(f"deploy.restart_policy.{key}", value, trade_off, introduces)
+        if key == "condition" or self.now.restart.condition is RestartCondition.ANY:
+            return fix
+        condition = "none" if self.now.restart.condition is RestartCondition.NONE else "on-failure"
+        return replace(fix, settings=(*self._set("deploy.restart_policy.condition", condition).settings, *fix.settings))
+
+    def restart_policy(self) -> Iterator[Fix]:
+        policy = self.now.restart
+        if policy.condition is RestartCondition.NONE:
+            yield self._restart_policy("condition", "on-failure", "it is retried when it fails", _UNCOVERED)
+        if policy.max_attempts:
+            yield self._restart_policy("max_attempts", 0, "it is retried without limit", _UNCOVERED)
+        if policy.condition is RestartCondition.ON_FAILURE and not self._may_be_one_off:
+            yield self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED)
+        yield self._advice(
+            "use condition: any, or declare a one-off task with x-sim: {run: 10s}", "deploy.restart_policy"
+        )
+
+    def restart_delay(self) -> Iterator[Fix]:
+        """Not written: a long delay is often what schedules a periodic task."""
+        if self.behaviour.run is not None:
+            text = "if this delay is the task's schedule, add x-sim: {accept: restart-delay}; otherwise shorten it"
+            yield self._advice(text, "deploy.restart_policy.delay")
+            return
+        fix = self._restart_policy("delay", "5s", "if the delay schedules a periodic task, declare x-sim: {run: 10s}")
+        yield _manual(fix)
+
+    def start_period(self) -> Iterator[Fix]:
+        yield self._set("healthcheck.start_period", f"{self._start_period}s")
+
+    def killed(self) -> Iterator[Fix]:
+        grace = f"{-(-self.behaviour.stop[1] // S) + 5}s"
+        yield self._set("stop_grace_period", grace, "updates and drains take longer", (Cause.SLOW_RECOVERY,))
+
+    def pinned(self) -> Iterator[Fix]:
+        change = "use shared storage, remove the constraint"
+        experiment = Experiment(unconstrained=(self.name,), shared=(self.name,))
+        trade_off = "the storage must keep a partitioned node from writing"
+        yield Fix(change, self._at("deploy.placement.constraints"), (), experiment, trade_off)
+
+    def one_node(self) -> Iterator[Fix]:
+        now = self.now
+        unavailable = [host.name for host in now.matching if host not in now.eligible]
+        if unavailable:
+            yield from (
+                replace(fix, change=f"make {unavailable[0]} available, or {fix.change}") for fix in self.no_room()
+            )
+        if all(text.strip().lower().startswith("node.role") for text in now.placement.constraints):
+            yield from self.no_room()
+        change = f"allow a second node instead of only {both(now.placement.constraints)}"
+        yield Fix(change, self._at("deploy.placement.constraints"), (), Experiment(unconstrained=(self.name,)))
+
+    def no_room(self) -> Iterator[Fix]:
+        now = self.now
+        like = min(now.eligible, key=lambda host: host.role == "manager", default=None)
+        if like is None:
+            return
+        where = self._at("deploy.placement")
+        if like.role == "manager" and now.placement.constraints:
+            fix = next(_more_managers(self.problem, now.scenario, like.name))
+            yield replace(fix, where=where)
+        else:
+            yield Fix(f"add a worker like {like.name}", where, (), Experiment(more_nodes=((like.name, "worker"),)))
+
+    def no_address(self) -> Iterator[Fix]:
+        scenario = self.now.scenario
+        targets = {network.target for network in self.now.spec.task.networks}
+        mine = [network for network in scenario.stack.networks if network.name in targets]
+        network = max(mine, key=lambda one: _addresses_needed(scenario, one) / _addresses_in(one), default=None)
+        keys = origin.network_keys(self.stack, network.name) if network is not None else None
+        if network is None or keys is None or 2 * _addresses_needed(scenario, network) <= _addresses_in(network):
+            yield self._advice("create the network again with a larger subnet", "networks")
+            return
+        subnet = _free_subnet(scenario, network)
+        path: KeyPath = ("networks", keys[0])
+        body = {**keys[1], "ipam": {**(keys[1].get("ipam") or {}), "config": [{"subnet": subnet}]}}
+        trade_off = "the network must be removed and created again, and the subnet must be free at your site"
+        where = origin.locate(self.stack, (*path, "ipam"))
+        where = where if where.line else self._at("networks")
+        yield Fix(f"networks.{keys[0]}.ipam.config: [subnet: {subnet}]", where, ((path, body),), None, trade_off)
+
+    def no_start(self) -> Iterator[Fix]:
+        if not self.now.eligible:
+            text = "no active node satisfies the constraints: correct them, or describe your nodes with --nodes FILE"
+            yield self._advice(text, "deploy.placement.constraints")
+        elif self.problem.subject == "pending" and self.now.replicas is not None:
+            yield from self.no_room()
+        elif self.problem.subject == "pending" and self.now.has_host_port:
+            yield self._advice("publish a host port that no other service uses on these nodes", "ports")
+        elif self.problem.subject == "rejected":
+            yield self._advice("correct the mount or the image; a private image needs --with-registry-auth")
+        yield from self.see_the_run()
+
+    def see_the_run(self) -> Iterator[Fix]:
+        yield self._advice("no change of the stack file is known to help; look at the run")
+
+    def dependency(self) -> Iterator[Fix]:
+        yield self._advice(
+            f"keep {self.stack.short(self.problem.subject)} serving, or let the application do without it",
+            "x-sim.needs",
+        )
+
+    # -- data --
+    def empty_volume(self) -> Iterator[Fix]:
+        experiment = Experiment(shared=tuple(member.name for member in self.now.data_group))
+        if self.problem.subject == "anonymous":
+            change = "name the volume and put it on shared storage"
+            if any(path[1:3] == ":/" for path in self.now.anonymous_volumes):
+                change += " (Docker reads a name of one letter as a Windows drive)"
+            yield Fix(change, self._at("volumes"), (), experiment)
+            return
+        if self.now.has_only_config_files:
+            yield Fix(self._use_configs, self._at("volumes"), (), experiment)
+            return
+        trade_off = "its node becomes a single point of failure"
+        if self.now.local_data:
+            trade_off += "; a partition can leave a stale writer"
+        yield from self._pin(trade_off, (*_GAPS, Cause.NO_ROOM, Cause.STALE_WRITER))
+        several = bool(self.now.local_data) and self.now.replicas != 1
+        trade_off = "replicas that cannot share a folder need one each, or a pinned service each" if several else ""
+        yield Fix("use shared storage", self._at("volumes"), (), experiment, trade_off)
+
+    def two_writers(self) -> Iterator[Fix]:
+        yield from self._stop_first()
+        if self.problem.subject == "replicas":
+            yield from self._one_per_node(spare=0)
+        yield self._advice("give each replica a volume or a node of its own", "volumes")
+
+    def stale_writer(self) -> Iterator[Fix]:
+        """Pinning is not written: it gives up the failover that the shared storage is there for."""
+        if self.problem.subject == "nodes":
+            yield from map(_manual, self._pin("its node becomes a single point of failure"))
+        yield self._advice("let the application lock its data, then add x-sim: {accept: stale-writer}", "volumes")
+
+    # -- releases --
+    def no_rollback(self) -> Iterator[Fix]:
+        if self.now.update.failure_action is not FailureAction.ROLLBACK:
+            trade_off, introduces = "", (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS)
+            if self.now.local_data and self.now.replicas != 1:
+                trade_off = "a rollback can start a container while the old one is still stopping"
+            overlaps = (Cause.STALE_WRITER,) if trade_off else ()
+            yield self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces + overlaps)
+        if self.now.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
+            fix = _manual(self._set("deploy.update_config.max_failure_ratio", 1e-6))
+            yield replace(fix, change="remove max_failure_ratio")
+        yield from self.see_the_run()
+
+    def short_monitor(self) -> Iterator[Fix]:
+        monitor = max(LATE_CRASH, self.behaviour.listen[1] // S) + 30
+        if (self.now.update.monitor or 0) < monitor * S:
+            trade_off = "an update is reported as complete that much later"
+            yield self._set(
+                "deploy.update_config.monitor",
+                f"{monitor}s",
+                trade_off,
+                (Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK, Cause.ROLLBACK_FAILS),
+            )
+        yield from self.no_rollback()
+
+    def slow_rollback(self) -> Iterator[Fix]:
+        yield from self._start_first()
+        yield from self._one_at_a_time()
+        if (self.now.replicas or len(self.now.eligible)) > 1 and self.now.update.delay < 10 * S:
+            yield self._set("deploy.update_config.delay", "10s", "updates take longer")
+        yield from self._replicas(2)
+        if self.now.update.order is UpdateOrder.START_FIRST and not self.now.is_single_writer:
+            if self.now.rollback.order is UpdateOrder.STOP_FIRST:
+                yield self._set("deploy.rollback_config.order", "start-first")
+        yield from self.healthcheck() if self.now.update.order is UpdateOrder.START_FIRST else ()
+        yield self._advice("no setting avoids this outage; test images before you deploy them")
+
+    def update_stuck(self) -> Iterator[Fix]:
+        yield from self._stop_first()
+        if self.now.replicas is not None:  # a global task must wait on its own node
+            yield from self.no_room()
+        yield from self.see_the_run()
+
+    def rollback_fails(self) -> Iterator[Fix]:
+        if self.now.restart.max_attempts or self.now.restart.condition is RestartCondition.NONE:
+            yield from self.restart_policy()
+        if self.problem.subject == "paused" and self.now.rollback.failure_action is FailureAction.PAUSE:
+            trade_off = "a rollback goes on although its tasks fail"
+            yield self._set("deploy.rollback_config.failure_action", "continue", trade_off, (Cause.SLOW_ROLLBACK,))
+        yield from self.see_the_run()
+
+
+def _addresses_needed(scenario: Scenario, network: NetworkSpec) -> int:
+    """A virtual IP for each service, an address for each task, and one for each node that runs any of them."""
+    attached = [
+        name for name, spec in scenario.services.items() if network.name in (n.target for n in spec.task.networks)
+    ]
+    counts = (Facts(scenario, name).replicas for name in attached)
+    tasks = sum(len(scenario.hosts) if count is None else count for count in counts)
+    return len(attached) + tasks + min(tasks, len(scenario.hosts))
+
+
+def _addresses_in(network: NetworkSpec) -> int:
+    sizes = [ipaddress.ip_network(pool.subnet, strict=False).num_addresses for pool in network.ipam if pool.subnet]
+    return max(1, (sum(sizes) or 256) - 3)
+
+
+def _free_subnet(scenario: Scenario, network: NetworkSpec) -> str:
+    """Four times as large as needed, which leaves room for updates and for tasks on dead nodes."""
+    prefix = max(12, min(22, 32 - (4 * _addresses_needed(scenario, network)).bit_length()))
+    networks = list(scenario.stack.networks)
+    used = [ipaddress.ip_network(pool.subnet, strict=False) for one in networks for pool in one.ipam if pool.subnet]
+    candidates = list(ipaddress.IPv4Network("10.128.0.0/9").subnets(new_prefix=min(prefix, 16)))
+    own = candidates[networks.index(network) % len(candidates) :]  # so that two networks never get the same
+    taken = [other for other in used if isinstance(other, ipaddress.IPv4Network)]
+    free = next((one for one in own if not any(map(one.overlaps, taken))), own[0])
+    return f"{free.network_address}/{prefix}"
+
+
+def _more_managers(problem: ServiceProblem, scenario: Scenario, like: str = "") -> Iterator[Fix]:
+    """The next odd number: an even one tolerates no more failures than the odd one below it."""
+    like = like or scenario.managers[-1]
+    count = max(3, len(scenario.managers) + 1 | 1)
+    experiment = Experiment(more_nodes=((like, "manager"),) * (count - len(scenario.managers)))
+    yield Fix(f"run {count} managers instead of {len(scenario.managers)}", None, (), experiment)
+
+
+def _spread_managers(problem: ServiceProblem, scenario: Scenario) -> Iterator[Fix]:
+    label = problem.subject
+    values = list(dict.fromkeys(host.labels[label] for host in scenario.hosts if label in host.labels))
+    values += ["new"] * (len(values) < 3)
+    labels = tuple((name, label, values[i % len(values)]) for i, name in enumerate(scenario.managers))
+    yield Fix(f"spread the managers over at least three values of {label}", None, (), Experiment(labels=labels))
+
+
+_OF_THE_CLUSTER: dict[Cause, Callable[[ServiceProblem, Scenario], Iterator[Fix]]] = {
+    Cause.QUORUM_LOST: _more_managers,
+    Cause.NO_MANAGER: _more_managers,
+    Cause.QUORUM_IN_ZONE: _spread_managers,
+}
+_OF_A_SERVICE: dict[Cause, Callable[[_Service], Iterator[Fix]]] = {
+    Cause.NO_ADDRESS: _Service.no_address,
+    Cause.START_PERIOD: _Service.start_period,
+    Cause.NO_START: _Service.no_start,
+    Cause.NO_RECOVERY: _Service.see_the_run,
+    Cause.PINNED: _Service.pinned,
+    Cause.ONE_NODE: _Service.one_node,
+    Cause.NO_ROOM: _Service.no_room,
+    Cause.RESTART_POLICY: _Service.restart_policy,
+    Cause.RESTART_DELAY: _Service.restart_delay,
+    Cause.CRASH_LOOP: _Service.see_the_run,
+    Cause.NO_HEALTHCHECK: _Service.healthcheck,
+    Cause.DEPENDENCY: _Service.dependency,
+    Cause.ONE_REPLICA: _Service.one_replica,
+    Cause.ONE_WRITER: _Service.one_writer,
+    Cause.NOT_SPREAD: _Service.not_spread,
+    Cause.STOP_FIRST: _Service.stop_first,
+    Cause.SLOW_RECOVERY: _Service.slow_recovery,
+    Cause.KILLED: _Service.killed,
+    Cause.EMPTY_VOLUME: _Service.empty_volume,
+    Cause.TWO_WRITERS: _Service.two_writers,
+    Cause.STALE_WRITER: _Service.stale_writer,
+    Cause.NO_ROLLBACK: _Service.no_rollback,
+    Cause.SHORT_MONITOR: _Service.short_monitor,
+    Cause.UPDATE_STUCK: _Service.update_stuck,
+    Cause.ROLLBACK_FAILS: _Service.rollback_fails,
+    Cause.SLOW_ROLLBACK: _Service.slow_rollback,
+}

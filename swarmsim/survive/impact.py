@@ -1,0 +1,203 @@
+"""What one run did to each service. The times are those of `History.downtime`, which `swarmsim run` prints too."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cache
+
+from ..api.states import TaskState, UpdateState
+from ..api.values import Micros, format_duration
+from ..checks import ConvergenceWatch
+from ..checks.convergence import UNDER_WAY
+from ..checks.verdict import seconds
+from ..history import History
+from ..history.services import Service, is_wanted
+from ..report.outages import why_still
+from ..report.phrases import with_short_digests
+from ..runner.run import Result
+from ..trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
+
+PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+#: A restart delay from this length on is what makes a recovery late, whatever else happened.
+LONG_DELAY: Micros = 60_000_000
+
+
+@dataclass(frozen=True)
+class Impact:
+    """On one service. `down`, `degraded` and `longest` are the longest uninterrupted times, as in `Downtime`."""
+
+    down: Micros = 0
+    degraded: Micros = 0
+    longest: Micros = 0
+    lowest: int = 0
+    desired: int = 0
+    recovered: bool = True  # False: never; a service that is only waiting for its restart delay is late
+    ends_down: bool = False
+    crashing: bool = False  # the version that runs at the end keeps crashing
+    paused: bool = False  # its update is paused
+    stuck: str = ""  # what its update waits for without end
+    why: str = ""  # it has not recovered
+
+    @property
+    def rank(self) -> tuple[bool, bool, bool, bool, Micros, bool, Micros]:
+        """Greater is worse."""
+        never = not self.recovered
+        return never and self.ends_down, never, self.crashing, bool(self.stuck), self.down, self.paused, self.degraded
+
+    def __bool__(self) -> bool:
+        return any(self.rank)
+
+    def __str__(self) -> str:
+        """The worst of it, in a few words."""
+        if not self.recovered:
+            return "down forever" if self.ends_down else "degraded forever"
+        if self.crashing:
+            return "crash loop"
+        if self.stuck:
+            return "update stuck"
+        if self.down:
+            return f"down {seconds(self.down)}"
+        if self.paused:
+            return "update paused"
+        return f"degraded {seconds(self.degraded)}" if self.degraded else "unaffected"
+
+    @property
+    def reason(self) -> str:
+        """Why it has not recovered, or what its update waits for."""
+        return self.why or (self.stuck and f"the update {self.stuck}")
+
+    @property
+    def in_full(self) -> str:
+        """All of it."""
+        parts = [str(self)]
+        if self.recovered and not self.crashing:
+            parts += [f"down {seconds(self.down)}"] * bool(self.down)
+            parts += [f"degraded {seconds(self.degraded)}"] * bool(self.degraded)
+        parts += ["update paused"] * (self.paused and self.recovered)  # otherwise `why` says so
+        if parts[0] == "update paused":
+            parts[0] = parts[-1] = "old tasks keep serving, update paused until somebody acts"
+        return ", ".join(dict.fromkeys(parts))
+
+
+def impacts(history: History) -> dict[str, Impact]:
+    """By the full name of the service, for those that were affected."""
+
+    @cache
+    def watch() -> ConvergenceWatch:
+        return _replayed(history)
+
+    crashing = _crashing(history)
+    found = {}
+    for name, service in history.services.by_name.items():
+        if service.is_job or service.removed:
+            continue
+        downtime = history.downtime[name]
+        worst = min(downtime.outages, key=lambda outage: outage.lowest, default=None)
+        late = 0 if downtime.recovered or name in crashing else _pending_delay(history, service)
+        recovered = downtime.recovered or bool(late) or (name in crashing and not _is_hopeless(history, service))
+        impact = Impact(
+            down=max(downtime.down, late if downtime.ends_down else 0),
+            degraded=max(downtime.degraded, 0 if downtime.ends_down else late),
+            longest=max(downtime.longest, late),
+            lowest=worst.lowest if worst else 0,
+            desired=worst.wanted if worst else 0,
+            recovered=recovered,
+            ends_down=downtime.ends_down and not recovered,
+            crashing=name in crashing,
+            paused=service.update.now in PAUSED,
+            stuck=watch().update_waits(name) if service.update.now in UNDER_WAY else "",
+            why="" if recovered else why_not_recovered(history, service),
+        )
+        if impact:
+            found[name] = impact
+    return found
+
+
+def wanted_tasks(history: History, service: Service) -> list[TaskChanged]:
+    """The tasks that the service should have at the end, in the order of their names."""
+    tasks = (history.tasks.by_id[task].last for task in service.tasks)
+    return sorted((e for e in tasks if is_wanted(e)), key=lambda e: (e.slot, e.name, e.task))
+
+
+def _crashing(history: History) -> set[str]:
+    """The services of which a container of the final version has exited by itself with an error."""
+    found = set()
+    for recorded in history.trace.of(ContainerExited):
+        e: ContainerExited = recorded.event
+        spec = history.services.by_name[e.service].event
+        if e.why == "exited" and e.code and spec is not None and spec.ends_alone:
+            task = history.tasks.by_id.get(e.task)
+            if task is not None and task.last.template == spec.template:
+                found.add(e.service)
+    return found
+
+
+def _is_hopeless(history: History, service: Service) -> bool:
+    """Of a crashing service: do its containers serve for less than a second, or is a slot no longer restarted?"""
+    spec = service.event
+    if spec is None or spec.run_time < 1_000_000:
+        return True
+    tasks = wanted_tasks(history, service)
+    return len(tasks) < service.wanted.now or any(e.now < TaskState.ASSIGNED for e in tasks)
+
+
+def _pending_delay(history: History, service: Service) -> Micros:
+    """The restart delay, if the run was stopped while all missing tasks had a node and only waited for that delay."""
+    spec, tasks = service.event, wanted_tasks(history, service)
+    waiting = [e for e in tasks if e.task not in history.tasks.containers]
+    if spec is None or spec.restart_delay < LONG_DELAY or not history.nodes.leader.now:
+        return 0
+    ready = all(e.now is TaskState.READY and e.desired is TaskState.READY for e in waiting)
+    return spec.restart_delay if waiting and ready and len(tasks) >= service.wanted.now else 0
+
+
+def why_not_recovered(history: History, service: Service) -> str:
+    """Why a service is still under-replicated at the end."""
+    event = service.event
+    if event is not None and service.update.now in PAUSED:
+        text = f"{event.message.partition(' due to ')[0]} until somebody acts"
+        if service.update.now is UpdateState.ROLLBACK_PAUSED:
+            return text
+        return f"{text}; with deploy: {{update_config: {{failure_action: rollback}}}} it goes back by itself"
+    if delay := _pending_delay(history, service):
+        return f"it starts again after its restart delay of {format_duration(delay)}"
+    why = why_still(history, service) or _why_failing(history, service)
+    if (error := rejection(history, service)) and error not in why:
+        why += f"; its tasks are rejected: {error}"
+    if (
+        event is not None
+        and event.constraints
+        and any(e.now is TaskState.PENDING for e in wanted_tasks(history, service))
+    ):
+        why += f"; the file ties {service.name} to nodes with {' and '.join(event.constraints)}"
+    return why
+
+
+def _why_failing(history: History, service: Service) -> str:
+    failing = (r.event for r in history.trace.of(ContainerFailing) if r.event.service == service.name)
+    needs = [e.needs for e in failing if e.needs and e.task in history.tasks.containers]
+    return "its containers run but do not serve" + (f", because they need {needs[-1]}" if needs else "")
+
+
+def rejection(history: History, service: Service) -> str:
+    """The error with which the nodes reject its tasks, if none of them has ever started."""
+    tasks = () if service.started else (history.tasks.by_id[task].last for task in sorted(service.tasks))
+    return next((with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED), "")
+
+
+def refusal(result: Result) -> str:
+    """What the client was told when it deployed the stack at 0s, if not all of it could be."""
+    return next((r.event.error for r in result.trace.of(StepAnswered) if not r.event.entry and r.event.error), "")
+
+
+def stuck_update(history: History) -> str:
+    """`the update of web waits, without limit, for web.1, …`: old tasks may serve on, and it never ends."""
+    stuck = (f"the update of {name} {impact.stuck}" for name, impact in impacts(history).items() if impact.stuck)
+    return next(stuck, "")
+
+
+def _replayed(history: History) -> ConvergenceWatch:
+    watch = ConvergenceWatch()
+    for recorded in history.trace:
+        watch.feed(recorded)
+    return watch

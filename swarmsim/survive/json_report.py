@@ -1,0 +1,111 @@
+"""The results of `survive` for other programs (docs/survive.md#reports). Times are in seconds; null means never."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ..scenario.loader import Scenario
+from .findings import Hit, Survey, SurveyFinding
+from .impact import Impact
+from .repair import Remedy
+from .report import Report, trade_off
+from .trial import FailureTrials
+
+
+def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTrials]) -> dict[str, Any]:
+    """The cluster and the failures."""
+    return {
+        "file": scenario.file,
+        "nodes": scenario.nodes,
+        "assumed": list(scenario.assumed),
+        "seeds": list(seeds),
+        "failures": [_failure(scenario, row) for row in rows],
+    }
+
+
+def report_as_json(report: Report) -> dict[str, Any]:
+    """The same with the findings, and with those that the override leaves."""
+    survey, after = report.survey, report.repair.after
+    data = as_json(survey.scenario, report.seeds, survey.rows)
+    data |= {"state": "FAIL" if report.exit_code else "PASS", "comes_up": survey.ready_after is not None}
+    data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey)}
+    data["accepted"] = [_finding(report, finding, False) for finding in survey.accepted]
+    if after is not None:
+        data["fixed"] = {"file": report.override, **_findings(report, after)}
+    return data
+
+
+def _findings(report: Report, survey: Survey) -> dict[str, Any]:
+    return {
+        "counts": {str(category): count for category, count in survey.counts.items()},
+        "findings": [_finding(report, finding, survey is not report.survey) for finding in survey.findings],
+    }
+
+
+def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str, Any]:
+    def service(hit: Hit) -> dict[str, Any]:
+        data = {
+            "service": report.short_name(hit.problem.service),
+            "effect": hit.problem.effect,
+            "why": hit.problem.detail,
+            "fails": hit.fails,
+            "failure": hit.trial.failure,
+            "seed": hit.trial.seed,
+            "failures": list(hit.failures),
+        }
+        if is_after:
+            return data | {"status": report.status_after(hit)}
+        return data | {"again": hit.trial.command, "fixes": [_remedy(remedy) for remedy in report.remedies(hit)]}
+
+    about = {"category": str(finding.cause.category), "cause": str(finding.cause), "title": finding.cause.summary}
+    return about | {"fails": finding.fails, "services": [service(hit) for hit in finding.hits]}
+
+
+def _remedy(remedy: Remedy) -> dict[str, Any]:
+    changes = [
+        {"file": fix.where and fix.where.file, "line": fix.where and fix.where.line, "change": fix.change}
+        for fix in remedy.fixes
+    ]
+    measured = {"before": remedy.before, "after": remedy.after or None, "removes": remedy.removes}
+    return {"changes": changes, "written": remedy.is_written, **measured, "trade_off": trade_off(remedy)}
+
+
+def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
+    worst, lossy = row.worst, row.lossy
+    impacts = {name: row.worst_for(name) for name in scenario.services}
+    return {
+        "name": row.failure.name,
+        "what": row.failure.said,
+        "state": "PASS" if row.passed else "FAIL",
+        "median": _number(row.median),
+        "worst": _number((worst.longest_outage or 0.0) if worst.recovered else float("inf")),
+        "service": worst.service,
+        "lowest": worst.lowest,
+        "wanted": worst.desired,
+        "why": worst.why or worst.stuck,
+        "left_behind": row.left,
+        "requests": {"sent": lossy.sent, "lost": lossy.lost, "to_failed_nodes": lossy.misdirected},
+        "again": worst.command,
+        "services": {
+            scenario.stack.short(name): _impact(impact) | {"seed": trial.seed}
+            for name, (impact, trial) in impacts.items()
+            if impact
+        },
+    }
+
+
+def _impact(impact: Impact) -> dict[str, Any]:
+    degraded_forever = not impact.recovered and not impact.ends_down
+    return {
+        "effect": str(impact),
+        "down": None if impact.ends_down else _number(impact.down / 1e6),
+        "degraded": None if degraded_forever else _number(impact.degraded / 1e6),
+        "back_after": _number(impact.longest / 1e6) if impact.recovered else None,
+        "update": "stuck" if impact.stuck else "paused" if impact.paused else None,
+        "why": impact.why or impact.stuck,
+    }
+
+
+def _number(seconds: float) -> float | None:
+    return None if seconds == float("inf") else round(seconds, 3)

@@ -1,0 +1,66 @@
+"""When a run of `survive` can be stopped before the bound of convergence, because nothing will change any more."""
+
+from __future__ import annotations
+
+from ..api.states import UpdateState
+from ..api.values import Micros
+from ..checks.convergence import UNDER_WAY
+from ..scenario.failure_cases import is_starting_state
+from ..scenario.loader import Scenario
+from ..trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
+from ..trace.recorder import Recorded
+from .impact import PAUSED
+
+#: Once this long has passed since the last fault or step, a run is stopped after `MAX_LATE_EVENTS` more events. So a
+#: quiet wait for a long restart delay is simulated to its end, and a crash loop beside it is not.
+PATIENCE: Micros = 600_000_000
+MAX_LATE_EVENTS = 2_000
+#: For the agent to notice, and for the load balancers to withdraw a task before it is stopped.
+MARGIN: Micros = 4_000_000
+
+
+class Patience:
+    """Also stops a run whose updates are all over or paused, once every service has had time to restart.
+
+    A paused update leaves a crash loop, which is expensive to simulate and never ends.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._scenario = scenario
+        entries = [entry for entry in scenario.words.get("timeline") or () if not is_starting_state(entry)]
+        self._updates = len(entries) if all("update" in entry for entry in entries) else -1
+        self._services: dict[str, ServiceChanged] = {}
+        self._last: Micros = 0
+        self._late_events = 0
+        self._settled: Micros | None = None
+
+    def is_over(self, recorded: Recorded) -> bool:
+        kind = type(recorded.event)
+        if kind in (FaultStarted, FaultEnded, StepAnswered):
+            self._last, self._late_events = recorded.at, 0
+        elif kind is ServiceChanged:
+            self._services[recorded.event.service] = recorded.event
+            self._settled = self._when_settled(recorded)
+        elif recorded.at - self._last > PATIENCE:
+            self._late_events += 1
+        return self._late_events > MAX_LATE_EVENTS or (self._settled is not None and recorded.at > self._settled)
+
+    def _when_settled(self, recorded: Recorded) -> Micros | None:
+        if recorded.event.update is None or recorded.event.update in UNDER_WAY:
+            return None
+        states: list[UpdateState | None] = [e.update for e in self._services.values() if e.update is not None]
+        states += [
+            None for e in self._services.values() if e.update is None and e.mode == "replicated" and not e.replicas
+        ]
+        if len(states) != self._updates or any(state in UNDER_WAY for state in states):
+            return None
+        if not any(state in PAUSED for state in states):
+            return None
+        return recorded.at + max(map(self._one_restart, self._services.values())) + MARGIN
+
+    def _one_restart(self, e: ServiceChanged) -> Micros:
+        """From the start of a container that may yet crash until its replacement serves."""
+        behaviour = self._scenario.services[e.service].task.container.behaviour
+        crash = e.run_time if e.run_time < PATIENCE else 0
+        delay = 0 if e.update in PAUSED else e.restart_delay
+        return crash + min(e.stop_grace, behaviour.stop[1]) + delay + e.start_time + behaviour.listen[1]

@@ -1,0 +1,242 @@
+"""Everything that `survive` reports, and the sentences and tables that its output formats share."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from ..api.specs import RestartCondition
+from ..batch.record import exit_code
+from ..checks.verdict import seconds
+from ..compose import origin
+from ..compose.findings import Cause
+from ..report.phrases import both
+from ..scenario.failure_cases import Group, kind_of
+from ..scenario.words import count_of
+from .facts import Facts
+from .findings import Hit, Survey, SurveyFinding
+from .impact import Impact
+from .override import as_text
+from .repair import Remedy, Repair
+from .trial import Policy, Trial
+
+
+@dataclass
+class Report:
+    survey: Survey
+    seeds: Sequence[int]
+    policy: Policy = field(default_factory=Policy)
+    repair: Repair = field(default_factory=Repair)
+    override: str = ""  # the path of the file that `--fix` names
+
+    @property
+    def exit_code(self) -> int:
+        return exit_code(self.survey.trials)
+
+    @property
+    def services(self) -> list[str]:
+        return list(self.survey.scenario.services)
+
+    def short_name(self, service: str) -> str:
+        return str(self.survey.scenario.stack.short(service))
+
+    @property
+    def title(self) -> str:
+        scenario = self.survey.scenario
+        nodes = f"{count_of(len(scenario.managers), 'manager')} and {count_of(len(scenario.workers), 'worker')}"
+        title = f"{scenario.stack.name or scenario.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
+        if self.survey.ready_after is None:
+            return title
+        up_to = "up to " * any(len(row.trials) < len(self.seeds) for row in self.survey.rows)
+        seeds = f"{up_to}{count_of(len(self.seeds), 'seed')}"
+        tried = f"{count_of(len(self.survey.rows), 'failure case')} with {seeds} each"
+        return f"{title}; {tried}"
+
+    @property
+    def verdict(self) -> str:
+        """`FAIL: 2 outage, 1 data, 0 quorum, 1 release`."""
+        state = "PASS" if not self.exit_code else "FAIL"
+        failing = sum(finding.fails for finding in self.survey.findings)
+        warnings = len(self.survey.findings) - failing
+        notes = [f"{failing} failing"] * bool(failing) + [count_of(warnings, "warning")] * bool(warnings)
+        notes += [f"{len(self.survey.accepted)} accepted"] * bool(self.survey.accepted)
+        notes += [f"{count_of(len(self.not_judged), 'run')} not judged"] * bool(self.not_judged)
+        notes += [f"{count_of(len(self.jobs), 'job')} not judged"] * bool(self.jobs and self.survey.rows)
+        if self.survey.ready_after is None and not self.survey.findings:
+            notes.insert(0, "the stack does not come up")
+        return f"{state}: {counts(self.survey)} ({', '.join(notes) or 'no findings'})"
+
+    @property
+    def why_not_up(self) -> list[str]:
+        """That the stack does not come up, with the reasons unless findings give them."""
+        if self.survey.ready_after is not None:
+            return []
+        return self.survey.start.lines[: 1 if self.survey.findings else None]
+
+    @property
+    def jobs(self) -> list[str]:
+        return list(filter(self.is_job, self.services))
+
+    @property
+    def not_judged(self) -> list[Trial]:
+        return [trial for trial in self.survey.trials if not trial.is_judged]
+
+    # -- findings --
+    def names(self, finding: SurveyFinding, most: int = 4) -> str:
+        return both([self.short_name(hit.problem.service) for hit in finding.hits if hit.problem.service], most)
+
+    def case(self, hit: Hit, count_cases: bool = True) -> str:
+        """The worst failure, and how many others have the same cause: `gone:w1 and 3 more`."""
+        more = f" and {len(hit.failures) - 1} more" if count_cases and len(hit.failures) > 1 else ""
+        return f"{hit.trial.failure}{more}" if hit.trial.failure else "at the first deployment"
+
+    def what(self, hit: Hit, count_cases: bool = True) -> str:
+        """`db down forever (gone:w1)`."""
+        return f"{self.short_name(hit.problem.service)} {hit.problem.effect} ({self.case(hit, count_cases)})".strip()
+
+    def remedies(self, hit: Hit) -> list[Remedy]:
+        return self.repair.remedies.get(hit.key, [])
+
+    # -- services --
+    def worst(self, service: str, group: Group) -> tuple[Impact, Trial] | None:
+        """The worst impact in a group of failures."""
+        found = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
+        kept = [(impact, trial) for impact, trial in found if not _is_inevitable(impact, trial)]
+        return max(kept, key=lambda pair: pair[0].rank, default=None)
+
+    def service_table(self, name_kinds: bool = True) -> list[list[str]]:
+        """The head, and for each service its worst impact in each group of failures."""
+        groups = [group for group in Group if any(self.worst(name, group) for name in self.services)]
+        table = [["service", *groups]]
+        for name in self.services:
+            service = self.label(name)
+            table.append([service, *(self._cell(name, group, name_kinds) for group in groups)])
+        return table if groups else []
+
+    def label(self, service: str) -> str:
+        """`web ×3`."""
+        replicas = Facts(self.survey.scenario, service).replicas
+        size = "job" if self.is_job(service) else "global" if replicas is None else f"×{replicas}"
+        return f"{self.short_name(service)} {size}"
+
+    def is_job(self, service: str) -> bool:
+        return Facts(self.survey.scenario, service).is_job
+
+    def _cell(self, service: str, group: Group, name_kind: bool) -> str:
+        worst = self.worst(service, group)
+        if self.is_job(service):
+            return "not judged"
+        if Facts(self.survey.scenario, service).replicas == 0:
+            return "no replicas"
+        if worst is None or not worst[0]:
+            rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
+            return next((risk for row in rows for risk in row.data_risks(service)), "ok")
+        return f"{worst[0]} ({kind_of(worst[1].failure).word})" if name_kind and group is Group.OTHER else str(worst[0])
+
+    def notes(self) -> list[str]:
+        """What the table of services leaves out."""
+        notes = [f"the fixes could not be tested: {self.repair.error}"] * bool(self.repair.error)
+        for row in self.survey.rows:
+            back = [row.worst_for(name)[0] for name in self.services]
+            if row.failure.name == "power" and any(back) and all(impact.recovered for impact in back):
+                longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
+                notes.append(f"with {row.failure.said} (power), all services are back after {seconds(longest)}")
+        basic = [row.lossy for row in self.survey.rows if row.failure.name != "power"]
+        lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
+        if lossy is not None and lossy.lost:
+            notes.append(f"most {requests(lossy)} ({lossy.failure})")
+        if self.jobs and self.survey.rows:
+            notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
+        if one_off := self._never_restarted():
+            notes.append(f"never restarted: {both(one_off, 3)}; declare a one-off task with x-sim: {{run: 10s}}")
+        if self.survey.accepted:
+            accepted = (f"{finding.cause} ({self.names(finding)})" for finding in self.survey.accepted)
+            notes.append(f"accepted in x-sim: {', '.join(accepted)}")
+        return notes
+
+    def _never_restarted(self) -> list[str]:
+        """The services that are reported as lost, but may be one-off tasks which have finished long ago."""
+        lost = (Facts(self.survey.scenario, name) for cause, name in self.survey.hits if cause is Cause.RESTART_POLICY)
+        return [
+            self.short_name(one.name)
+            for one in lost
+            if one.restart.condition is RestartCondition.NONE and one.container.behaviour.run is None
+        ]
+
+    # -- the override --
+    def override_text(self, files: Sequence[str], path: str) -> str:
+        stack = self.survey.scenario.stack
+        comments = [f"Deploy with: {deploy_command(files, path, stack.name)}"]
+        labels = {fix.label[1]: fix.service for fix in self.repair.written if fix.label is not None}
+        if labels:
+            comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]
+            comments += [
+                f"  docker node update --label-add {label}=true NODE  # {name}" for label, name in labels.items()
+            ]
+        trade_offs: dict[str, list[str]] = {}
+        for fix in self.repair.written:
+            if fix.trade_off:
+                trade_offs.setdefault(fix.trade_off, []).append(self.short_name(fix.service))
+        comments += ["", "Trade-offs:"] * bool(trade_offs)
+        comments += [f"  {both(names, 10)}: {text}" for text, names in trade_offs.items()]
+        settings = (setting for fix in self.repair.written for setting in fix.settings)
+        return as_text(settings, origin.version(stack), comments)
+
+    def status_after(self, hit: Hit) -> str:
+        """Of a finding that the stack has with the override."""
+        if hit.key in self.survey.hits:
+            return "remains"
+        if hit.key in self.repair.uncovered:
+            return "now visible"
+        if hit in self.repair.unexpected:
+            return "new"
+        return "trade-off" if self.survey.ready_after is not None else "now visible"
+
+
+def _is_inevitable(impact: Impact, trial: Trial) -> bool:
+    """Outcomes that would hide all others in the table of services, and that a note or a finding reports.
+
+    Every service is down during a power cut, and every container without a health check can hang forever.
+    """
+    return impact.recovered if trial.failure == "power" else trial.failure == "unhealthy" and not impact.recovered
+
+
+def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
+    return shlex.join(
+        ["docker", "stack", "deploy", *(word for file in (*files, override) for word in ("-c", file)), stack]
+    )
+
+
+def counts(survey: Survey) -> str:
+    return ", ".join(f"{count} {category}" for category, count in survey.counts.items())
+
+
+def requests(trial: Trial) -> str:
+    """Requests to a failed node are counted apart: their number depends on the length of the run, not on the stack."""
+    apart = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
+    return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{apart}"
+
+
+def change(remedy: Remedy) -> str:
+    """`shop.yml:12 replicas: 2`."""
+    where = remedy.fixes[0].where
+    return f"{f'{where} ' if where else ''}{', '.join(fix.change for fix in remedy.fixes)}"
+
+
+def effect(remedy: Remedy) -> str:
+    """`down 19.0 s becomes degraded 19.0 s`."""
+    if not remedy.after:
+        return "not tested"
+    if remedy.after == remedy.before:
+        return f"still {remedy.after}"
+    return f"{remedy.before} becomes {remedy.after}" if remedy.compares else f"afterwards {remedy.after}"
+
+
+def trade_off(remedy: Remedy) -> str:
+    return "; ".join(dict.fromkeys(fix.trade_off for fix in remedy.fixes if fix.trade_off))
+
+
+def verb(remedy: Remedy) -> str:
+    """`fix` goes into the override, `manual fix` was tested but is left to the user, `advice` was not tested."""
+    return "advice" if not remedy.after else "fix" if remedy.is_written else "manual fix"

@@ -1,0 +1,128 @@
+"""Runs and judges the trials, in parallel. Each worker process reads the stack once."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
+
+from ..api.values import Micros
+from ..batch.in_order import InOrder
+from ..history.traffic import SERVED
+from ..report.summary import left_behind
+from ..runner.run import Result, run
+from ..scenario.failure_cases import Failure, kind_of
+from ..scenario.loader import Scenario
+from ..scenario.run_spec import RunSpec
+from .branch import Deployment
+from .diagnose import diagnose
+from .impact import Impact, impacts
+from .patience import Patience
+from .trial import FailureTrials, Policy, Trial
+
+_loaded: list[Deployment] = []
+
+
+def run_patiently(scenario: Scenario, seed: int) -> Result:
+    """Run until the outcome is certain. Gossip is simulated only if something depends on it."""
+    return run(scenario, seed, until=Patience(scenario).is_over, gossip=False)
+
+
+def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
+    """Fill in what the run did to each service, the problems that follow from it, and whether the trial fails."""
+    policy = within if isinstance(within, Policy) else Policy(within)
+    history, short_name = result.history, result.scenario.stack.short
+    trial.digest = result.digest
+    trial.left = left_behind(history)
+    trial.sent = sum(client.sent for client in history.clients)
+    trial.misdirected = sum(client.misdirected for client in history.clients)
+    trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
+    trial.impacts = impacts(history)
+    trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
+    trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
+    _note_worst(trial, short_name, policy.within)
+    decides = kind_of(trial.failure).decides
+    trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
+    missed = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
+    if trial.failing:
+        trial.state = "FAIL"
+        lines = (
+            f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing
+        )
+        trial.lines = list(dict.fromkeys(lines))
+    elif missed:
+        trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", missed
+
+
+def _note_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:
+    def rank(impact: Impact) -> tuple[bool, bool, bool, Micros]:
+        too_long = within is not None and impact.longest > within
+        return not impact.recovered or impact.crashing, too_long, impact.lowest == 0, impact.longest
+
+    affected = {name: impact for name, impact in trial.impacts.items() if impact.longest}
+    if affected:
+        name, worst = max(affected.items(), key=lambda item: rank(item[1]))
+        trial.service, trial.longest_outage = short_name(name), worst.longest / 1e6
+        trial.lowest, trial.desired = worst.lowest, worst.desired
+        trial.recovered = not rank(worst)[0]
+        trial.why = worst.why or ("its containers crash again and again" if worst.crashing else "")
+    stuck = (f"the update of {name} {impact.stuck}" for name, impact in trial.impacts.items() if impact.stuck)
+    trial.stuck = next(stuck, "")
+
+
+def try_one(failure: Failure, seed: int, within: Policy | Micros | None) -> Trial:
+    """In a worker process. Never raises: a bug of ours gets a record, too."""
+    started = time.perf_counter()
+    scenario = _loaded[0].scenario
+    trial = Trial(RunSpec(scenario.file), seed, failure=failure.name)
+
+    def judged(result: Result) -> Trial:
+        judge(trial, result, within)
+        return trial
+
+    try:
+        failing = scenario.then(failure.entries)
+        trial = _loaded[0].branch(failing, seed, judged) or judged(run_patiently(failing, seed))
+    except Exception as error:
+        trial = Trial.of_error(trial.spec, seed, error, failure=failure.name)
+    trial.seconds = time.perf_counter() - started
+    return trial
+
+
+def try_all(
+    load: Callable[[], Scenario],
+    failures: Sequence[Failure],
+    seeds: Sequence[int],
+    spec_of: Callable[[str], RunSpec],
+    within: Policy | Micros | None,
+    progress: Callable[[int, int], None],
+    jobs: int | None = None,
+    once: Collection[str] = (),
+) -> Iterator[FailureTrials]:
+    """A row for each failure, in order. `spec_of` gives the spec of the stack with a failure.
+
+    The failures named in `once` are tried with the first seed only.
+    """
+    # Seed by seed, because a worker keeps the deployment of one seed.
+    runs = [(one, seed) for i, seed in enumerate(seeds) for one in failures if not i or one.name not in once]
+    rows = {failure.name: FailureTrials(failure) for failure in failures}
+    prepare = partial(_prepare, load, len(failures) > 1)
+    tried = InOrder(partial(_tried, within), runs, partial(_died, spec_of), jobs, prepare=prepare, loads=[load])
+    for done, trial in enumerate(tried, 1):
+        trial.spec = spec_of(trial.failure)
+        rows[trial.failure].trials.append(trial)
+        progress(done, len(runs))
+    yield from rows.values()
+
+
+def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
+    _loaded[:] = [Deployment(load(), shared)]
+
+
+def _tried(within: Policy | Micros | None, one: tuple[Failure, int]) -> Trial:
+    return try_one(*one, within)
+
+
+def _died(spec_of: Callable[[str], RunSpec], one: tuple[Failure, int]) -> Trial:
+    failure, seed = one
+    return Trial.of_dead_worker(spec_of(failure.name), seed, failure=failure.name)

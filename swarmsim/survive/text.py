@@ -1,0 +1,213 @@
+"""The terminal report of `survive`: findings, one line per service, and with `--all` a table of all failures."""
+
+from __future__ import annotations
+
+import math
+import statistics
+from collections.abc import Sequence
+
+from ..compose.findings import Cause
+from ..report.columns import WIDTH, aligned, wrap
+from ..report.page import assumptions
+from ..report.phrases import both, comma
+from ..report.summary import MAX_DATA
+from ..scenario.words import count_of
+from .findings import Hit, SurveyFinding
+from .repair import Remedy
+from .report import Report, change, counts, effect, requests, trade_off, verb
+from .trial import FailureTrials
+
+#: The default report has at most so many lines plus one for each service.
+BUDGET = 30
+MAX_WARNINGS = 1
+#: How much is said about a finding: everything; the worst service's fixes; its first fix; only the finding itself.
+EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
+
+
+def lines(report: Report, took: float, *, everything: bool = False, table: bool = False) -> list[str]:
+    """`everything`: every service of every finding, and the table of failures. `table`: only the latter."""
+    head = _head(report, everything)
+    tail = [*_services(report), *_not_judged(report)]
+    first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
+    worst = report.survey.start if first is None else first.hits[0].trial
+    again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
+    runs = len(report.survey.trials) + report.repair.runs
+    last = f"{report.verdict} · {count_of(runs, 'run')} in {took:.1f} s · exit {report.exit_code}"
+    room = BUDGET + max(10, len(report.services)) - len(head) - len(tail) - len(again) - 3
+    found = _findings(report, None if everything else room)
+    more = _failures(report) if (everything or table) and report.survey.rows else []
+    return [*head, *([""] * bool(found)), *found, *more, *tail, *_after(report), "", *again, last]
+
+
+def _head(report: Report, everything: bool) -> list[str]:
+    scenario = report.survey.scenario
+    warnings = [wrap(f"warning: {text}", WIDTH, then="  ") for text in scenario.warnings]
+    if everything or report.survey.ready_after is None:
+        out = [report.title, *assumptions(scenario), *(line for warning in warnings for line in warning)]
+    else:
+        out = [
+            report.title,
+            *_assumed(scenario.assumed),
+            *(line for lines in warnings[:MAX_WARNINGS] for line in lines),
+        ]
+        out += [f"  and {len(warnings) - MAX_WARNINGS} more; --all shows them"] * (len(warnings) > MAX_WARNINGS)
+    if report.survey.ready_after is None:
+        first, *reasons = report.why_not_up
+        out += wrap(f"FAIL: {first}", WIDTH, then="  ")
+        out += [line for text in reasons for line in wrap(text, WIDTH, "  ", "    ")]
+    return out
+
+
+def _assumed(options: Sequence[str]) -> list[str]:
+    """On one line; `--all` has all of them."""
+    for count in range(len(options), 0, -1):
+        shown = " ".join([*options[:count], *["…"] * (count < len(options))])
+        line = f"assumed nodes (--nodes FILE gives the real ones): {shown}"
+        if len(line) <= WIDTH or count == 1:
+            return [line]
+    return []
+
+
+# ---- findings --------------------------------------------------------------------------------------------
+
+
+def _findings(report: Report, room: int | None) -> list[str]:
+    """Until all fit into the room, less is said: about warnings before failures, and about the least severe first."""
+    findings = report.survey.findings
+    if room is None:
+        return [line for finding in findings for line in _finding(report, finding, EVERYTHING)]
+    blocks = [_finding(report, finding, FULL) for finding in findings]
+    order = sorted(range(len(findings)), key=lambda i: (findings[i].fails, -i))
+    # A fix that was tested and can be written is worth more than one that is left to the user.
+    unwritten = [i for i in order if not findings[i].fails and not _has_written_fix(report, findings[i])]
+    for level, i in [*((BRIEF, i) for i in order), *((HEADLINE, i) for i in (*unwritten, *order))]:
+        if sum(map(len, blocks)) + 1 > room:
+            blocks[i] = _finding(report, findings[i], level)
+    hint = "--all shows every service and trade-off"
+    if report.repair.written:
+        writes = "--fix FILE writes them, " if report.survey.scenario.stack.name and not report.override else ""
+        hint = f"the fixes were tested together; {writes}{hint}"
+    return [*(line for block in blocks for line in block), *[hint] * bool(findings)]
+
+
+def _has_written_fix(report: Report, finding: SurveyFinding) -> bool:
+    return any(remedy.is_written for remedy in report.remedies(finding.hits[0]))
+
+
+def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
+    worst = finding.hits[0]
+    start = f"{'FAIL' if finding.fails else 'warn'} {finding.cause.category}: {finding.cause.summary}"
+    if level == EVERYTHING:
+        out = [f"{start} [{finding.cause}]"]
+        for hit in finding.hits:
+            out += wrap(report.what(hit) + (hit.problem.detail and f": {hit.problem.detail}"), WIDTH, "  ", "      ")
+            out += [line for remedy in report.remedies(hit) for line in _remedy(remedy, "    ", with_trade_off=True)]
+            out.append(f"    again: {hit.trial.command}")
+        return out
+    out = _headline(report, finding, start, may_wrap=level == FULL)
+    if level == FULL and _needs_detail(report, worst):
+        out += wrap(worst.problem.detail, WIDTH, "  why: ", "    ")
+    for remedy in report.remedies(worst)[: {FULL: None, BRIEF: 1, HEADLINE: 0}[level]]:
+        # Pinning data gives up availability, which must be said wherever that fix is.
+        out += _remedy(remedy, "  ", with_trade_off=level == FULL or any(fix.pins for fix in remedy.fixes))
+    return out
+
+
+def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool) -> list[str]:
+    """With as many of the other services as fit on the line."""
+    others = [report.short_name(hit.problem.service) for hit in finding.hits[1:]]
+    endings = [f"; also {both(others, most)}" for most in (9, 6, 4, 3, 2)] if others else [""]
+    long, short = (f"{start}: {report.what(finding.hits[0], count_cases)}" for count_cases in (True, False))
+    choices = [text + ending for ending in endings for text in (long, short)]
+    fitting = next((text for text in choices if len(text) <= WIDTH), "")
+    if fitting or may_wrap:
+        return wrap(fitting or choices[0], WIDTH, then="    ")
+    return [short + f"; {len(others)} more" * bool(others)]
+
+
+def _needs_detail(report: Report, hit: Hit) -> bool:
+    """Where a tested fix removes the finding, the title and the fix already explain it."""
+    explained = any(remedy.removes for remedy in report.remedies(hit)) and bool(hit.trial.failure)
+    return bool(hit.problem.detail) and not explained and hit.problem.severe
+
+
+def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
+    text = f"{verb(remedy)} {change(remedy)}" + (f": {effect(remedy)}" if remedy.after else "")
+    if with_trade_off and trade_off(remedy):
+        text += f" (trade-off: {trade_off(remedy)})"
+    return wrap(text, WIDTH, indent, indent + "  ")
+
+
+# ---- tables ----------------------------------------------------------------------------------------------
+
+
+def _services(report: Report) -> list[str]:
+    table = aligned(report.service_table())
+    if any(len(line) > WIDTH for line in table):
+        table = aligned(report.service_table(name_kinds=False))
+    notes = [line for note in report.notes() for line in wrap(note, WIDTH, then="  ")]
+    return ["", *table, *notes] if table or notes else []
+
+
+def _failures(report: Report) -> list[str]:
+    """A line for each failure with the longest outage of any service, and below it every service that it affects."""
+    rows = report.survey.rows
+    table = [["--failure", "", "median", "worst"], *([*row.failure[:2], *_times(row)] for row in rows)]
+    head, *body = aligned(table)
+    out = ["", head]
+    for row, line in zip(rows, body, strict=True):
+        by_impact: dict[str, list[str]] = {}
+        worst = {name: row.worst_for(name)[0] for name in report.services}
+        for name, impact in sorted(worst.items(), key=lambda item: item[1].rank, reverse=True):
+            if impact:
+                text = impact.in_full + (impact.reason and f": {impact.reason}")
+                by_impact.setdefault(text, []).append(report.short_name(name))
+        below = [f"{', '.join(names)}: {text}" for text, names in by_impact.items()]
+        others = row.problems
+        below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in others if p.cause.category == "quorum"]
+        below += [f"two writers: {p.detail}" for p in others if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
+        below += [f"data left behind: {comma(row.left, MAX_DATA)}"] * bool(row.left)
+        below += [requests(row.lossy)] * bool(row.lossy.lost or row.lossy.misdirected)
+        out += [line, *(part for text in below for part in wrap(text, WIDTH, "    ", "      "))]
+    return out
+
+
+def _times(row: FailureTrials) -> list[str]:
+    """The median and the maximum over the seeds of the time until all services were back."""
+    state = next((trial.state for trial in row.trials if not trial.is_judged), "")
+    times = [max(trial.outages.values(), default=0.0) if trial.recovered else math.inf for trial in row.trials]
+    pair = statistics.median_high(times), max(times)
+    return [state or ("never" if time == math.inf else f"{time:.1f} s" if time else "-") for time in pair]
+
+
+def _not_judged(report: Report) -> list[str]:
+    """One entry for each distinct reason."""
+    first = {(trial.state, *trial.lines): trial for trial in reversed(report.not_judged)}
+    return [line for trial in reversed(first.values()) for line in trial.report()]
+
+
+def _after(report: Report) -> list[str]:
+    """What the override changes."""
+    after = report.repair.after
+    if after is None:
+        reason = f"did not write {report.override}: no override was found with which the stack comes up"
+        return ["", reason] if report.override else []
+    if not report.repair.written:
+        return ["", f"wrote {report.override}, which changes nothing: there is no fix that an override can make"]
+    fixes = count_of(len(report.repair.written), "change")
+    out = ["", f"wrote {report.override} with {fixes}, and ran {count_of(len(after.rows), 'failure case')} with it"]
+    for label, survey in (("before", report.survey), ("after ", after)):
+        failing = sum(finding.fails for finding in survey.findings)
+        out.append(f"  {label}  {counts(survey)}; {failing} failing; {len(survey.hits)} if counted for each service")
+    for finding in after.findings:
+        by_status: dict[str, list[Hit]] = {}
+        for hit in finding.hits:
+            by_status.setdefault(report.status_after(hit), []).append(hit)
+        for status, hits in by_status.items():
+            also = f"; also {both([report.short_name(hit.problem.service) for hit in hits[1:]])}" * (len(hits) > 1)
+            text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.what(hits[0])}{also}"
+            out += wrap(text, WIDTH, "  ", "    ")
+    out += [f"  {trial.headline}" for trial in after.trials if not trial.is_judged]
+    if any(fix.label for fix in report.repair.written):
+        out.append(f"label the nodes that have the data before you deploy; {report.override} has the commands")
+    return out
