@@ -32,6 +32,7 @@ from .draw import draw, file_of
 from .exercises import Exercises, Tolerances
 from .fingerprint import Load, fingerprint
 from .in_order import DIED, InOrder
+from .lifecycles import Lifecycles
 from .log import Log
 from .objects import Objects
 from .outage import Outage
@@ -49,8 +50,8 @@ GROUP = None
 TIMELINES = (
     GROUP, Exercises, GROUP, Outage, Comeback, Rush, GROUP, Outage,
     Exercises, Objects, GROUP, AfterElection, GROUP, Exercises, GROUP, Outage,
-    Rollouts, Exercises, GROUP, Exercises, Exercises, Rush, GROUP, Outage,
-    Tolerances, Exercises, GROUP, AfterElection, GROUP, InSequence, GROUP, Exercises,
+    Rollouts, Exercises, GROUP, Lifecycles, Exercises, Rush, GROUP, Outage,
+    Tolerances, Lifecycles, GROUP, AfterElection, GROUP, InSequence, GROUP, Lifecycles,
 )  # fmt: skip
 #: The places in `TIMELINES` at which a generated Raft-only cluster gets `Takeovers` instead of `Phases`.
 TAKEOVERS = (0, 6, 10, 18, 22, 28, 30)
@@ -189,7 +190,7 @@ def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | N
     of_raft = [kind for kind in own if issubclass(kind, RawNode)]
     if own and not of_raft and timeline is GROUP:
         return Churn, Phases
-    if own and of_raft == own and timeline in (Rollouts, Objects, Exercises, Tolerances):
+    if own and of_raft == own and timeline in (Rollouts, Objects, Exercises, Lifecycles, Tolerances):
         return GROUP, StaleLeader
     is_generated = base is None or not base.cluster.only
     return timeline, Takeovers if is_generated and seed % len(TIMELINES) in TAKEOVERS else Phases

@@ -21,7 +21,7 @@ from ..manager.scheduler.volumes import cluster_mounts
 from ..store import MemoryStore
 from ..trace import events
 from ..trace.recorder import Recorded
-from .conduct import CALM, MOMENT
+from .conduct import CALM, MOMENT, QUEUED
 from .monitor import Monitor
 from .placement import nodes_that_fit
 from .records import allocator_records, scheduler_records
@@ -32,6 +32,8 @@ from .troubles import Troubles
 GATHERS: Micros = 500_000
 #: A commit takes fewer than so many packets and disk syncs in a row.
 HOPS = 6
+#: The write of one part of a leader waits behind fewer than so many of the others.
+WRITES = 10
 
 #: After any of these the leader may be unable to write.
 _UPSETS = (
@@ -68,7 +70,7 @@ class Backlog(Monitor):
         self._commit_time = HOPS * max(*network.latency, *cluster.spec.fsync)
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
         self._spec_index: dict[str, int] = {}  # at which the spec of each service was written
-        self._abandoned: set[str] = set()  # global tasks whose node was removed under this leader
+        self._abandoned: dict[str, tuple[Micros, int]] = {}  # global tasks, and when their node was removed
         self.handlers = {
             events.StepSent: self._check,
             events.FaultStarted: self._fault_started,
@@ -88,7 +90,11 @@ class Backlog(Monitor):
 
     def _led(self, recorded: Recorded) -> None:
         self._upset, self._led_from = recorded.at, self._stored.index
-        self._abandoned.clear()
+        # Only the leader that saw the removal deletes them, so it must have gone on writing for a while.
+        until, last = self._stored.now - QUEUED, self._stored.index - WRITES
+        self._abandoned = {
+            id: (at, index) for id, (at, index) in self._abandoned.items() if at < until and index < last
+        }
 
     def _fault_started(self, recorded: Recorded) -> None:
         self._check(recorded)
@@ -115,7 +121,7 @@ class Backlog(Monitor):
             services = {id for id, service in self._stored.services.items() if isinstance(service.spec.mode, Global)}
             tasks = {t.id for t in self._stored.tasks.values() if t.node_id == old.id and t.service_id in services}
             self.reach(NODE_GONE, tasks)
-            self._abandoned |= tasks
+            self._abandoned |= dict.fromkeys(tasks, (self._stored.now, self._stored.index))
 
     def _check(self, recorded: Recorded) -> None:
         """The leader can write if it has done so since the last upset, or if all nodes have been on for a minute."""

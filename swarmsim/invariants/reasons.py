@@ -42,7 +42,7 @@ class StopReasons(Monitor):
         self._on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # those of them that have not ended
         self._may_stop: set[str] = set()
         self._may_evict: set[str] = set()
-        self._changed_at: dict[str, Micros] = {}  # when the spec of a service last changed
+        self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
         self._shrunk: set[str] = set()  # services that have been scaled down
         self._scaling: dict[str, list[Task]] = {}  # what a scale-down has removed, while no other task has changed
         self._evicted: Task | None = None  # as it was, if this write has changed its state
@@ -69,6 +69,8 @@ class StopReasons(Monitor):
     def _node(self, old: Node | None, new: Node | None) -> None:
         if old is None:
             return
+        if new is None or (old.spec.availability, old.status.state) != (new.spec.availability, new.status.state):
+            self._changed_at[old.id] = self._stored.now
         there = self._on_node[old.id]
         if new is not None and old.description != new.description:
             self._may_evict.update(there)
@@ -134,7 +136,13 @@ class StopReasons(Monitor):
                 del self._unproven[slot]
         elif new is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new.spec:
             node, failed = self._stored.nodes.get(task.node_id), self._stored.tasks.get(new.id)
-            is_left_alone = node is not None and not _is_lost(node) and node.updated_at < new.created_at - QUEUED
+            # Any write of a node makes the global orchestrator replace the outdated tasks on it.
+            changed = self._changed_at.get(task.node_id, -QUEUED) if task.slot or node is None else node.updated_at
+            is_left_alone = not _is_lost(node) and changed < new.created_at - QUEUED
+            if service.spec.task != new.spec:  # a rollback keeps the only task that is current
+                others = (self._stored.tasks[id] for id in self._in_slot[slot] - {task.id})
+                is_current = (task.spec, task.endpoint_spec) == (service.spec.task, service.spec.endpoint)
+                is_left_alone = is_left_alone and is_current and all(one.spec != task.spec for one in others)
             has_failed = failed is not None and failed.state > TaskState.RUNNING
             if task.desired_state is TaskState.SHUTDOWN and is_left_alone and has_failed:
                 template = "the old {name} was stopped, though the new one failed to start, despite start-first"
@@ -146,9 +154,19 @@ class StopReasons(Monitor):
         if len(slot) > 1 or (is_created and stored.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
             self._may_stop.update(slot)
         node, there = stored.nodes.get(task.node_id), self._on_node[task.node_id]
+        if is_created and node is not None and task.desired_state is not TaskState.READY:
+            self._bound(task, node)
         if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(there.values())):
             self._may_evict.update(there)  # the enforcer also counts global tasks that the scheduler has not accepted
         self._note_reasons(task, stored.services.get(task.service_id), node)
+
+    def _bound(self, task: Task, node: Node) -> None:
+        """A global service that changes gets no task on a node that has been unavailable since well before."""
+        service = self._stored.services.get(task.service_id)
+        is_known = service is not None and self._changed_at.get(node.id, 0) < service.updated_at - QUEUED
+        if is_known and (node.status.state is NodeState.DOWN or node.spec.availability is not Availability.ACTIVE):
+            template = "{name} was created for {node}, which is drained, paused or DOWN"
+            self.report("created-for-unavailable-node", template, task)
 
     def _stops(self, old: Task, new: Task | None) -> None:
         self.reach(STOPPED, old.state <= TaskState.RUNNING)
@@ -197,8 +215,10 @@ class StopReasons(Monitor):
 
 
 def _is_still_updating(old: Service | None, new: Service) -> bool:
-    """Is it the same update as before, at work or paused?"""
+    """Is it the same update as before, at work, paused or just rolled back?"""
     state = new.update_status.state if new.update_status is not None else None
+    if old is not None and state is UpdateState.ROLLBACK_STARTED:
+        return old.update_status is not None and old.update_status.state is UpdateState.UPDATING
     return old is not None and old.spec == new.spec and state in (UpdateState.UPDATING, UpdateState.PAUSED)
 
 

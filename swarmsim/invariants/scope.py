@@ -19,7 +19,7 @@ from ..manager.scheduler.spread import Spread
 from ..scenario.loader import Scenario
 from ..store import MemoryStore
 
-_NEEDS_A_REASON = "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down"
+_NEEDS_A_REASON = "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
 
 
 class Scope(NamedTuple):

@@ -7,7 +7,7 @@ scale-down-ignores-task-state:
   web: {deploy: {replicas: 3}}
   timeline: [{at: 20s, kill: web.1}, {at: 22s, scale: web, replicas: 2}]
 global-task-on-a-down-node:
-  kind: task-not-running
+  kind: created-for-unavailable-node
   web: {deploy: {mode: global}}
   timeline: [{at: 10s, crash: w1}, {at: 60s, update: web, image: "web:2"}]
 global-tasks-outlive-their-node:
@@ -127,3 +127,47 @@ restart-window-ignored:
   kind: restart-refused
   web: {deploy: {restart_policy: {max_attempts: 1, window: 20s}}}
   timeline: [{at: 10s, kill: web}, {at: 60s, kill: web}]
+
+# The second set of bugs from SwarmKit's history.
+scale-down-ignores-balance:
+  kind: wrong-task-scaled-down
+  cluster: {managers: 1, workers: 1}
+  web: {deploy: {replicas: 2}}
+  timeline:
+    - {at: 10s, drain: w1}
+    - {at: 20s, activate: w1}
+    - {at: 30s, scale: web, replicas: 4}
+    - {at: 50s, scale: web, replicas: 2}
+enforcer-counts-completed-tasks:
+  kind: evicted-without-reason
+  cluster: {managers: 1}
+  web: {deploy: {mode: replicated-job, replicas: 3, resources: {reservations: {cpus: "3"}}}, x-sim: {run: 1s}}
+  timeline: [{at: 60s, label: m1, labels: {disk: slow}}]
+new-constraints-replace-all-tasks:
+  kind: stopped-without-reason
+  web: {}
+  timeline: [{at: 20s, update: web, deploy: {placement: {constraints: [node.labels.disk != slow]}}}]
+long-delay-hides-a-failure:
+  kind: update-ignores-failure
+  web: {deploy: {update_config: {delay: 10s, failure_action: rollback}}}
+  timeline: [{at: 20s, update: web, image: "web:2", x-sim: {run: 2s, exit: 1}}]
+replaced-task-stays-pending:
+  kind: outdated-task-pending
+  web: {deploy: {resources: {reservations: {cpus: "1000"}}}}
+  timeline: [{at: 20s, update: web, deploy: {resources: {reservations: {cpus: "1"}}}}]
+host-port-keeps-its-target:
+  kind: wrong-ports
+  web: {}
+  timeline:
+    - {at: 10s, update: web, ports: [{target: 80, mode: host}]}
+    - {at: 30s, update: web, ports: [{target: 81, mode: host}]}
+ingress-address-is-kept:
+  kind: virtual-ip-leaked
+  web: {}
+  timeline:
+    - {at: 10s, update: web, ports: ["80"]}
+    - {at: 30s, update: web, ports: [{target: 81, mode: host}]}
+unassigned-tasks-are-not-reaped:
+  kind: task-not-deleted
+  web: {deploy: {resources: {reservations: {cpus: "1000"}}}}
+  timeline: [{at: 20s, remove: web}]

@@ -14,19 +14,29 @@ from swarmsim.manager.allocator import ports
 from swarmsim.manager.allocator.allocator import Allocator
 from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.manager.orchestrator.restart import RestartSupervisor
-from tests.explore.upstream_bugs import UPSTREAM
+from tests.explore.upstream_bugs import RESERVE, UPSTREAM
 from tests.slips import Slip
 
 CASES = yaml.safe_load(Path(__file__).with_name("injected.yaml").read_text(encoding="utf-8"))
-BUGS = UPSTREAM | {
-    "failure-goes-unnoticed": (Slip(ReplicatedOrchestrator, "_note_task", "self._check_task(task, change.cause)", ""),),
-    "drain-goes-unnoticed": (Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "True"),),
-    "ended-task-keeps-its-address": (Slip(Allocator, "_forget_task", 'self.networks.release(("task", task.id))', "0"),),
-    "new-leader-forgets-addresses": (Slip(Allocator, "_restore", '("task", task.id), task.networks', '("", ""), ()'),),
-    "new-network-moves-a-port": (Slip(ports, "reconcile", "allocated.match(port) or port", "port"),),
-    "scaling-refills-a-slot": (Slip(RestartSupervisor, "updatable", "self.refusal(newest, service)", "False"),),
-    "restart-window-ignored": (Slip(RestartSupervisor, "refusal", "policy.window or 0", "0"),),
-}
+BUGS = (
+    UPSTREAM
+    | RESERVE
+    | {
+        "failure-goes-unnoticed": (
+            Slip(ReplicatedOrchestrator, "_note_task", "self._check_task(task, change.cause)", ""),
+        ),
+        "drain-goes-unnoticed": (Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "True"),),
+        "ended-task-keeps-its-address": (
+            Slip(Allocator, "_forget_task", 'self.networks.release(("task", task.id))', "0"),
+        ),
+        "new-leader-forgets-addresses": (
+            Slip(Allocator, "_restore", '("task", task.id), task.networks', '("", ""), ()'),
+        ),
+        "new-network-moves-a-port": (Slip(ports, "reconcile", "allocated.match(port) or port", "port"),),
+        "scaling-refills-a-slot": (Slip(RestartSupervisor, "updatable", "self.refusal(newest, service)", "False"),),
+        "restart-window-ignored": (Slip(RestartSupervisor, "refusal", "policy.window or 0", "0"),),
+    }
+)
 
 
 def _violated(case: dict[str, Any]) -> set[str]:

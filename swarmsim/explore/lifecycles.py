@@ -1,0 +1,176 @@
+"""Exercises in which something that a service was given is later changed, taken away, or inherited by a new leader.
+
+An update is merged over the service as it was created, so a constraint, port or network can be dropped only if an
+earlier update has added it. No task here fails without end, so a run may also include a day-long outage.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from math import inf
+
+from .begin import Words
+from .exercises import AT_ONCE, Exercise, Exercises, Steps
+from .rollouts import BAD_VERSION, EXTRA, NETWORK, under
+
+#: The share of scenarios that end with a day-long outage, if the budget allows one, and of those with little history.
+LONG_OUTAGE, SHORT_HISTORY = 0.25, 0.2
+#: Milliseconds in which the last entry takes effect, and in which a swarm with a new leader comes to rest.
+SETTLED, ELECTED = 20_000, 35_000
+#: Milliseconds after which the tasks of a node that is off have been ORPHANED.
+A_DAY = 24 * 3_600_000 + 600_000
+#: How often the usual faults are added. Little can be judged during an election, and one exercise has its own.
+DISTURBED = 0.3
+#: A step that only lets time pass.
+WAIT: Words = {}
+
+GPU = [{"discrete_resource_spec": {"kind": f"{EXTRA}-gpu", "value": 1}}]
+RESERVATIONS = under("deploy.resources.reservations", {"cpus": "3"}, {"memory": "5G"}, {"generic_resources": GPU})
+ENDPOINTS: tuple[Words, ...] = (
+    {"ports": [], "networks": []},
+    {"ports": [], "networks": [NETWORK]},
+    {"ports": ["80"]},
+    {"ports": ["81", "18003:80"], "networks": [NETWORK]},
+    {"ports": [{"target": 80, "mode": "host"}]},
+    {"ports": [{"target": 81, "mode": "host"}]},
+    {"ports": [{"target": 80, "published": 18004, "mode": "host"}]},
+    {"ports": [], "networks": [NETWORK], "deploy": {"endpoint_mode": "dnsrr"}},
+)
+POLICIES = (
+    {"max_attempts": 1},
+    {"max_attempts": 1, "delay": "15s"},
+    {"max_attempts": 2, "delay": "1s"},
+    {"max_attempts": 1, "window": "30s"},
+    {"condition": "none"},
+)
+
+
+class Lifecycles(Exercises):
+    """The same as `Exercises`, with other exercises."""
+
+    def _chosen(self) -> list[Exercise]:
+        return self.dice.sample(EXERCISES, AT_ONCE)
+
+    def _install_plugin(self) -> None:
+        super()._install_plugin()
+        cluster = self.words["cluster"]
+        cluster["defaults"] = {"generic_resources": [f"{EXTRA}-gpu=1"], **cluster["defaults"]}
+        if "swarm" not in cluster and self.dice.random() < SHORT_HISTORY:
+            cluster["swarm"] = {"task_history_limit": 1}
+
+    def _faults(self, times: list[int]) -> Iterator[tuple[int, Words]]:
+        if self.dice.random() < DISTURBED:
+            yield from super()._faults(times)
+        workers = self.start.workers
+        if workers and A_DAY <= self.budget.longest < inf and self.dice.random() < LONG_OUTAGE:
+            outage = {"crash": self.dice.choice(workers), "for": f"{A_DAY}ms"}
+            yield max(times) + SETTLED + ELECTED, outage
+
+    def healed_at(self) -> int:
+        self.longest = min(self.longest, 5 * self.start.longest)
+        return super().healed_at()
+
+    def _mode_of_any_kind(self) -> Words:
+        return self.dice.choice(under("deploy", {"replicas": 3}, {"replicas": 5}, {"mode": "global"}))
+
+    # -- the exercises --
+    def _resizing(self, name: str) -> Steps:
+        """A service shrinks while some of its tasks do not run, or its nodes are unevenly filled."""
+        self._define(name, self._replicas(6, 7, 8), {"deploy": {"restart_policy": {"delay": "40s"}}})
+        node = self._host()
+        if self.dice.random() < 0.3:
+            yield {"drain": node}
+            yield {"activate": node}
+        yield {"kill": f"{name}.{self.dice.randint(1, 2)}"}
+        yield {"scale": name, "replicas": self.dice.randint(2, 4)}
+        yield from self._any(1, {"scale": name, "replicas": 1}, {"scale": name, "replicas": 7}, {"remove": name})
+
+    def _handover(self, name: str) -> Steps:
+        """One service waits for resources or addresses that another one has, and then gives up."""
+        here, holder, count = self._on_one_node(), f"{name}-holder", 1
+        if self.dice.random() < 0.5:
+            subnet = f"192.168.{self.dice.randrange(256)}.0/29"  # five addresses: a node, two services and two tasks
+            self._extend(networks={f"{name}-net": {"ipam": {"config": [{"subnet": subnet}]}}})
+            scarce, count = {"networks": [f"{name}-net"]}, 2
+        else:
+            scarce = self.dice.choice(RESERVATIONS)
+        for one in (holder, name):
+            self._define(one, self._replicas(count), here, scarce)
+        yield {"create": name}
+        yield from self._any(1, {"remove": holder}, {"scale": holder, "replicas": 0})
+
+    def _new_constraints(self, name: str) -> Steps:
+        """Constraints are replaced by others that the nodes meet too; then nodes stop meeting the old or the new."""
+        self._define(name, self._mode_of_any_kind(), {"deploy": {"update_config": {"parallelism": 0}}})
+        old, new = under("deploy.placement.constraints", *([f"node.labels.{name} != {value}"] for value in "ab"))
+        yield self._image(name) | old
+        yield {"update": name, **new}
+        for value in "aab":
+            yield {"label": self._host(), "labels": {name: value}}
+
+    def _new_endpoints(self, name: str) -> Steps:
+        self._define(name, self._replicas(1))
+        for endpoint in self.dice.sample(ENDPOINTS, 5):
+            yield {"update": name, **endpoint}
+
+    def _inheritance(self, name: str) -> Steps:
+        """A new leader takes over addresses, a port, and slots that were restarted, wait for it or were given up."""
+        policy, allocated = self.dice.choice(POLICIES), {"ports": ["80"], "networks": [NETWORK]}
+        self._define(name, self._mode_of_any_kind(), {"deploy": {"restart_policy": policy}}, allocated)
+        for _ in range(policy.get("max_attempts", 1)):
+            yield {"kill": name}
+        yield from (WAIT, WAIT) if self.dice.random() < 0.8 else ()
+        yield {"crash": "leader", "for": f"{self.budget.at_most(self.time(1_000, ELECTED))}ms"}
+        yield WAIT
+        yield {"kill": name}
+        yield from self._any(2, {"kill": name}, self._image(name), {"scale": name, "replicas": 6})
+
+    def _paced_rollback(self, name: str) -> Steps:
+        """An update and its rollback each have a pace of their own."""
+        fast, slow = {"parallelism": self.dice.randint(2, 3), "delay": "1s"}, {"parallelism": 1, "delay": "7s"}
+        update, rollback = (fast, slow) if self.dice.random() < 0.7 else (slow, fast)
+        update = {**update, "failure_action": "rollback", "order": self.dice.choice(("stop-first", "start-first"))}
+        self._define(name, self._replicas(3, 4), {"deploy": {"update_config": update, "rollback_config": rollback}})
+        if self.dice.random() < 0.3:
+            yield self._image(name) | self._some(BAD_VERSION)
+        else:
+            yield self._image(name)
+            yield {"rollback": name}
+
+    def _retirement(self, name: str) -> Steps:
+        """A worker is removed from the swarm, with or without notice."""
+        self._define(name, {"deploy": {"mode": "global"}})
+        node = self.dice.choice(self.start.workers or self.start.managers)
+        yield from self._any(1, {"drain": node}, {"leave": node}, {"kill": name})
+        yield {"remove_node": node, "force": True}
+
+    def _no_room(self, name: str) -> Steps:
+        """Tasks that fit no node are updated or removed."""
+        self._define(name, self._replicas(1, 2), *under("deploy.resources.reservations.cpus", "1000"))
+        fits = {"update": name, **under("deploy.resources.reservations.cpus", "0.1")[0]}
+        yield from self._any(2, fits, self._image(name), {"scale": name, "replicas": 0}, {"remove": name})
+
+    def _finished_jobs(self, name: str) -> Steps:
+        """Nodes change while they have tasks that reserve much, and others that did so until they ended."""
+        reservation = self.dice.choice(RESERVATIONS)
+        self._define(f"{name}-job", reservation, {"deploy": {"mode": "global-job"}, "x-sim": {"run": "1s"}})
+        self._define(name, reservation, self._replicas(3, 5))
+        yield {"create": name}
+        for value in "ab":
+            yield {"label": self._host(), "labels": {name: value}}
+        yield {"remove": name}
+
+
+EXERCISES: list[Callable[..., Steps]] = [
+    Lifecycles._resizing,
+    Lifecycles._handover,
+    Lifecycles._new_constraints,
+    Lifecycles._new_endpoints,
+    Lifecycles._inheritance,
+    Lifecycles._paced_rollback,
+    Lifecycles._retirement,
+    Lifecycles._no_room,
+    Lifecycles._finished_jobs,
+]
+
+__all__ = ["Lifecycles"]
