@@ -151,8 +151,9 @@ class StopReasons(Monitor):
     def _arrives(self, task: Task, slot: set[str], is_created: bool) -> None:
         """The task was created or assigned. An orchestrator may still be at work on the spec before the last."""
         stored = self._stored
-        if len(slot) > 1 or (is_created and stored.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
-            self._may_stop.update(slot)
+        if is_created and (len(slot) > 1 or stored.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
+            # A task that an updater has just replaced needs a reason of its own.
+            self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
         node, there = stored.nodes.get(task.node_id), self._on_node[task.node_id]
         if is_created and node is not None and task.desired_state is not TaskState.READY:
             self._bound(task, node)
