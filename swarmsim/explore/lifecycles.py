@@ -36,7 +36,7 @@ ENDPOINTS: tuple[Words, ...] = (
     {"ports": [{"target": 80, "published": 18004, "mode": "host"}]},
     {"ports": [], "networks": [NETWORK], "deploy": {"endpoint_mode": "dnsrr"}},
 )
-POLICIES = (
+POLICIES: tuple[Words, ...] = (
     {"max_attempts": 1},
     {"max_attempts": 1, "delay": "15s"},
     {"max_attempts": 2, "delay": "1s"},

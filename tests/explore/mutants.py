@@ -59,6 +59,8 @@ from swarmsim.sim.links import Link
 from swarmsim.workload import base as steps
 from tests.slips import Slip
 
+from .upstream_bugs import RESERVE, UPSTREAM
+
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
 RUNS = 2_000
 
@@ -176,7 +178,7 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
         Slip(network_db, "restore_node", "_changed(state, network, None, row.event, out)", "pass"),
     ),
 }
-MUTANTS = PUT_BACK | MADE_UP
+MUTANTS = PUT_BACK | MADE_UP | UPSTREAM | RESERVE
 
 
 class Found(NamedTuple):

@@ -14,6 +14,7 @@ from swarmsim.ablation import RULES
 from swarmsim.explore.search import look
 
 from .mutants import MADE_UP, MUTANTS, NEUTRAL, PUT_BACK, found, planted
+from .upstream_bugs import RESERVE, UPSTREAM
 
 FIRST = tomllib.loads(Path(__file__).with_name("first_seeds.toml").read_text(encoding="utf-8"))
 NAMES = [*RULES, *MUTANTS]
@@ -23,7 +24,7 @@ def test_the_manual_counts_the_bugs_of_the_table() -> None:
     page = (Path(__file__).parents[2] / "docs" / "fuzzing.md").read_text(encoding="utf-8")
 
     assert sorted(FIRST) == sorted(NAMES)
-    for names in (RULES, PUT_BACK, MADE_UP):
+    for names in (RULES, PUT_BACK, MADE_UP, UPSTREAM, RESERVE):
         counts = [len(names), *(sum(FIRST[name] <= runs for name in names) for runs in (10, 100, 1000, 2000))]
         assert f"| {' | '.join(map(str, counts))} |" in page
 

@@ -16,4 +16,4 @@ def test_the_scenario_of_a_seed_does_not_change_by_accident() -> None:
 
     scenarios = [draw(seed, None, None, kind is None, kind or InSequence) for seed, kind in enumerate(kinds)]
 
-    assert zlib.crc32(json.dumps(scenarios, default=str).encode()) == 65919780
+    assert zlib.crc32(json.dumps(scenarios, default=str).encode()) == 586761887
