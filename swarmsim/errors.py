@@ -67,6 +67,14 @@ def needs_extra(what: str, error: ModuleNotFoundError, extra: str) -> str:
     return f"{what} needs {error.name}; run pip install {package}, or with uv: uv tool install --force {package}"
 
 
+def import_pandas() -> Any:
+    try:
+        import pandas
+    except ModuleNotFoundError as error:
+        raise ModuleNotFoundError(needs_extra("a DataFrame", error, "pandas"), name=error.name) from None
+    return pandas
+
+
 @dataclass(frozen=True, order=True)
 class Problem:
     """One thing that is wrong in a file: `FILE:LINE: what is wrong; what to write`.

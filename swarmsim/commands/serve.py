@@ -56,7 +56,7 @@ def serve(
     ] = None,
     port: Annotated[
         int | None,
-        typer.Option(metavar="N", min=0, max=65_535, help="Use the loopback TCP ports N, N+1, ... instead; 0: any."),
+        typer.Option(min=0, max=65_535, help="Use this loopback TCP port and the next ones instead; 0: any."),
     ] = None,
     x_sim: Annotated[
         list[str] | None,

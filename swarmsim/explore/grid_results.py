@@ -144,9 +144,9 @@ class Grid:
 
     def to_dataframe(self) -> Any:
         """`runs` as a pandas DataFrame (needs the `pandas` extra)."""
-        import pandas
+        from ..errors import import_pandas
 
-        return pandas.DataFrame(self.runs())
+        return import_pandas().DataFrame(self.runs())
 
     def csv_lines(self) -> Iterator[str]:
         """`runs` as CSV. Text that a spreadsheet would evaluate as a formula gets a leading apostrophe."""

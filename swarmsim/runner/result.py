@@ -166,8 +166,7 @@ class Result:
 
     def to_dataframe(self) -> Any:
         """The trace as a pandas DataFrame, a row for each event (needs the `pandas` extra)."""
-        import pandas
-
+        from ..errors import import_pandas
         from ..trace.recorder import plain
 
         rows = [
@@ -175,7 +174,7 @@ class Result:
             | {name: plain(value) for name, value in r.event._asdict().items()}
             for r in self.trace
         ]
-        return pandas.DataFrame(rows)
+        return import_pandas().DataFrame(rows)
 
     def plot(self, path: str | Path | None = None) -> Any:
         """The figure of the run, saved to `path` where one is given."""
