@@ -105,6 +105,12 @@ def said(value: Any) -> str:
     return f"`{text if len(text) <= 60 else text[:57] + '...'}`"
 
 
+def quoted_number(value: Any) -> str:
+    """The error for a number that was put in quotes; "" for any other value."""
+    is_quoted = isinstance(value, str) and re.fullmatch(r"\d+(\.\d+)?", value)
+    return f'"{value}" is a string; write {value} without quotes' if is_quoted else ""
+
+
 class ScenarioError(SwarmsimError):
     """A scenario or stack file cannot be used. Holds every `Problem` found, in order of lines."""
 

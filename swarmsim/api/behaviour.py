@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any
 
-from ..errors import said
+from ..errors import quoted_number, said
 from .values import Micros, parse_duration, parse_size, parse_times
 
 KeyPath = tuple[Any, ...]
@@ -105,7 +105,9 @@ def _refuse(path: KeyPath, text: str) -> None:
 
 def _exit(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= _MAX_EXIT:
-        raise ValueError(f"{said(value)} is not a valid exit code; expected an integer from 0 to {_MAX_EXIT}")
+        raise ValueError(
+            quoted_number(value) or f"{said(value)} is not a valid exit code; expected an integer from 0 to {_MAX_EXIT}"
+        )
     return value
 
 

@@ -24,7 +24,7 @@ from uuid import uuid4
 
 from ..components.modules import forget
 from ..compose.reader import take_standard_input
-from ..errors import SwarmsimError
+from ..errors import SwarmsimError, needs_extra
 from .fingerprint import Fingerprint, Load, fingerprint, program
 
 P = ParamSpec("P")
@@ -40,7 +40,7 @@ def connected(address: str) -> Iterator[Any]:
     try:
         from distributed import Client
     except ModuleNotFoundError as error:
-        raise SwarmsimError(f"--dask needs {error.name}; run pip install '/path/to/swarmsim[dask]'") from None
+        raise SwarmsimError(needs_extra("--dask", error, "dask")) from None
     try:
         client = Client(address, timeout=PATIENCE, set_as_default=False)
     except (OSError, ValueError) as error:

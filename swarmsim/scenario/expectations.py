@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from ..errors import said
+from ..errors import quoted_number, said
 from ..faults.base import format_times
 from ..trace.events import EVENTS
 from . import selectors
@@ -47,7 +47,8 @@ def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
         problems.add((*path, "event"), f"unknown event `{name}`; {instead}")
         return None
     if type(count) is not int or count < 1:
-        problems.add((*path, "count"), f"`count: {count}` is not a valid number of events; write count: 3")
+        text = quoted_number(count) or f"`count: {count}` is not a valid number of events; write count: 3"
+        problems.add((*path, "count"), text)
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
     for key in fields:
         if key not in kinds[name]._fields:

@@ -19,7 +19,7 @@ from ..api.specs import Global, GlobalJob, ServiceSpec
 from ..api.values import Micros, parse_duration
 from ..compose.images import sent
 from ..compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
-from ..errors import ComponentError, Problem, ScenarioError, SwarmsimError, relative, said
+from ..errors import ComponentError, Problem, ScenarioError, SwarmsimError, quoted_number, relative, said
 from ..sim.links import Way
 from ..workload import RaftStep
 from ..workload.deploy import Deploy
@@ -612,7 +612,8 @@ def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros |
 def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
     seed = data.get("seed", 1)
     if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed <= MAX_SEED:
-        problems.add(("seed",), f"`seed`: {said(seed)} is not a valid seed; expected an integer from 0 to 2^63-1")
+        text = quoted_number(seed) or f"{said(seed)} is not a valid seed; expected an integer from 0 to 2^63-1"
+        problems.add(("seed",), f"`seed`: {text}")
         return 1
     return seed
 

@@ -14,7 +14,7 @@ from pydantic import BaseModel, ValidationError
 
 from ..compose.reader import read_text
 from ..compose.slips import explained
-from ..errors import Problem, ScenarioError, said
+from ..errors import Problem, ScenarioError, quoted_number, said
 from .schema import comparison
 from .words import KEYS_NOT_YET, did_you_mean, listed
 
@@ -43,6 +43,8 @@ class Problems:
         self.found: list[Problem] = []
 
     def add(self, path: Path, text: str) -> None:
+        # Messages quote the wrong value, and a key without a value has Python's `None`.
+        text = re.sub(r"`None` is not [^;]*|`\w+: None` is not [^;]*|unknown \w+ `None`", "the value is missing", text)
         problem = Problem(self.file, self.line(path), text)
         if problem not in self.found:
             self.found.append(problem)
@@ -135,12 +137,9 @@ def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) ->
             return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
         case "value_error":
             named = f"`{key}`" if isinstance(key, str) and key else where
-            text = str(item["ctx"]["error"])
-            if item["input"] is None:
-                text = "; ".join(["the value is missing", *text.split("; ")[1:]])
-            return f"{named}: {text}"
-        case "int_type" | "float_type" if re.fullmatch(r"\d+", item["input"] if isinstance(item["input"], str) else ""):
-            return f'`{key}`: "{item["input"]}" is a string; write {item["input"]} without quotes'
+            return f"{named}: {item['ctx']['error']}"
+        case "int_type" | "float_type" if quoted_number(item["input"]):
+            return f"`{key}`: {quoted_number(item['input'])}"
         case "literal_error":
             return (
                 f"`{key}`: `{item['input']}` is not a valid value; write {item['ctx']['expected'].replace(chr(39), '')}"

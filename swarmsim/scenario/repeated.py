@@ -12,7 +12,7 @@ from functools import partial
 from typing import Any
 
 from ..api.values import Micros, parse_duration
-from ..errors import said
+from ..errors import quoted_number, said
 from ..faults.base import Fault
 from . import selectors
 from .moments import Moment, Moments
@@ -70,7 +70,8 @@ def read(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) ->
     for key, least in (("times", 2), ("parallel", 1)):
         value = words.get(key, least)
         if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= MOST:
-            text = f"`{key}`: {said(value)} is not valid; expected an integer from {least} to {MOST}"
+            text = f"{said(value)} is not valid; expected an integer from {least} to {MOST}"
+            text = f"`{key}`: {quoted_number(value) or text}"
             problems.add((*path, key), text)
             return ONCE
     if "times" in words and "parallel" in words:

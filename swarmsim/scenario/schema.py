@@ -20,7 +20,7 @@ from ..api.specs import GenericResource, Platform, read_platform, read_platforms
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros, format_duration, parse_duration, parse_size
 from ..compose.images import sent
-from ..errors import said
+from ..errors import quoted_number, said
 from ..faults.base import Fault, Times, format_times
 from ..faults.loss import parse_share
 from ..workload.base import Step, Text
@@ -57,13 +57,9 @@ def parse_counts(value: Any) -> Counts:
 
 
 def _no_counts(value: Any) -> str:
-    if value is None:
-        return "the value is missing; write 12, 10..12, 6.. or ..6"
-    if isinstance(value, str) and value.isdecimal():
-        return f'"{value}" is a string; write {value} without quotes'
     compared = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
     if compared is None:
-        return f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
+        return quoted_number(value) or f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
     return f"`{value}` is not a valid count; {comparison(compared[1], int(compared[2]))}"
 
 
@@ -87,7 +83,9 @@ def format_counts(counts: Counts) -> str:
 
 def _cpus(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 < value <= 100_000:
-        raise ValueError(f"`{value}` is not a valid number of CPUs; for example, write 4 or 0.5")
+        raise ValueError(
+            quoted_number(value) or f"`{value}` is not a valid number of CPUs; for example, write 4 or 0.5"
+        )
     return float(value)
 
 
@@ -166,7 +164,7 @@ def _name_or_count(least: int, most: int, thing: str, letter: str) -> Any:
                 )
             return tuple(f"{letter}{i}" for i in range(1, value + 1))
         if isinstance(value, str) and value.isdecimal():
-            raise ValueError(f'"{value}" is a string; write {value} without quotes')
+            raise ValueError(quoted_number(value))
         if not isinstance(value, list | tuple):
             raise ValueError(
                 f"`{value}` is not a valid number of {thing}; write 3, or their names: [{letter}1, {letter}2]"
@@ -184,7 +182,9 @@ def _name_or_count(least: int, most: int, thing: str, letter: str) -> Any:
 def _whole(least: int, most: int) -> Any:
     def parse(value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
-            raise ValueError(f"`{value}` is not valid here; expected an integer from {least} to {most}")
+            raise ValueError(
+                quoted_number(value) or f"`{value}` is not valid here; expected an integer from {least} to {most}"
+            )
         return value
 
     return parse

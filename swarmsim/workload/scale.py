@@ -13,7 +13,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from ..api.messages import UpdateService
 from ..api.specs import Replicated, ReplicatedJob, ServiceMode
-from ..errors import ApiError, ClientError
+from ..errors import ApiError, ClientError, quoted_number
 from .base import Asking, Order, ServiceName, Step, call, find_service
 
 if TYPE_CHECKING:
@@ -22,7 +22,9 @@ if TYPE_CHECKING:
 
 def whole(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"`{value}` is not a valid number of replicas; expected an integer such as 6")
+        raise ValueError(
+            quoted_number(value) or f"`{value}` is not a valid number of replicas; expected an integer such as 6"
+        )
     return value
 
 

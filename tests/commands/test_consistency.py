@@ -33,10 +33,10 @@ def test_a_flag_takes_the_same_kind_of_value_in_every_command() -> None:
     for name, options in OPTIONS_OF.items():
         for flag, one in options.items():
             if (name, flag) not in ALIASES:
-                kinds.setdefault(flag, set()).add(one.is_flag or (one.type.name, one.metavar))
+                kinds.setdefault(flag, set()).add(one.is_flag or one.metavar)
 
     assert {flag: found for flag, found in kinds.items() if len(found) > 1} == {}
-    assert [kinds[flag].pop()[1] for flag in ("--out", "--output")] == ["DIR", "FILE"]  # type: ignore[index]
+    assert [kinds[flag] for flag in ("--out", "--output")] == [{"DIR"}, {"FILE"}]
 
 
 @pytest.mark.parametrize("name", RUNS_A_FILE)

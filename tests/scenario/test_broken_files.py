@@ -175,7 +175,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "a deploy without a file": (
         "timeline:\n  - {at: 5s, deploy: }\n",
         5,
-        "`deploy`: `None` is not a valid stack file name; write shop.yml",
+        "`deploy`: the value is missing; write shop.yml",
     ),
     "another way to resolve images": (
         "timeline:\n  - {at: 5s, deploy: shop.yml, resolve_image: sometimes}\n",
