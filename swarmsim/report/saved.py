@@ -107,9 +107,10 @@ def saved_result(trace: Trace) -> SavedResult:
         reason = "they cannot be read" if trace.version else "an older version of swarmsim did not record them"
         warnings.append(f"the run's verdicts are unknown, because {reason}; run the scenario again to see them")
         found = replace(_unrecorded(trace, "the trace has no verdicts"), digest=trace.run_digest)
-    elif trace.version == __version__ and found.digest != trace.digest():
+    elif found.digest != trace.digest():
+        other = "" if trace.version == __version__ else ", or its version recorded events differently"
         warnings.append(
-            "the events do not match the digest of the run, so the file was changed after it was written; "
+            f"the events do not match the digest of the run, so the file was changed after it was written{other}; "
             "the verdicts are those of the original run"
         )
     if trace.version and trace.version != __version__:

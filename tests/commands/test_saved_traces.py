@@ -136,6 +136,14 @@ def test_a_trace_of_another_version_keeps_its_verdicts_and_names_the_version(tex
         read_trace(other.replace("HostCrashed", "HostMelted").splitlines(), "t.jsonl")
 
 
+def test_an_edit_is_also_noticed_in_a_trace_of_another_version(text: str) -> None:
+    other = text.replace(f'"swarmsim":"{swarmsim.__version__}"', '"swarmsim":"0.1.0"')
+
+    saved = saved_result(read_trace(other.replace('"node":"w1"', '"node":"w2"', 1).splitlines(), "t.jsonl"))
+
+    assert "do not match the digest" in saved.warnings[0]
+
+
 def test_verdicts_that_cannot_be_read_are_unknown(text: str) -> None:
     saved = saved_result(read_trace(text.replace('"state":"FAIL"', '"state":"?"').splitlines(), "t.jsonl"))
 
