@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from typing import TYPE_CHECKING, Annotated
 
@@ -10,7 +11,7 @@ import typer
 from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
-from .outcomes import FigureFile, FigureFolder, Strict
+from .outcomes import FigureFile, FigureFolder, Json, Strict
 from .output import Force, Outputs, figure_path, file_name, output_option, say, write_figure
 from .progress import run_progress
 from .seeds import Seed
@@ -31,6 +32,7 @@ def run(
     ] = None,
     trace: Annotated[str | None, output_option(help="Write the trace: one JSON line per event.")] = None,
     html: Annotated[str | None, output_option(help="Write an interactive HTML report.")] = None,
+    json_: Json = None,
     force: Force = False,
     strict: Strict = False,
     quiet: Annotated[
@@ -54,11 +56,12 @@ def run(
     """Run a scenario or a stack file, and report what happened."""
     from ..scenario.run_spec import RunSpec
 
-    scenario = RunSpec(file, overrides).load()
+    spec = RunSpec(file, overrides)
+    scenario = spec.load()
     seed = scenario.seed if seed is None else seed
     if not quiet or out is not None or figure is not None:
         figure = figure_path(figure, out, f"{file_name(scenario.name)}-{seed}.svg", force)
-    outputs = Outputs({"trace": trace, "recording": record, "html": html, "figure": figure}, force)
+    outputs = Outputs({"trace": trace, "recording": record, "html": html, "run json": json_, "figure": figure}, force)
     from ..runner.run import run as run_scenario
 
     with run_progress(scenario.duration) as hear:
@@ -74,6 +77,10 @@ def run(
         outputs.write("recording", (line + "\n" for line in recording.lines(result.trace, scenario.name)))
     if html is not None:
         outputs.write("html", [result.html()])
+    if json_ is not None:
+        from ..batch.record import RunRecord
+
+        outputs.write("run json", [json.dumps(RunRecord.of(spec, result).to_json(), indent=2), "\n"])
     _say_why(result, why or [])
     _print_pipelines(result, pipeline or [])
     _report(result, outputs, quiet)

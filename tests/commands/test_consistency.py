@@ -86,6 +86,15 @@ def test_test_applies_an_override_as_run_does(command: Command) -> None:
     assert run["digest"][:12] not in command("run late.yaml --seed 3 -q").out
 
 
+@pytest.mark.parametrize(
+    "line", ["late.yaml", "app.yml --crash w1@2s --strict", "tiny.yaml --set 'expect=[{leader_changes: 2}]'"]
+)
+def test_run_writes_the_same_record_as_test(command: Command, line: str) -> None:
+    ran, tested = command(f"run {line} -q --json -"), command(f"test {line} -j1 --json -")
+
+    assert (ran.code, [json.loads(ran.out)]) == (tested.code, json.loads(tested.out)["runs"])
+
+
 def test_survive_runs_with_a_component(command: Command) -> None:
     Path("index.yml").write_text("services:\n  api: {image: api, deploy: {replicas: 6}}\n")
     line = "survive index.yml --failure gone --managers 1 --workers 1 --seeds 1 -j1 --json -"

@@ -127,6 +127,7 @@ WRITERS = {
     "html": "run app.yml -q --html",
     "trace": "run app.yml -q --trace",
     "recording": "run app.yml -q --record",
+    "run json": "run app.yml -q --json",
     "junit": "test tiny.yaml -j1 --junit",
     "test json": "test tiny.yaml -j1 --json",
     "explore json": "explore app.yml --seeds 1 -j1 --json",
