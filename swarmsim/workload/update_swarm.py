@@ -16,6 +16,7 @@ from pydantic import BeforeValidator, StrictBool, WithJsonSchema, model_validato
 from ..api.messages import UpdateCluster
 from ..api.specs import ExternalCa
 from ..api.values import format_duration
+from ..errors import quoted_number
 from .base import Asking, Duration, Order, Step, call, find_cluster
 
 if TYPE_CHECKING:
@@ -39,14 +40,16 @@ _DURATIONS = ("dispatcher_heartbeat", "cert_expiry")
 
 def count(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"`{value}` is not an integer; write one such as 100")
+        raise ValueError(quoted_number(value) or f"`{value}` is not an integer; write one such as 100")
     return value
 
 
 def history(value: Any) -> int:
     """Docker takes a negative number, too: old tasks are never deleted then."""
     if isinstance(value, bool) or not isinstance(value, int):
-        raise ValueError(f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks")
+        raise ValueError(
+            quoted_number(value) or f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks"
+        )
     return value
 
 
