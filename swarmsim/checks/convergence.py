@@ -241,8 +241,10 @@ class ConvergenceWatch:
                 service = self.services[e.service] = Watched(e.service)
             bound = service.mode.startswith("global") or (not service.mode and not e.slot)
             slot = self._slots[e.task] = self._slot(service, e.node if bound else e.slot)
-            slot.refused = ""
+            slot.refused, slot.removed = "", False
         slot.changed = recorded
+        if e.desired is task_state.REMOVE and e.task in slot.tasks:
+            slot.removed = True
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
             if e.now is task_state.RUNNING:
@@ -367,7 +369,7 @@ class ConvergenceWatch:
         return (WRONG if why else OK), why, extra
 
     def _judge_empty(self, slot: Slot, service: ServiceChanged) -> tuple[int, str]:
-        if slot.refused or (service.condition == "none" and slot.left):
+        if slot.refused or (service.condition == "none" and slot.left and not slot.removed):
             return EXCUSED, LEFT_EMPTY
         if service.mode == "global" and self._demands(slot.key, service):
             return WRONG, NO_TASK

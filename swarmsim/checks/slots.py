@@ -33,8 +33,8 @@ class Slot:
     """The tasks that are wanted in one slot (a global service's: on one node), and its containers that run."""
 
     __slots__ = (
-        "changed", "containers", "done", "extra", "failure", "key", "left", "owed", "refused", "service", "state",
-        "tasks", "why",
+        "changed", "containers", "done", "extra", "failure", "key", "left", "owed", "refused", "removed", "service",
+        "state", "tasks", "why",
     )  # fmt: skip
 
     def __init__(self, service: Watched, key: SlotKey) -> None:
@@ -44,6 +44,7 @@ class Slot:
         self.containers: dict[tuple[str, str], None] = {}  # task and host; a forced new cluster may place a task twice
         self.refused = ""  # why the restart policy leaves it empty
         self.left = False  # a task has been here and ended
+        self.removed = False  # a scale-down has given it up, and it has had no new task since
         self.failure = ""  # how the last one ended that said an error
         self.owed = False  # a global job's: was the node fit when the service was last written, and ever since?
         self.done: int | None = None  # the job iteration that is completed here
