@@ -19,6 +19,7 @@ from ..trace.events import (
     FaultEnded,
     FaultStarted,
     LeadershipEnded,
+    MembershipChanged,
     NewClusterForced,
     NodeChanged,
     ServiceChanged,
@@ -149,6 +150,7 @@ class Snapshot:
         """Was the problem already there at the end of an undisturbed period, with a leader, before `until`?"""
         kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
         marks = [r for r in self.events(*kinds) if r.at <= until]
+        marks += [r for r in self.events(MembershipChanged) if r.at == until][:1]  # it ends the last period
         leader, faults, last = self.result.history.nodes.leader, 0, None
         for start, stop in pairwise(marks):
             event = start.event

@@ -264,8 +264,11 @@ class SwarmNode:
         self.chronicle.former.pop(self.host.name, None)
 
     def joined(self) -> None:
-        """The node is ready: an engine that starts again need not go on with `docker swarm join`."""
-        self._join = None
+        """The node is ready: an engine that starts again need not go on with `docker swarm join`.
+
+        The error of an earlier attempt is cleared (noderunner.go `handleReadyEvent`).
+        """
+        self._join = self.error = None
 
     def forget(self) -> None:
         """Its disk was wiped: nothing is left that would bring it back into the swarm by itself."""

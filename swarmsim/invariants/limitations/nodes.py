@@ -233,14 +233,14 @@ def _joined_again(host: str, now: Snapshot) -> bool:
 
 
 def _demoted_manager_rejoined(problem: Violation, now: Snapshot) -> bool:
-    """Such members do not vote, so enough of them keep the leader from committing anything."""
+    """Such members do not vote, so enough of them keep the leader from committing anything, until it steps down."""
     if problem.kind == roles.MEMBER_NOT_MANAGER:
         return _joined_again(problem.node, now)
     cluster, members = now.cluster, _members(now.cluster)
     workers = [name for name in members if cluster.hosts[name].up and cluster.nodes[name].raft is None]
     is_stuck = bool(workers) and 2 * len(workers) >= len(members) and all(_joined_again(name, now) for name in workers)
     last_change = max((r.at for r in now.events(MembershipChanged)), default=0)
-    return is_stuck and cluster.leader() is not None and not now.was_left_unfixed(problem, last_change)
+    return is_stuck and not now.was_left_unfixed(problem, last_change)
 
 
 def _demotion_is_blocked(problem: Violation, now: Snapshot) -> bool:
