@@ -61,7 +61,7 @@ class Log(Generic[R]):
                     self._known[key(record)] = record
                 else:
                     self.outdated.append(line)
-            except (KeyError, TypeError, ValueError):
+            except (LookupError, TypeError, ValueError):
                 raise self._damaged(number) from None
         self._append("" if current else json.dumps(self._header) + "\n")
 
@@ -74,7 +74,7 @@ class Log(Generic[R]):
         for record in results:
             if self._key(record) in self._known:
                 self.reused += 1
-            else:
+            elif not getattr(record, "worker_died", False):
                 self._append(json.dumps(self._encode(record)) + "\n")
             yield record
 

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Self
 
 from ..bugs import bug_said
 from ..errors import ScenarioError, SwarmsimError
-from ..scenario.problems import MAX_PROBLEMS
 
 if TYPE_CHECKING:
     from ..checks.outcome import Judgement
@@ -139,6 +138,8 @@ def verdict_line(verdict: Verdict) -> str:
 
 def _error_lines(error: SwarmsimError, file: str) -> list[str]:
     """Without the name of `file`, which the report has already."""
+    from ..scenario.problems import MAX_PROBLEMS
+
     if not isinstance(error, ScenarioError):
         return [str(error)]
     lines = []

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from ..batch.record import FAILED, exit_code, format_seeds
 from ..errors import SwarmsimError, shell_path
 from ..scenario.overrides import Overrides
 from .option_groups import FILE_OPTIONS, with_overrides
@@ -21,7 +22,7 @@ from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
     from ..batch.log import Log
-    from ..explore.matrix import Cell
+    from ..explore.matrix import MatrixRun
     from ..explore.search import Find
     from ..scenario.loader import Scenario
 
@@ -121,7 +122,7 @@ def explore(
     if saved is not None and saved.reused:
         said += f" · {saved.reused} taken from {log}"
         done -= saved.reused
-    return _end(said, bool(bad), done, started)
+    return _end(said, FAILED if bad else 0, done, started)
 
 
 def _report_ignored(file: str, base: Scenario) -> None:
@@ -141,7 +142,6 @@ def _command(file: str | None, overrides: Overrides) -> str:
 
 def _report_outdated(log: Log[Find]) -> None:
     """What another version found is shown, but not counted."""
-    from ..batch.record import format_seeds
     from ..scenario.words import count_of
 
     failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
@@ -156,7 +156,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, moved
 
-    rows: dict[str, dict[str, Cell]] = {}
+    rows: dict[str, dict[str, MatrixRun]] = {}
     for cell in cells(base, seeds, jobs):
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
@@ -165,30 +165,31 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
     for step, row in rows.items():
         shown = ["" if role not in row else _outcome(row[role]) for role in roles]
         say((f"{step:<20}" + "".join(f"{text:<12}" for text in shown)).rstrip())
-        bad += [cell for cell in row.values() if cell.outcome]
-    bad.sort(key=lambda cell: -(cell.outcome or 0))
+        bad += [cell for cell in row.values() if cell.state != "PASS"]
+    bad.sort(key=lambda cell: cell.rank, reverse=True)
     for cell in bad[:SHOWN]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
-        path = write_numbered(path, as_file(moved({**cell.words, "seed": cell.seed}, base.file, path), [question]))
-        say(f"{_outcome(cell)}: swarmsim run {shell_path(path)}")
+        keys = {**(cell.spec.keys or {}), "seed": cell.seed}
+        path = write_numbered(path, as_file(moved(keys, base.file, path), [question]))
+        command = f"swarmsim run {shell_path(path)}"
+        for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
+            say(line)
     crashes = sum(map(len, rows.values()))
     said = f"FAIL: {len(bad)} of {count_of(crashes, 'case')} did not recover" if bad else "PASS: all recovered"
-    return _end(said, bool(bad), crashes * len(seeds), started)
+    return _end(said, exit_code(bad), crashes * len(seeds), started)
 
 
-def _end(said: str, is_bad: bool, runs: int, started: float) -> int:
+def _end(said: str, code: int, runs: int, started: float) -> int:
     """The last line, and the exit code."""
-    from ..batch.record import FAILED
     from ..scenario.words import count_of
 
-    code = FAILED if is_bad else 0
     say(f"{said} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
     return code
 
 
-def _outcome(cell: Cell) -> str:
-    return "-" if cell.outcome is None else cell.outcome.name.lower()
+def _outcome(cell: MatrixRun) -> str:
+    return cell.state if cell.worker_died else "-" if cell.recovery is None else cell.recovery.name.lower()
 
 
 def _base(file: str | None, overrides: Overrides) -> Scenario | None:

@@ -57,6 +57,7 @@ def sweep(
 
     Give each --set a list or a range: --set cluster.managers=3,5,7 --set cluster.network.latency=10ms..50ms:20ms
     """
+    from ..batch.record import exit_code
     from ..explore.axes import Axis
     from ..explore.grid import Plan
     from ..scenario.run_spec import RunSpec
@@ -80,7 +81,7 @@ def sweep(
         outputs.write("sweep json", _json(grid))
     if figure:
         write_figure(outputs, grid.plot())
-    for line in chain(_report(grid, plan.has_clients), _warnings(grid)):
+    for line in chain(_report(grid, plan.has_clients), _warnings(grid), *(one.report() for one in grid.died)):
         say(line)
     reused = saved.reused if saved is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
@@ -91,7 +92,7 @@ def sweep(
         figure and f"figure: {figure}",
     ]
     say(" · ".join(filter(None, parts)))
-    return 0
+    return exit_code(grid.died)
 
 
 class _Function:
@@ -167,7 +168,7 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
         yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
     if zero:
         yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
-    if any(row.not_measured for rows in grid.rows.values() for row in rows):
+    if any(sum(row.not_measured for row in rows) > len(grid.died) for rows in grid.rows.values()):
         yield "Not measured: there was no outage, but an entry did not fire or a service could not be created."
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
     if len(grid.variants) > 1:

@@ -18,28 +18,30 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from functools import partial
 from itertools import product
-from math import inf, isnan, prod
+from math import inf, isnan, nan, prod
 from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
 from ..batch.fingerprint import fingerprint
-from ..batch.in_order import DIED, InOrder
+from ..batch.in_order import InOrder
 from ..batch.log import Log
 from ..batch.processes import processors
 from ..errors import ScenarioError, SwarmsimError
 from ..history.metrics import METRICS, Reading, has_recovered
+from ..report.unused import Unused
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from ..scenario.settings import Setting
 from ..scenario.words import did_you_mean, listed
 from .axes import Axis
-from .grid_results import Grid, Run, Variant
+from .grid_results import Grid, SweepRun, Variant
 
 #: The name of one of `METRICS`, or the user's function, which gives a number for a run.
 MeasureOf = str | Callable[[Result], float]
 
 MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
+_LOGGED = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused")
 
 
 def run_grid(
@@ -62,7 +64,7 @@ def run_grid(
     given = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
     plan = Plan(spec, given, list(dict.fromkeys(seeds)), measures, service)
     with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
-        return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool)
+        return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
 
 
 def _spec_of(scenario: Scenario) -> RunSpec:
@@ -103,10 +105,11 @@ class Plan:
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
             self.variants.append(Variant(settings, partial(_again, spec, settings)))
         self.name = scenario.name
-        self._loads = [spec.adding(set=variant.settings).load for variant in self.variants]
+        self._specs = [spec.adding(set=variant.settings) for variant in self.variants]
+        self._loads = [one.load for one in self._specs]
         self._code = [getattr(one, "func", one) for one in self.measures.values() if callable(one)]
 
-    def open_log(self, path: str) -> Log[Run]:
+    def open_log(self, path: str) -> Log[SweepRun]:
         """The seeds are not part of the header, so a sweep can be extended with more of them."""
         measures = {
             name: repr(getattr(one, "args", "")) + repr(getattr(one, "keywords", ""))
@@ -119,17 +122,24 @@ class Plan:
             subject,
             fingerprint(self._loads, self._code),
             key=lambda one: (one.variant, one.seed),
-            encode=Run._asdict,
-            decode=lambda line: Run(**line),
+            encode=lambda one: {key: getattr(one, key) for key in _LOGGED},
+            decode=self._from_log,
+        )
+
+    def _from_log(self, line: dict[str, Any]) -> SweepRun:
+        return SweepRun(
+            self._specs[line["variant"]], **line | {"unused": tuple(Unused(*one) for one in line["unused"])}
         )
 
     def run(
         self,
         jobs: int | None = None,
-        log: Log[Run] | None = None,
+        log: Log[SweepRun] | None = None,
         progress: Callable[[int, int], None] | None = None,
         pool: Executor | None = None,
+        raises: bool = False,
     ) -> Grid:
+        """`raises`: a run whose process dies is an exception, for callers that have no exit code to report it with."""
         grid = Grid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
         work = _Work(uuid4().hex, self.spec, self.measures, self.service)
@@ -138,13 +148,19 @@ class Plan:
         jobs = min(jobs or processors(), total)
         results = InOrder(work, runs, self._died, jobs, known, loads=self._loads, code=self._code, pool=pool)
         for done, one in enumerate(log.keep(results) if log else results, 1):
+            if one.worker_died:
+                if raises:
+                    raise RuntimeError("\n".join(one.report(self.variants[one.variant].again(one.seed))))
+                grid.died.append(one)
             self.variants[one.variant].add(one)
             if progress is not None:
                 progress(done, total)
         return grid
 
-    def _died(self, job: _Job) -> Run:
-        raise RuntimeError(f"{DIED}: {self.variants[job.variant].again(job.seed)}")
+    def _died(self, job: _Job) -> SweepRun:
+        values, open_ended = [nan] * len(self.measures), [False] * len(self.measures)
+        spec = self._specs[job.variant]
+        return SweepRun.of_dead_worker(spec, job.seed, variant=job.variant, values=values, open_ended=open_ended)
 
 
 def _named(measures: Sequence[MeasureOf]) -> dict[str, MeasureOf]:
@@ -222,12 +238,13 @@ class _Work:
     measures: dict[str, MeasureOf]
     service: str | None
 
-    def __call__(self, job: _Job) -> Run:
+    def __call__(self, job: _Job) -> SweepRun:
         variant, seed, settings = job
         gc.collect(0)  # the previous run; otherwise dozens of them pile up before the collector looks
+        spec = self.spec.adding(set=settings)
         if (self.sweep, variant) not in _loaded:
             _loaded.clear()
-            _loaded[self.sweep, variant] = self.spec.adding(set=settings).load()
+            _loaded[self.sweep, variant] = spec.load()
         scenario = _loaded[self.sweep, variant]
         try:
             result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
@@ -235,9 +252,15 @@ class _Work:
             readings = [_reading(name, how, result, services) for name, how in self.measures.items()]
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {_again(self.spec, settings, seed)}") from None
-        values, open_ended = [one.value for one in readings], [one.open_ended for one in readings]
-        return Run(
-            variant, seed, result.state, has_recovered(result.history, services), values, open_ended, result.unused
+        return SweepRun(
+            spec,
+            seed,
+            result.state,
+            unused=result.unused,
+            variant=variant,
+            recovered=has_recovered(result.history, services),
+            values=[one.value for one in readings],
+            open_ended=[one.open_ended for one in readings],
         )
 
 

@@ -7,11 +7,12 @@ import io
 import re
 from array import array
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from math import inf, isinf, isnan, nan
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
+from ..batch.record import RunRecord
 from ..history.metrics import METRICS
 from ..report.unused import Unused, in_all
 from ..scenario.settings import Setting
@@ -22,19 +23,17 @@ from .intervals import Estimate, differences, quantile_of, rate_difference, rate
 if TYPE_CHECKING:
     from ..plots import Picture
 
-STATES = ("PASS", "UNKNOWN", "FAIL")
+STATES = ("PASS", "UNKNOWN", "FAIL", "BUG")
 
 
-class Run(NamedTuple):
+@dataclass(kw_only=True)
+class SweepRun(RunRecord):
     """One variant on one seed. `values` and `open_ended` have one item for each measure (see `Reading`)."""
 
     variant: int
-    seed: int
-    state: str
-    recovered: bool
+    recovered: bool = False
     values: Sequence[float]
     open_ended: Sequence[bool]
-    unused: Sequence[Sequence[Any]] = ()  # the fields of each `Unused`, which a log keeps as a list
 
 
 class Variant:
@@ -46,9 +45,11 @@ class Variant:
         self.states, self.recovered = bytearray(), bytearray()
         self.values, self.open_ended = array("d"), bytearray()  # run after run
         self.unused: tuple[Unused, ...] = ()  # with every seed
+        self._has_result = False
 
-    def add(self, run: Run) -> None:
-        self.unused = in_all([self.unused if self.states else None, [Unused(*one) for one in run.unused]])
+    def add(self, run: SweepRun) -> None:
+        self.unused = in_all([self.unused if self._has_result else None, run.unused])
+        self._has_result |= run.unused is not None
         self.states.append(STATES.index(run.state))
         self.recovered.append(run.recovered)
         self.values.extend(run.values)
@@ -86,6 +87,7 @@ class Grid:
     seeds: Sequence[int]
     variants: list[Variant]
     measures: list[str]
+    died: list[SweepRun] = field(default_factory=list)  # runs whose process died; they count as not measured
 
     @cached_property
     def axes(self) -> dict[str, list[str]]:
@@ -242,4 +244,4 @@ def _positions(texts: Sequence[str]) -> list[float] | None:
     return None if None in numbers or len(set(units)) > 1 else [float(number) for number in numbers]
 
 
-__all__ = ["Grid", "PassRate", "Row", "Run", "Variant", "plain", "title"]
+__all__ = ["Grid", "PassRate", "Row", "SweepRun", "Variant", "plain", "title"]

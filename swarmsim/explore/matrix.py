@@ -1,27 +1,30 @@
 """The crash matrix: at each step from a service's spec to its containers, a node of each role crashes once.
 
-What comes of it is one of four things (`Outcome`). Each scenario is the base with one entry,
+What comes of it is one of five things (`Recovery`). Each scenario is the base with one entry,
 `{when: {event: …}, crash: …, for: 30s}`, and can be written to a file.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from enum import IntEnum
-from functools import partial
-from typing import Any, NamedTuple
+from itertools import groupby
+from typing import Any
 
-from ..batch.in_order import DIED, InOrder
+from ..batch.in_order import InOrder
+from ..batch.record import RunRecord
 from ..checks.slots import LEFT_EMPTY
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
+from ..scenario.run_spec import RunSpec
 from ..scenario.selectors import NODE_OF_EVENT
 from .begin import NOT_OF_BASE
 
-Words = dict[str, Any]
+Keys = dict[str, Any]
 
 #: The five stages of service creation, and what the node does then: the event that ends each step.
-STEPS: dict[str, Words] = {
+STEPS: dict[str, Keys] = {
     "spec stored": {"event": "ServiceChanged"},
     "tasks created": {"event": "TaskChanged", "now": "NEW"},
     "addresses given": {"event": "TaskChanged", "now": "PENDING"},
@@ -36,68 +39,77 @@ ROLES = {"leader": "leader", "follower": "one of followers", "its node": NODE_OF
 OUTAGE = "30s"
 
 
-class Outcome(IntEnum):
+class Recovery(IntEnum):
     """The worst of several runs counts."""
 
     RECOVERED = 0
     LATE = 1  # all runs in the end, later than the bound of convergence allows
-    DUPLICATED = 2  # more runs in the end than is wanted
-    LOST = 3  # less runs in the end than is wanted, or nobody leads
+    DUPLICATED = 2  # more runs in the end than is desired
+    LOST = 3  # less runs in the end than is desired, or nobody leads
     VIOLATED = 4  # a safety check or an invariant failed
 
 
-class Cell(NamedTuple):
+@dataclass(kw_only=True)
+class MatrixRun(RunRecord):
+    """One cell of the matrix with one seed. The keys of its spec are the whole scenario."""
+
     step: str
     role: str
-    outcome: Outcome | None  # None: it never came to that
-    seed: int  # of the worst run
-    words: Words
+    recovery: Recovery | None = None  # None: the crash did not happen, or the run has no result
+
+    @property
+    def name(self) -> str:
+        return f"crash of {self.role} after {self.step}, seed {self.seed}"
+
+    @property
+    def rank(self) -> tuple[bool, int]:
+        """Greater is worse."""
+        return self.worker_died, -1 if self.recovery is None else self.recovery
 
 
-def scenario(base: Scenario, step: str, role: str) -> Words:
+def scenario(base: Scenario, step: str, role: str) -> Keys:
     kept = {key: value for key, value in base.words.items() if key not in NOT_OF_BASE}
     return {**kept, "timeline": [{"when": STEPS[step], "crash": ROLES[role], "for": OUTAGE}]}
 
 
-def outcome_of(result: Result) -> Outcome | None:
+def recovery_of(result: Result) -> Recovery | None:
     if not result.history.entries.acts or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
         return None
     if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
-        return Outcome.VIOLATED
+        return Recovery.VIOLATED
     passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
     if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
-        return Outcome.RECOVERED
+        return Recovery.RECOVERED
     services = [service for service in result.history.services.by_name.values() if not service.is_job]
     if result.cluster.leader() is None or any(s.serving.now < s.wanted.now for s in services):
-        return Outcome.LOST
-    return Outcome.DUPLICATED if any(s.running.now > s.wanted.now for s in services) else Outcome.LATE
+        return Recovery.LOST
+    return Recovery.DUPLICATED if any(s.running.now > s.wanted.now for s in services) else Recovery.LATE
 
 
-def _cell(words: Words, file: str, seeds: Sequence[int], place: tuple[str, str]) -> Cell:
-    step, role = place
-    made = scenario(Scenario.of_words(words, file), step, role)
-    found: list[tuple[Outcome, int]] = []
-    for seed in seeds:
-        outcome = outcome_of(run(Scenario.of_words(made, file), seed))
-        found += [] if outcome is None else [(outcome, -seed)]
-    worst, seed = max(found, default=(None, 0))
-    return Cell(step, role, worst, -seed, made)
-
-
-def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[Cell]:
-    """Row by row."""
+def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[MatrixRun]:
+    """The worst run of each cell, row by row."""
     roles = [role for role in ROLES if (role != "worker" or base.workers) and (role != "follower" or base.managers[1:])]
-    places = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
-    work, load = partial(_cell, base.words, base.file, tuple(seeds)), partial(Scenario.of_words, base.words, base.file)
-    yield from InOrder(work, places, _died, jobs, loads=[load])
+    cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
+    specs = {cell: RunSpec(base.file, keys=scenario(base, *cell)) for cell in cells}
+    given = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
+    records = InOrder(_run_cell, given, _died, jobs, loads=[RunSpec(base.file, keys=base.words).load])
+    for _, of_cell in groupby(records, lambda record: (record.step, record.role)):
+        yield max(of_cell, key=lambda record: record.rank)
 
 
-def _died(place: tuple[str, str]) -> Cell:
-    raise RuntimeError(f"a crash of {place[1]} after `{place[0]}`: {DIED}")
+def _run_cell(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
+    spec, seed, step, role = job
+    recovery = recovery_of(run(spec.load(), seed))
+    return MatrixRun(spec, seed, "FAIL" if recovery else "PASS", step=step, role=role, recovery=recovery)
+
+
+def _died(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
+    spec, seed, step, role = job
+    return MatrixRun.of_dead_worker(spec, seed, step=step, role=role)
 
 
 def _has_node(step: str) -> bool:
     return step not in ("spec stored", "tasks created", "addresses given")
 
 
-__all__ = ["Cell", "Outcome", "matrix", "outcome_of"]
+__all__ = ["MatrixRun", "Recovery", "matrix", "recovery_of"]

@@ -19,7 +19,8 @@ from swarmsim.components.modules import forget
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore import run_grid
 from swarmsim.explore.axes import Axis
-from swarmsim.explore.grid_results import Grid, Run, Variant
+from swarmsim.explore.grid_results import Grid, SweepRun, Variant
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.settings import Setting
 from swarmsim.trace.events import ContainerStarted
 
@@ -195,7 +196,11 @@ def made_up(*settings: tuple[Setting, ...]) -> Grid:
     variants = [Variant(one, str) for one in settings]
     for n, variant in enumerate(variants):
         for seed in range(8):
-            variant.add(Run(n, seed, "PASS", seed < 7, [n + seed], [seed == 7]))
+            variant.add(
+                SweepRun(
+                    RunSpec("a.yaml"), seed, variant=n, recovered=seed < 7, values=[n + seed], open_ended=[seed == 7]
+                )
+            )
     return Grid("made up", range(8), variants, ["down"])
 
 

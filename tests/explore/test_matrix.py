@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import swarmsim
-from swarmsim.explore.matrix import STEPS, Outcome, matrix, outcome_of
+from swarmsim.explore.matrix import STEPS, Recovery, matrix, recovery_of
 from swarmsim.trace.events import HostCrashed, TaskPlaced
 
 BASE = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, services={"web": {"image": "nginx"}})
@@ -13,13 +13,13 @@ def test_a_swarm_recovers_from_a_crash_at_any_step() -> None:
     cells = list(matrix(BASE, [1], 2))
 
     assert {cell.step for cell in cells} == set(STEPS)
-    assert [cell for cell in cells if cell.outcome is not Outcome.RECOVERED] == []
+    assert [cell for cell in cells if cell.recovery is not Recovery.RECOVERED] == []
 
 
 def test_a_cell_crashes_its_node_right_after_the_step() -> None:
     cell = next(c for c in matrix(BASE, [1], 2) if (c.step, c.role) == ("node chosen", "its node"))
 
-    trace = swarmsim.run(swarmsim.Scenario(**cell.words), seed=1).trace
+    trace = swarmsim.run(cell.spec.load(), seed=1).trace
     placed, crash = next(iter(trace.of(TaskPlaced))), next(iter(trace.of(HostCrashed)))
     assert (crash.at, crash.event.node) == (placed.at, placed.event.node)
 
@@ -34,4 +34,4 @@ def test_a_service_that_does_not_come_back_is_lost() -> None:
         )
     )
 
-    assert outcome_of(result) is Outcome.LOST
+    assert recovery_of(result) is Recovery.LOST
