@@ -20,9 +20,8 @@ from .processes import pool_of, processors
 T = TypeVar("T")
 R = TypeVar("R")
 
-#: What ends its process so often is told as having done so.
+#: Work that has ended its process this often, when run alone, gets the result of `died`.
 DEATHS = 2
-DIED = "its process died"
 #: Results per process that may wait for an earlier, slower one: this bounds the memory.
 AHEAD = 500
 
@@ -111,4 +110,4 @@ class InOrder(Generic[T, R]):
         return self.died(one)
 
 
-__all__ = ["DIED", "InOrder"]
+__all__ = ["InOrder"]

@@ -16,8 +16,9 @@ from typing import Any, Generic, TypeVar
 
 from ..errors import SwarmsimError
 from .fingerprint import NO_SOURCE, Fingerprint, program
+from .record import RunRecord
 
-R = TypeVar("R")
+R = TypeVar("R", bound=RunRecord)
 Json = dict[str, Any]
 
 _INSTEAD = "name another file, or delete this one"
@@ -70,11 +71,11 @@ class Log(Generic[R]):
         return self._known.get(key)
 
     def keep(self, results: Iterable[R]) -> Iterator[R]:
-        """Pass the results on, and save those that are new."""
+        """Pass the results on, and save those that are new. A run whose process died is tried again next time."""
         for record in results:
             if self._key(record) in self._known:
                 self.reused += 1
-            elif not getattr(record, "worker_died", False):
+            elif not record.worker_died:
                 self._append(json.dumps(self._encode(record)) + "\n")
             yield record
 

@@ -23,7 +23,7 @@ from .where import Dask, Jobs, runs_on
 if TYPE_CHECKING:
     from ..batch.log import Log
     from ..explore.matrix import MatrixRun
-    from ..explore.search import Find
+    from ..explore.search import GeneratedRun
     from ..scenario.loader import Scenario
 
 
@@ -86,43 +86,48 @@ def explore(
     saved = None if log is None else open_log(log, base)
     if saved is not None and saved.outdated:
         _report_outdated(saved)
-    causes: dict[str, list[Find]] = {}
+    causes: dict[str, list[GeneratedRun]] = {}
     uncalled: tuple[Unused, ...] | None = None
     done, tally, situations = 0, Tally(), Situations()
     with runs_on(dask, jobs), progress_bar() as progress:
-        for find in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
+        for record in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
             done += 1
             progress(done, len(wanted))
-            tally.add(find.judgement, find.seed)
-            situations.add(find.situations)
-            if find.uncalled is not None:
-                uncalled = in_all([uncalled, find.uncalled])
-            if find.fails(strict):
-                causes.setdefault(find.cause, []).append(find)
+            tally.add(record.judgement, record.seed)
+            situations.add(record.situations)
+            if record.unused is not None:
+                uncalled = in_all([uncalled, record.unused])
+            if record.fails(strict):
+                causes.setdefault(record.cause, []).append(record)
                 if first:
                     break
     if not done:
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for one in uncalled or ():
         say(one.warning)
-    for finds in sorted(causes.values(), key=len, reverse=True):
-        _tell(finds, base, out)
+    for same in sorted(causes.values(), key=len, reverse=True):
+        if same[0].worker_died:  # minimizing it would end this process, too
+            for failure in same:
+                say("\n".join(failure.report(f"{_command(file, overrides)} --seeds {failure.seed}")))
+        else:
+            _report_cause(same, base, out)
     own = [] if base is None else [kind.__name__ for kind in base.components]
     exercised = [] if first and causes else situations.lines(own)  # a search that stops early has missed most
     for line in (*exercised, *tally_lines(tally, _command(file, overrides))):
         say(line)
+    failures = [failure for same in causes.values() for failure in same]
     if json_ is not None:
         methods = [one.to_json() for one in uncalled or ()]
-        failures = [find.to_json() for finds in causes.values() for find in finds]
-        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": failures}
+        listed = [failure.to_json() for failure in failures]
+        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": listed}
         outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
-    bad = sum(map(len, causes.values()))
+    code = exit_code(failures) or (FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
-    said = f"FAIL: {bad} of {scenarios} failed" if bad else f"PASS: no violation in {scenarios}"
+    verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
     if saved is not None and saved.reused:
-        said += f" · {saved.reused} taken from {log}"
+        verdict += f" · {saved.reused} taken from {log}"
         done -= saved.reused
-    return _end(said, FAILED if bad else 0, done, started)
+    return _end(verdict, code, done, started)
 
 
 def _report_ignored(file: str, base: Scenario) -> None:
@@ -140,7 +145,7 @@ def _command(file: str | None, overrides: Overrides) -> str:
     return " ".join(["swarmsim explore", *([shell_path(file)] if file else []), *overrides.arguments()])
 
 
-def _report_outdated(log: Log[Find]) -> None:
+def _report_outdated(log: Log[GeneratedRun]) -> None:
     """What another version found is shown, but not counted."""
     from ..scenario.words import count_of
 
@@ -176,15 +181,15 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
         for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
             say(line)
     crashes = sum(map(len, rows.values()))
-    said = f"FAIL: {len(bad)} of {count_of(crashes, 'case')} did not recover" if bad else "PASS: all recovered"
-    return _end(said, exit_code(bad), crashes * len(seeds), started)
+    verdict = f"FAIL: {len(bad)} of {count_of(crashes, 'case')} did not recover" if bad else "PASS: all recovered"
+    return _end(verdict, exit_code(bad), crashes * len(seeds), started)
 
 
-def _end(said: str, code: int, runs: int, started: float) -> int:
+def _end(verdict: str, code: int, runs: int, started: float) -> int:
     """The last line, and the exit code."""
     from ..scenario.words import count_of
 
-    say(f"{said} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
+    say(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
     return code
 
 
@@ -220,22 +225,22 @@ SERVICES = {
 }
 
 
-def _tell(finds: list[Find], base: Scenario | None, out: str) -> None:
+def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
     """One cause: how often, in what words, and the smallest scenario that shows it."""
     from ..explore.smallest import smallest
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, moved
 
-    find, found = smallest(base, finds)
-    text = find.judgement.findings[0].text
-    say(f"{count_of(len(finds), 'time')}: {text}")
-    path = str(Path(out) / f"explore-{find.seed}.yaml")
+    failure, found = smallest(base, failures)
+    text = failure.judgement.findings[0].text
+    say(f"{count_of(len(failures), 'time')}: {text}")
+    path = str(Path(out) / f"explore-{failure.seed}.yaml")
     comments = [
         f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
         f"Found:    {text}",
     ]
     path = write_numbered(path, as_file(found if base is None else moved(found, base.file, path), comments))
-    say(f"  swarmsim run {shell_path(path)}" + ("" if find.wrong else " --strict"))
+    say(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
 
 
 QUESTION = "does the swarm recover from this?"

@@ -1,21 +1,27 @@
 """Many drawn scenarios, to find one that does not end well (docs/fuzzing.md#explore).
 
-The scenario of a seed is the same everywhere (`draw`), and finds come in the order of the seeds, so the list does not
+The scenario of a seed is the same everywhere (`draw`), and records come in the order of the seeds, so the list does not
 depend on how many processes there are, nor on whether the search was interrupted and went on.
 """
 
 from __future__ import annotations
 
 import traceback
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from copy import copy
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from ..ablation import RULES
+from ..batch.fingerprint import Load, fingerprint
+from ..batch.in_order import InOrder
+from ..batch.log import Log
+from ..batch.record import RunRecord
+from ..batch.time_limit import limited
 from ..bugs import bug_said
-from ..checks.outcome import Finding, Judgement
+from ..checks.outcome import Finding, Judgement, Outcome
 from ..checks.violation import violation
 from ..errors import ScenarioError, SwarmsimError
 from ..invariants.scope import changes_of
@@ -25,15 +31,13 @@ from ..report.page import lines
 from ..report.unused import METHOD, Unused
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
+from ..scenario.run_spec import RunSpec
 from .after_election import AfterElection
 from .churn import Churn, StaleLeader
 from .comeback import Comeback
 from .draw import draw, file_of
 from .exercises import Exercises, Tolerances
-from .fingerprint import Load, fingerprint
-from .in_order import DIED, InOrder
 from .lifecycles import Lifecycles
-from .log import Log
 from .objects import Objects
 from .outage import Outage
 from .phases import Phases
@@ -41,7 +45,6 @@ from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
 from .takeovers import Takeovers
-from .time_limit import limited
 
 Words = dict[str, Any]
 
@@ -61,25 +64,31 @@ LONG_QUIET = 1_200_000
 REPORTED = 5
 # Kinds of violation for a run that could not be finished.
 REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
-#: These would take a minute, or end the process, each time they are repeated.
-TIMED_OUT, PROCESS_DIED = "run-timed-out", "process-died"
+#: This would take a minute each time it is repeated.
+TIMED_OUT = "run-timed-out"
 
 
-class Find(NamedTuple):
-    """The result of the generated scenario of one seed. `wrong` has the text of each violation."""
+@dataclass(kw_only=True)
+class GeneratedRun(RunRecord):
+    """The generated scenario of one seed. `spec` names only the file of its base, which `drawn` needs as well.
 
-    seed: int
-    wrong: tuple[str, ...]
-    judgement: Judgement = Judgement()
+    `lines` has the text of each violation, and `unused` the methods of components that were not called.
+    """
+
+    judgement: Judgement = Judgement()  # noqa: RUF009
     situations: tuple[tuple[str, int], ...] = ()  # each that its invariants name, and how often it was reached
-    uncalled: tuple[Unused, ...] | None = None  # methods of components; None if the run did not finish
 
     @classmethod
-    def of(cls, seed: int, judgement: Judgement, situations: Mapping[str, int] | None = None) -> Find:
-        """Messages are rendered here, so that a result from a log is equal to a fresh one."""
+    def of_judgement(cls, file: str, seed: int, judgement: Judgement, **own: Any) -> GeneratedRun:
+        """Messages are rendered here, so that a record from a log is equal to a fresh one."""
         judgement = Judgement.from_json(judgement.to_json())
-        wrong = tuple(problem.text for problem in judgement.violations)
-        return cls(seed, wrong, judgement, tuple(dict(situations or {}).items()))
+        lines = [problem.text for problem in judgement.violations]
+        return cls(RunSpec(file), seed, "FAIL" if lines else "PASS", lines, judgement=judgement, **own)
+
+    @property
+    def command(self) -> str:
+        """Empty, because the scenario has no file yet."""
+        return ""
 
     @property
     def cause(self) -> str:
@@ -92,10 +101,11 @@ class Find(NamedTuple):
         return self.cause
 
     def fails(self, strict: bool) -> bool:
-        return bool(self.wrong) or (strict and self.judgement.outcome.fails_if_strict)
+        return self.state != "PASS" or (strict and self.judgement.outcome.fails_if_strict)
 
     def to_json(self) -> dict[str, Any]:
-        return {"seed": self.seed, "wrong": self.wrong, **self.judgement.to_json(), "situations": dict(self.situations)}
+        about = {"seed": self.seed, "state": self.state, "wrong": self.lines}
+        return {**about, **self.judgement.to_json(), "situations": dict(self.situations)}
 
 
 def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:
@@ -109,18 +119,18 @@ def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | N
     return base if wanted == base.compares else base.but(checks="compare" if wanted else None)
 
 
-def look(words: Words | None, file: str, seed: int) -> Find:
+def look(words: Words | None, file: str, seed: int) -> GeneratedRun:
     """Draw the scenario of that seed and run it. `words`: of the base (`draw`)."""
     base = None if words is None else Scenario.of_words(words, file)
     try:
         with limited():
             scenario = drawn(seed, base)
     except Exception as error:
-        return _crashed(seed, error)
+        return _crashed(file, seed, error)
     return judged(scenario, file)
 
 
-def judged(words: Words, file: str) -> Find:
+def judged(words: Words, file: str) -> GeneratedRun:
     """What is wrong with a drawn scenario. It is valid, so to refuse it is wrong, too."""
     seed = words["seed"]
     try:
@@ -129,30 +139,30 @@ def judged(words: Words, file: str) -> Find:
             if seed % REPORTED == 0:
                 lines(result)
             uncalled = tuple(one for one in result.unused_in_run if one.kind == METHOD)
-            return Find.of(seed, result.judgement, result.observer.situations() if result.observer else None)._replace(
-                uncalled=uncalled
-            )
+            situations = tuple(result.observer.situations().items()) if result.observer else ()
+            return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
     except Exception as error:
-        return _crashed(seed, error)
+        return _crashed(file, seed, error)
 
 
-def _crashed(seed: int, error: Exception) -> Find:
+def _crashed(file: str, seed: int, error: Exception) -> GeneratedRun:
     """Errors are the same failure if they are of one class and were raised at one place."""
     origin = error.__cause__ or error
     frame = traceback.extract_tb(origin.__traceback__)[-1]
     variant = f"{type(origin).__name__} at {Path(frame.filename).name}:{frame.lineno}"
     if isinstance(origin, TimeoutError):
-        return _failure(seed, TIMED_OUT, f"the run did not end: {origin}")
+        return _failure(file, seed, TIMED_OUT, f"the run did not end: {origin}")
     if isinstance(error, ScenarioError):
         text = error.problems[0].text  # all such errors are raised at one place, so only their text tells them apart
-        return _failure(seed, REFUSED, f"a generated scenario was rejected: {text}", text)
+        return _failure(file, seed, REFUSED, f"a generated scenario was rejected: {text}", text)
     if isinstance(error, SwarmsimError):
-        return _failure(seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
-    return _failure(seed, CRASH, f"a bug in swarmsim: {bug_said(error)}", variant)
+        return _failure(file, seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
+    return _failure(file, seed, CRASH, f"a bug in swarmsim: {bug_said(error)}", variant)
 
 
-def _failure(seed: int, kind: str, text: str, variant: str = "") -> Find:
-    return Find.of(seed, Judgement.of([Finding.violation(violation(kind, "{text}", text=text, variant=variant))]))
+def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> GeneratedRun:
+    finding = Finding.violation(violation(kind, "{text}", text=text, variant=variant))
+    return GeneratedRun.of_judgement(file, seed, Judgement.of([finding]))
 
 
 def observed(scenario: Scenario, seed: int) -> Result:
@@ -206,10 +216,10 @@ def search(
     base: Scenario | None,
     seeds: Iterable[int],
     jobs: int | None = None,
-    log: str | Log[Find] | None = None,
+    log: str | Log[GeneratedRun] | None = None,
     limit: float | None = None,
-) -> Iterator[Find]:
-    """The finds in the order of the seeds, those without fault included.
+) -> Iterator[GeneratedRun]:
+    """The records in the order of the seeds, including those of runs that passed.
 
     `log`: a file that keeps what was done, to go on from there. `limit`: seconds after which no more seeds are begun.
     """
@@ -217,35 +227,39 @@ def search(
     draw(0, base)  # a base of which nothing can be drawn is refused here
     done = open_log(log, base) if isinstance(log, str) else log
     known = done.get if done else None
-    found = InOrder(partial(look, words, file), seeds, _died, jobs, known, limit=limit, loads=_loads(base))
+    found = InOrder(
+        partial(look, words, file), seeds, partial(_died, file), jobs, known, limit=limit, loads=_loads(base)
+    )
     yield from done.keep(found) if done else found
 
 
-def _died(seed: int) -> Find:
-    return _failure(seed, PROCESS_DIED, f"a bug in swarmsim: {DIED}")
+def _died(file: str, seed: int) -> GeneratedRun:
+    problem = violation("process-died", "{text}", text="the run has no result")
+    judgement = Judgement.of([Finding(problem, Outcome.NOT_JUDGED, problem.kind, "its process died")])
+    return GeneratedRun.of_dead_worker(RunSpec(file), seed, judgement=judgement)
 
 
 def _loads(base: Scenario | None) -> list[Load]:
     return [] if base is None else [partial(Scenario.of_words, base.words, base.file)]
 
 
-def open_log(path: str, base: Scenario | None) -> Log[Find]:
-    """The log of a search from this base. Only records of this version are decoded, so `Find` is free to change."""
+def open_log(path: str, base: Scenario | None) -> Log[GeneratedRun]:
+    """The log of a search from this base. Only records of this version are decoded, so their keys may change."""
     return Log(
         path,
         "explore",
         None if base is None else base.words,
         fingerprint(_loads(base)),
-        key=lambda find: find.seed,
-        encode=lambda find: {**find.to_json(), "uncalled": find.uncalled},
-        decode=lambda line: Find.of(line["seed"], Judgement.from_json(line), line["situations"])._replace(
-            uncalled=_uncalled(line)
-        ),
+        key=lambda record: record.seed,
+        encode=lambda record: {**record.to_json(), "uncalled": record.unused},
+        decode=partial(_from_log, file_of(base)),
     )
 
 
-def _uncalled(line: dict[str, Any]) -> tuple[Unused, ...] | None:
-    return None if line.get("uncalled") is None else tuple(Unused(*one) for one in line["uncalled"])
+def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
+    unused = None if line.get("uncalled") is None else tuple(Unused(*one) for one in line["uncalled"])
+    own = {"situations": tuple(dict(line["situations"]).items()), "unused": unused}
+    return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **own)
 
 
-__all__ = ["Find", "comparing", "drawn", "judged", "look", "observed", "open_log", "search"]
+__all__ = ["GeneratedRun", "comparing", "drawn", "judged", "look", "observed", "open_log", "search"]

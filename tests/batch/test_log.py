@@ -16,7 +16,8 @@ from swarmsim import cli
 from swarmsim.components import BinPack
 from swarmsim.components.modules import forget
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.search import Find, open_log
+from swarmsim.explore.search import GeneratedRun, open_log
+from swarmsim.scenario.run_spec import RunSpec
 
 RELEASED = Path(__file__).parent / "testdata" / "logs"
 FILES = {
@@ -65,7 +66,7 @@ def saved(*seeds: int) -> list[int]:
     forget()
     log = open_log("log", swarmsim.load("small.yaml"))
     known = [seed for seed in range(10) if log.get(seed)]
-    list(log.keep(Find(seed, ()) for seed in seeds))
+    list(log.keep(GeneratedRun(RunSpec("small.yaml"), seed) for seed in seeds))
     return known
 
 

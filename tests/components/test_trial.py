@@ -6,7 +6,7 @@ import pytest
 
 import swarmsim
 from swarmsim.commands.explore import SERVICES
-from swarmsim.explore.search import Find, look
+from swarmsim.explore.search import GeneratedRun, look
 
 #: Each bug, a seed that shows it, and the kind of violation.
 BUGS = [
@@ -29,7 +29,7 @@ BUGS = [
 CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFirstSlowStart", "AdaptiveGrace"]
 
 
-def explored(name: str, seed: int) -> Find:
+def explored(name: str, seed: int) -> GeneratedRun:
     words = {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}
     base = swarmsim.Scenario.of_words(words, "generated").using([f"tests.components.trial:{name}"])
     return look(base.words, base.file, seed)
@@ -42,11 +42,11 @@ def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: s
 
     assert seed <= 150
     assert found.judgement.name == kind
-    assert name in found.wrong[0]
+    assert name in found.lines[0]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_component_is_not_blamed(name: str) -> None:
     """Seeds 76 and 148 have a heartbeat of one second, and a grace that grows."""
-    assert [explored(name, seed).wrong for seed in (2, 3, 14, 30, 76, 148)] == [()] * 6
+    assert [explored(name, seed).lines for seed in (2, 3, 14, 30, 76, 148)] == [[]] * 6

@@ -22,7 +22,7 @@ from swarmsim.agent.agent import Agent
 from swarmsim.checks import ConvergenceWatch
 from swarmsim.checks.raft_safety import RaftSafety
 from swarmsim.cluster import Cluster
-from swarmsim.explore.search import Find, comparing, look
+from swarmsim.explore.search import GeneratedRun, comparing, look
 from swarmsim.explore.smallest import smallest
 from swarmsim.gossip import network_db, push_pull
 from swarmsim.history import short
@@ -182,7 +182,7 @@ MUTANTS = PUT_BACK | MADE_UP | UPSTREAM | RESERVE
 
 
 class Found(NamedTuple):
-    find: Find
+    find: GeneratedRun
     small: swarmsim.Scenario
 
 
@@ -200,14 +200,14 @@ def planted(name: str) -> Iterator[swarmsim.Scenario]:
 def found(name: str, seeds: Iterable[int]) -> Found | None:
     """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
     with planted(name) as base:
-        finds = (one for seed in seeds if (one := look(base.words, base.file, seed)).wrong)
+        finds = (one for seed in seeds if (one := look(base.words, base.file, seed)).lines)
         find = next(finds, None)
         if find is None:
             return None
         _, words = smallest(base, chain([find], (one for one in finds if one.kind == find.kind)))
         assert _fails(words), f"the file of {find} does not show it"
     small = swarmsim.Scenario.of_words(words, base.file)
-    assert not look(NEUTRAL.words, NEUTRAL.file, find.seed).wrong, f"{find} is found without {name}, too"
+    assert not look(NEUTRAL.words, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
     return Found(find, small)
 
 
@@ -227,7 +227,7 @@ def row(name: str) -> str:
     if one is None:
         return f"| `{name}` | not in {RUNS:,} | | | |"
     return (
-        f"| `{name}` | {one.find.seed:,} | {len(one.small.timeline)} | {len(one.small.hosts)} | {one.find.wrong[0]} |"
+        f"| `{name}` | {one.find.seed:,} | {len(one.small.timeline)} | {len(one.small.hosts)} | {one.find.lines[0]} |"
     )
 
 

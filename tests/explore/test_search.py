@@ -13,7 +13,7 @@ from swarmsim.checks.outcome import Finding, Judgement
 from swarmsim.checks.violation import violation
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.objects import Objects
-from swarmsim.explore.search import TIMELINES, Find, drawn, search
+from swarmsim.explore.search import TIMELINES, GeneratedRun, drawn, search
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import ContainerStarted
 
@@ -22,23 +22,23 @@ FORGETFUL = swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, without=["p
 SEEDS = range(1, 13)
 
 
-def found(*args: object, **settings: object) -> list[Find]:
+def found(*args: object, **settings: object) -> list[GeneratedRun]:
     return list(search(FORGETFUL, *args, **settings))  # type: ignore[arg-type]
 
 
 @pytest.fixture(scope="module")
-def finds() -> list[Find]:
+def finds() -> list[GeneratedRun]:
     finds = found(SEEDS, 1)
-    assert 0 < sum(bool(find.wrong) for find in finds) < len(SEEDS)
+    assert 0 < sum(bool(find.lines) for find in finds) < len(SEEDS)
     return finds
 
 
-def test_the_list_does_not_depend_on_the_number_of_processes(finds: list[Find]) -> None:
+def test_the_list_does_not_depend_on_the_number_of_processes(finds: list[GeneratedRun]) -> None:
     assert [find.seed for find in finds] == list(SEEDS)
     assert found(SEEDS, 3) == finds
 
 
-def test_an_interrupted_search_goes_on_and_ends_with_the_same_list(finds: list[Find], tmp_path: Path) -> None:
+def test_an_interrupted_search_goes_on_and_ends_with_the_same_list(finds: list[GeneratedRun], tmp_path: Path) -> None:
     log = tmp_path / "explore.jsonl"
     found(range(1, 8), 2, str(log))
     log.write_text(log.read_text()[:-20])  # the last line was being written
@@ -48,8 +48,8 @@ def test_an_interrupted_search_goes_on_and_ends_with_the_same_list(finds: list[F
 
 
 def test_failures_are_grouped_by_their_kind_and_not_by_their_text() -> None:
-    def find(kind: str, text: str, **where: object) -> Find:
-        return Find.of(1, Judgement.of([Finding.violation(violation(kind, text, **where))]))
+    def find(kind: str, text: str, **where: object) -> GeneratedRun:
+        return GeneratedRun.of_judgement("a.yaml", 1, Judgement.of([Finding.violation(violation(kind, text, **where))]))
 
     one = find("restart-too-soon", "web.1 was restarted", service="web", slot=1, node="w1")
     alike = find("restart-too-soon", "other words about the database", service="database", slot=2, node="nas")
@@ -135,7 +135,7 @@ def test_finds_on_a_stack_file_are_told_too(tmp_path: Path) -> None:
     stack.write_text("services: {web: {image: nginx}}", encoding="utf-8")
     base = RunSpec(str(stack)).load().but(without=["persist-log"])
 
-    assert any(find.wrong for find in search(base, SEEDS, 2))
+    assert any(find.lines for find in search(base, SEEDS, 2))
 
 
 def test_a_service_named_as_the_probe_is_refused() -> None:
@@ -148,7 +148,7 @@ def test_a_service_named_as_the_probe_is_refused() -> None:
 
 
 def test_a_breach_that_ends_a_run_is_told_in_words() -> None:
-    wrong = next(find.wrong for find in search(FORGETFUL, SEEDS, 1) if find.wrong)
+    wrong = next(find.lines for find in search(FORGETFUL, SEEDS, 1) if find.lines)
 
     assert re.match(r"raft safety: committed is durable: m\d had applied index \d+ .* s \(event \d+\)$", wrong[0])
 
@@ -189,4 +189,4 @@ def test_a_stack_without_services_gets_no_command_for_one(tmp_path: Path) -> Non
     (tmp_path / "stack.yml").write_text("services: {}\nnetworks: {net: {}}\n")
     (tmp_path / "base.yaml").write_text("cluster: {managers: 1}\nstack: stack.yml\n")
 
-    assert not [find for find in search(swarmsim.load(tmp_path / "base.yaml"), OF_OBJECTS, 1) if find.wrong]
+    assert not [find for find in search(swarmsim.load(tmp_path / "base.yaml"), OF_OBJECTS, 1) if find.lines]
