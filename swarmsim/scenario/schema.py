@@ -454,6 +454,7 @@ class LeaderChangesWords(Words):
     leader_changes: CountsWord
     from_: MomentWord | None = Field(None, alias="from")
     until: MomentWord | None = None
+    nothing_happens: StrictBool = False
 
 
 def _bound(value: Any) -> Any:

@@ -6,7 +6,7 @@ expectation fails, and that would say nothing about the scenario.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import partial
@@ -16,6 +16,7 @@ from ..components import ApiError, Dispatcher, NodeInfo, Outbox, Placement, RawN
 from ..faults.base import Fault
 from ..faults.eavesdrop import Eavesdrop
 from ..scenario.loader import Scenario
+from ..workload.base import Step
 
 #: Returns the broken scenario, or None if the scenario has nothing that this mutant changes.
 Mutant = Callable[[Scenario], Scenario | None]
@@ -103,15 +104,33 @@ def _unmodified(scenario: Scenario) -> Scenario | None:
     return scenario.but(without=None, components=None) if scenario.without or scenario.components else None
 
 
-def _harmless_faults(scenario: Scenario) -> Scenario | None:
-    """Each fault begins, chooses its targets and ends as before, so that anchors and `.target` keep working."""
-    if not any(entry.is_fault for entry in scenario.timeline):
+def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], scenario: Scenario) -> Scenario | None:
+    """Each entry begins, chooses its targets and ends as before, so that anchors and `.target` keep working."""
+    if not any(applies(entry.what) for entry in scenario.timeline):
         return None
     mutant = copy(scenario)
-    mutant.timeline = [
-        replace(e, what=_harmless(e.what)) if isinstance(e.what, Fault) else e for e in scenario.timeline
-    ]
+    mutant.timeline = [replace(e, what=change(e.what)) if applies(e.what) else e for e in scenario.timeline]
     return mutant
+
+
+def _is_fault(what: Any) -> bool:
+    return isinstance(what, Fault)
+
+
+def _is_command(what: Any) -> bool:
+    """Without its service or its client, an expectation would fail for no interesting reason."""
+    return isinstance(what, Step) and what.verb not in ("create", "request")
+
+
+def _ignored(step: Step) -> Step:
+    class Ignored(type(step)):  # type: ignore[misc]
+        carry_out = Step.carry_out
+
+        def ask(self, cluster: Any, order: Any) -> Iterator[Any]:
+            yield from ()
+
+    ignored: Step = Ignored.model_construct(**dict(step))
+    return ignored
 
 
 def _harmless(fault: Fault) -> Fault:
@@ -136,7 +155,7 @@ MUTANTS: dict[str, Mutant] = {
     "no restarts": _deploy("restart_policy", condition="none"),
     "slow starts": partial(_services, {"x-sim": {"start": "100s"}}),
     "slow stops": partial(_services, {"x-sim": {"stop": "100s"}, "stop_grace_period": "100s"}),
-    "faults have no effect": _harmless_faults,
+    "faults have no effect": partial(_with_entries, _is_fault, _harmless),
     "slow elections": partial(_component, TimesOutLate),
     "no elections": partial(_component, NeverCampaigns),
     "no placement": partial(_component, PlacesNothing),
@@ -153,4 +172,5 @@ MUTANTS: dict[str, Mutant] = {
         f"without {rule}": partial(_without, rule)
         for rule in ("restart-delay", "stop-before-start", "max-attempts", "dirty-slots", "history-limit")
     },
+    "commands have no effect": partial(_with_entries, _is_command, _ignored),
 }

@@ -11,17 +11,14 @@ from ..report.unused import EXPECTATION, Unused
 from ..runner.description import needs_gossip
 from ..runner.live import Simulation
 from ..runner.result import Result
+from ..trace.events import RunEnded
 from .mutants import MUTANTS, Mutant
 
-#: A broken swarm may restart tasks without end. Its run stops after this many times the events of the original run,
-#: plus the minimum, and is judged as far as it got.
-EVENT_FACTOR, MIN_EVENTS = 5, 3000
-#: It may also exchange messages for months without recording an event. Such a run is abandoned.
-SIMPY_EVENT_FACTOR, MIN_SIMPY_EVENTS = 10, 50_000
-
-
-class _TooExpensive(Exception):
-    pass
+#: A broken swarm may restart tasks or retry a request without end. Its run stops after this many times the SimPy
+#: events of the original run, plus the minimum, and is judged as far as it got.
+EVENT_FACTOR, MIN_EVENTS = 2, 30_000
+#: The longest simulated time between two looks at that number: an hour.
+MAX_PAUSE = 3_600_000_000
 
 
 def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
@@ -47,19 +44,18 @@ def _failed(mutant: Mutant, original: Result) -> set[str]:
         return set()
     if broken is None:
         return set()
-    limit = MIN_EVENTS + EVENT_FACTOR * len(original.trace)
     simulation = Simulation(broken, original.seed, live=False, gossip=needs_gossip(broken))
-    simulation.cluster.env.process(_watchdog(simulation, original))
-    try:
-        result = simulation.run_to_end(until=lambda recorded: recorded.seq > limit)
-    except _TooExpensive:
-        return set()
+    simulation.cluster.env.process(_end_after(MIN_EVENTS + EVENT_FACTOR * original.sim_events, simulation))
+    result = simulation.run_to_end(until=lambda recorded: isinstance(recorded.event, RunEnded))
     return {verdict.name for verdict in result.standard_verdicts if verdict.state is FAIL}
 
 
-def _watchdog(simulation: Simulation, original: Result) -> Generator[Any, Any, None]:
+def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]:
+    """Looks less often while little happens, so that a run of many days stays cheap."""
     env = simulation.cluster.env
-    limit = MIN_SIMPY_EVENTS + SIMPY_EVENT_FACTOR * original.sim_events
-    while env.scheduled() <= limit:
-        yield env.timeout(1_000_000 + int(env.now) // 100)
-    raise _TooExpensive
+    pause, before = 1_000_000, 0
+    while (count := env.scheduled()) <= events:
+        pause = min(2 * pause, MAX_PAUSE) if count - before < events // 100 else 1_000_000
+        before = count
+        yield env.timeout(pause)
+    simulation.trace.record(RunEnded("too many events"), int(env.now), 0)
