@@ -16,18 +16,9 @@ if TYPE_CHECKING:
     from ..runner.result import Result
     from ..scenario.run_spec import RunSpec
 
-#: Exit codes (docs/running.md#exit-codes).
-FAILED, MISTAKE, BUG, DIFFERED = 1, 2, 3, 4
-#: The states of a run, worst first, with their exit codes. ERROR is a mistake of the user's.
-EXIT_CODES = {
-    "BUG": BUG,
-    "DIFFERED": DIFFERED,
-    "ERROR": MISTAKE,
-    "FAIL": FAILED,
-    "UNKNOWN": FAILED,
-    "SKIPPED": 0,
-    "PASS": 0,
-}
+FAILED, MISTAKE = 1, 2
+#: The states of a run, worst first, with their exit codes (docs/running.md#exit-codes). ERROR is a user's mistake.
+EXIT_CODES = {"BUG": 3, "DIFFERED": 4, "ERROR": MISTAKE, "FAIL": FAILED, "UNKNOWN": FAILED, "SKIPPED": 0, "PASS": 0}
 _DIED = "a bug in swarmsim: its process died"
 
 
@@ -150,4 +141,4 @@ def _error_lines(error: SwarmsimError, file: str) -> list[str]:
     return lines
 
 
-__all__ = ["BUG", "DIFFERED", "FAILED", "MISTAKE", "RunRecord", "exit_code", "format_seeds", "worst_state"]
+__all__ = ["FAILED", "MISTAKE", "RunRecord", "exit_code", "format_seeds", "worst_state"]

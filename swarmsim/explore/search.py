@@ -95,11 +95,6 @@ class GeneratedRun(RunRecord):
         """Equal for results that count as the same failure: they are grouped by it, and minimizing preserves it."""
         return self.judgement.signature
 
-    @property
-    def kind(self) -> str:
-        """Another name for `cause`."""
-        return self.cause
-
     def fails(self, strict: bool) -> bool:
         return self.state != "PASS" or (strict and self.judgement.outcome.fails_if_strict)
 

@@ -190,12 +190,6 @@ def refusal(result: Result) -> str:
     return next((r.event.error for r in result.trace.of(StepAnswered) if not r.event.entry and r.event.error), "")
 
 
-def stuck_update(history: History) -> str:
-    """`the update of web waits, without limit, for web.1, …`: old tasks may serve on, and it never ends."""
-    stuck = (f"the update of {name} {impact.stuck}" for name, impact in impacts(history).items() if impact.stuck)
-    return next(stuck, "")
-
-
 def _replayed(history: History) -> ConvergenceWatch:
     watch = ConvergenceWatch()
     for recorded in history.trace:

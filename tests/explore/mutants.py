@@ -204,7 +204,7 @@ def found(name: str, seeds: Iterable[int]) -> Found | None:
         find = next(finds, None)
         if find is None:
             return None
-        _, words = smallest(base, chain([find], (one for one in finds if one.kind == find.kind)))
+        _, words = smallest(base, chain([find], (one for one in finds if one.cause == find.cause)))
         assert _fails(words), f"the file of {find} does not show it"
     small = swarmsim.Scenario.of_words(words, base.file)
     assert not look(NEUTRAL.words, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
