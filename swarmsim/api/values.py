@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from fractions import Fraction
+from functools import lru_cache
 from typing import Any
 
 Micros = int
@@ -38,6 +39,11 @@ def parse_duration(text: Any) -> Micros:
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
         raise ValueError(f"{_kind(text)} is not a valid duration; for example, write 30s")
+    return _parse_text(text)
+
+
+@lru_cache(maxsize=1024)
+def _parse_text(text: str) -> Micros:
     if not _DURATION.fullmatch(text):
         raise ValueError(_why_not(text))
     parts = _PART.findall(text)

@@ -25,6 +25,8 @@ class InSequence(Entries):
 
     #: Steps that need more than every swarm has, and that this timeline prepares.
     more_verbs: ClassVar[tuple[Verb, ...]] = ()
+    #: The scenario without its timeline, as text and loaded, so that the services are not read for each entry.
+    _loaded: tuple[str, Scenario] | None = None
 
     def fill(self, look: Look | None, file: str) -> None:
         begun = now = self.end = self.begins()
@@ -67,8 +69,11 @@ class InSequence(Entries):
         return None
 
     def is_possible(self, entry: Words, file: str) -> bool:
+        rest = {**self.words, "timeline": []}
         try:
-            Scenario.of_words({**self.words, "timeline": [*self.words["timeline"], entry]}, file)
+            if self._loaded is None or self._loaded[0] != repr(rest):
+                self._loaded = repr(rest), Scenario.of_words(rest, file)
+            self._loaded[1].then([*self.words["timeline"], entry])
         except ScenarioError:
             return False
         return True
