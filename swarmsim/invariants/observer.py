@@ -92,13 +92,15 @@ class Observer:
 
     def hear(self, recorded: Recorded) -> bool:
         """Returns whether an invariant has been violated."""
-        for handler in self._hears.get(type(recorded.event), ()):
+        kind = type(recorded.event)
+        handlers = self._hears.get(kind, ())
+        for handler in handlers:
             handler(recorded)
         for own in self._own:
             own.hear(recorded)
-        if type(recorded.event) is StepSent:
+        if kind is StepSent:
             self._step(recorded)
-        if not self.violations and any(self._found):
+        if handlers and not self.violations and any(self._found):
             self._collect(recorded)
         return bool(self.violations)
 
