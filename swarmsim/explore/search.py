@@ -130,7 +130,8 @@ def judged(words: Words, file: str) -> GeneratedRun:
     seed = words["seed"]
     try:
         with limited():
-            result = observed(Scenario.of_words(words, file), seed)
+            # With a file of its own, the report need not search for options that turn the base into this scenario.
+            result = observed(Scenario.of_words(words, file).saved_as(f"explore-{seed}.yaml"), seed)
             if seed % REPORTED == 0:
                 lines(result)
             uncalled = tuple(one for one in result.unused_in_run if one.kind == METHOD)
