@@ -55,7 +55,7 @@ def test_failures_are_grouped_by_their_kind_and_not_by_their_text() -> None:
     alike = find("restart-too-soon", "other words about the database", service="database", slot=2, node="nas")
     other = find("restart-overlaps", "web.1 was restarted", service="web", slot=1, node="w1")
 
-    assert one.kind == alike.kind != other.kind
+    assert one.cause == alike.cause != other.cause
 
 
 def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
