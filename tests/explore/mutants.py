@@ -153,7 +153,7 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
     ),
     "silence-goes-unnoticed": (Slip(Dispatcher, "grace", "return ", "return 1000 * "),),
     "parallelism-ignored": (Slip(Updater, "_start_workers", "self.config.parallelism or ", ""),),
-    "update-delay-ignored": (Slip(Updater, "_work", "if delay := self.delay_after(slot):", "if delay := 0:"),),
+    "update-delay-ignored": (Slip(Updater, "_work", "delay = self.delay_after(slot)", "delay = 0"),),
     "always-stop-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "False"),),
     "always-start-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "True"),),
     "failures-of-an-update-ignored": (Slip(Updater, "follow", "self._watching and", "False and"),),
