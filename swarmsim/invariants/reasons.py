@@ -30,6 +30,8 @@ SCALED_DOWN = "a scale-down chooses among tasks on several nodes"
 SCALED_DOWN_EARLY = "a scale-down chooses between running tasks and others"
 NEVER_RAN = "the new task of a start-first update fails before it runs"
 
+_ENDED = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
+
 
 class StopReasons(Monitor):
     situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
@@ -47,6 +49,7 @@ class StopReasons(Monitor):
         self._scaling: dict[str, list[Task]] = {}  # what a scale-down has removed, while no other task has changed
         self._evicted: Task | None = None  # as it was, if this write has changed its state
         self._unproven: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
+        self._overtaken: set[SlotKey] = set()  # an outdated task was restarted there before the updater came to it
         self.handlers = {TaskChanged: self._written, LeadershipGained: lambda recorded: self._unproven.clear()}
         stored.watchers[Service].append(self._service)
         stored.watchers[Node].append(self._node)
@@ -55,6 +58,8 @@ class StopReasons(Monitor):
     def _service(self, old: Service | None, new: Service | None) -> None:
         if new is not None and not _is_still_updating(old, new):  # the next updater may use any task that is current
             self._unproven = {slot: task for slot, task in self._unproven.items() if task.service_id != new.id}
+        if new is not None and new.update_status is not None and new.update_status.state in _ENDED:
+            self._overtaken -= {slot_key(task) for task in self._wanted[new.id].values()}
         if old is None or (new is not None and (old.spec, old.job_iteration) == (new.spec, new.job_iteration)):
             return
         self._changed_at[old.id] = self._stored.now
@@ -112,6 +117,9 @@ class StopReasons(Monitor):
         elif old is not None and wanted.pop(task.id, None) is not None:
             slot.discard(task.id)
             self._stops(old, new)
+            service = self._stored.services.get(old.service_id)
+            if not slot and service is not None and not _has_spec(old, service):
+                self._overtaken.add(slot_key(old))
         elif new is None or new.desired_state is TaskState.REMOVE:
             self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted takes part in the choice
 
@@ -141,7 +149,7 @@ class StopReasons(Monitor):
             is_left_alone = not _is_lost(node) and changed < new.created_at - QUEUED
             if service.spec.task != new.spec:  # a rollback keeps the only task that is current
                 others = (self._stored.tasks[id] for id in self._in_slot[slot] - {task.id})
-                is_current = (task.spec, task.endpoint_spec) == (service.spec.task, service.spec.endpoint)
+                is_current = _has_spec(task, service)
                 is_left_alone = is_left_alone and is_current and all(one.spec != task.spec for one in others)
             has_failed = failed is not None and failed.state > TaskState.RUNNING
             if task.desired_state is TaskState.SHUTDOWN and is_left_alone and has_failed:
@@ -154,6 +162,10 @@ class StopReasons(Monitor):
         if is_created and (len(slot) > 1 or stored.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
             # A task that an updater has just replaced needs a reason of its own.
             self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
+        if is_created and len(slot) > 1 and slot_key(task) in self._overtaken:
+            # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
+            self._overtaken.remove(slot_key(task))
+            self._may_stop.update(id for id in slot - {task.id} if stored.tasks[id].spec == task.spec)
         node, there = stored.nodes.get(task.node_id), self._on_node[task.node_id]
         if is_created and node is not None and task.desired_state is not TaskState.READY:
             self._bound(task, node)
@@ -221,6 +233,10 @@ def _is_still_updating(old: Service | None, new: Service) -> bool:
     if old is not None and state is UpdateState.ROLLBACK_STARTED:
         return old.update_status is not None and old.update_status.state is UpdateState.UPDATING
     return old is not None and old.spec == new.spec and state in (UpdateState.UPDATING, UpdateState.PAUSED)
+
+
+def _has_spec(task: Task, service: Service) -> bool:
+    return (task.spec, task.endpoint_spec) == (service.spec.task, service.spec.endpoint)
 
 
 def _replicas(service: Service) -> int:
