@@ -97,7 +97,7 @@ def _verdicts(
     convergence.wanted = next((e for e in expectations if e.subject == "convergence"), None)
     end = walk(history.trace, checks)
     if convergence.wanted is not None and convergence.wanted.bound is not None:
-        convergence.ignore_unrelated_entries(history)
+        convergence.time_each_service(history)
     found = [check.verdict(end) for check in checks]
     by_name = dict(zip((check.name for check in checks), found, strict=True))
     out = []

@@ -138,6 +138,11 @@ class ConvergenceWatch:
         self._settle()
         return not self._wrong and self._led and self.roles.agreed
 
+    def fine_services(self) -> dict[str, bool]:
+        """Whether each service matches its spec now."""
+        self._settle()
+        return {service.name: service.fine for service in self.services.values()}
+
     def problems(self, tolerated: bool = False) -> list[Violation]:
         """Every reason why the swarm has not converged.
 
@@ -496,6 +501,8 @@ class Convergence:
         self._at: Micros = 0
         self._last_service = ""  # the service of the event with which the swarm converged
         self._service = ""  # and of the latest event
+        self._fine_since: dict[str, Micros | None] = {}  # by service; kept only with a scenario's own bound
+        self._late: list[Violation] = []
         self._hears = listen([self.watch, self.watch.leadership, self.watch.roles, self.watch.members, self.bound])
         self.handlers: Handlers = {**dict.fromkeys(self._hears, self._heard), EndlessLoopFound: self._loop_found}
 
@@ -512,6 +519,10 @@ class Convergence:
 
     def _look(self) -> None:
         """After the whole microsecond."""
+        if self.wanted is not None and self.wanted.bound is not None:
+            for name, is_fine in self.watch.fine_services().items():
+                before = self._fine_since.get(name)
+                self._fine_since[name] = None if not is_fine else self._at if before is None else before
         if not self.watch.converged:
             self.since = None
         elif self.since is None:
@@ -520,12 +531,22 @@ class Convergence:
             stopped = exited is not None and exited.why == "stopped" and at == self._at
             self._awaited = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
 
-    def ignore_unrelated_entries(self, history: History) -> None:
-        """Count a scenario's own bound from the last entry that is related to the service that converged last."""
+    def time_each_service(self, history: History) -> None:
+        """Count a scenario's own bound for each service from the last entry that is related to it.
+
+        Otherwise any later entry would restart the bound. A service that no entry unsettled is not timed.
+        """
         self._look()
-        if self.since is not None and self._last_service:
-            found = related.last_related(history, partial(related.to_service, self._last_service), -1, history.end)
-            self.bound.last = min(self.bound.last, found.over_at if found else 0)
+        first_entry = min((act.at for act in history.entries.acts), default=0)
+        for name, since in self._fine_since.items():
+            if since is None or since < first_entry:
+                continue
+            last = related.last_related(history, partial(related.to_service, name), -1, history.end)
+            took = since - (last.over_at if last else 0)
+            if took > self.limit:
+                template = "{service} converged too late, {took} after {last}, bound {bound}"
+                facts = {"took": seconds(took), "last": str(last or "the start"), "bound": seconds(self.limit)}
+                self._late.append(violation(LATE, template, service=name, at=since, **facts))
 
     def verdict(self, end: Micros) -> Verdict:
         self._look()
@@ -551,6 +572,8 @@ class Convergence:
             return [
                 violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop_said(self.loop), at=end)
             ]
+        if self._late:
+            return [*self._late, *self.watch.problems()]
         if self.since is not None and self.since - self.bound.last > self.limit:
             template = "the swarm took {took} to recover after the last disturbance, bound {bound}"
             took, bound = seconds(self.since - self.bound.last), seconds(self.limit)
@@ -571,6 +594,8 @@ class Convergence:
         bound = f"bound {seconds(limit)}"
         if self.loop is not None:
             return FAIL, f"{loop_said(self.loop)}: an endless loop"
+        if self._late:
+            return FAIL, self._late[0].message
         after = "after the last disturbance" if self.bound.disturbed else "after the start"
         if self.since is None:
             reasons = self.watch.reasons()

@@ -234,7 +234,7 @@ def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: 
         return PASS, f"held throughout, {until}" if held_before and not took else f"after {seconds(took)}, {until}"
     if end < deadline:
         return UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {q.said(q.steps.at(end))}"
-    return FAIL, _too_late(stretches, after, deadline, q, end)
+    return FAIL, _too_late(stretches, after, deadline, q, history, end)
 
 
 def _held_before(q: Quantity, after: Micros) -> bool:
@@ -254,7 +254,9 @@ def _until(stretch: Stretch, q: Quantity, history: History) -> str | None:
     return f"until {seconds(stretch.until)}, after {disturbance}"
 
 
-def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, end: Micros) -> str:
+def _too_late(
+    stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, history: History, end: Micros
+) -> str:
     """`7 from 85.3 s to the end`; `only after 31.2 s`; `only temporarily, from 2.0 s to 3.1 s, then 0`."""
     late = next((s for s in stretches if s.right and s.since > deadline), None)
     passing = next((s for s in reversed(stretches) if s.right and s.since <= deadline), None)
@@ -262,9 +264,11 @@ def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: 
         if _held_before(q, after) and passing.until <= deadline:
             text = f"{q.said(q.steps.at(deadline))} at the deadline, {seconds(deadline)}; "
             text += f"it held until {seconds(passing.until)}"
-        else:
-            then = q.said(q.steps.at(passing.until))
-            text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
+            if cause := related.last_related(history, q.relation, max(after, passing.since), passing.until):
+                text += f", after {cause}"
+            return f"{text}, and again from {seconds(late.since)}" if late is not None else text
+        then = q.said(q.steps.at(passing.until))
+        text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
         return f"{text}; again after {seconds(late.since - after)}" if late is not None else text
     if late is not None:
         return f"only after {seconds(late.since - after)}"

@@ -14,12 +14,24 @@ from ..api.values import Micros
 from ..history import History, StepFunction
 from ..history.entries import Act
 from ..history.tasks import Task
-from ..trace.events import HARMLESS, ContainerFailing, FaultStarted, HostCrashed, StepSent
+from ..trace.events import (
+    HARMLESS,
+    ContainerExited,
+    ContainerFailing,
+    FaultStarted,
+    HostCrashed,
+    NodeChanged,
+    ServiceChanged,
+    StepSent,
+)
+from ..trace.recorder import Recorded
 
 #: Steps that change only where tasks may run, and faults that affect only containers.
 ABOUT_TASKS = frozenset({"label", "drain", "pause", "activate", "kill", "unhealthy", "oom", "memory", "registry"})
 #: Steps that matter to a service's placement only through its constraints.
 NEED_CONSTRAINTS = frozenset({"label", "promote", "demote"})
+#: Steps that are a `docker node update`.
+NODE_UPDATES = NEED_CONSTRAINTS | {"drain", "pause", "activate"}
 #: Entries that change nothing about a node, although they name one.
 NEUTRAL = HARMLESS | {"pause", "read"}
 #: Entries that cannot help a waiting task to a node.
@@ -60,7 +72,26 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
         if act.over_at is not None and not isinstance(act.event, StepSent):
             found.append(Disturbance(act.over_at, act, is_end=True))
     between = sorted((one for one in found if after < one.at <= change), key=lambda one: one.at)
-    return next((one for one in reversed(between) if related(history, one, change)), None)
+    return next((one for one in reversed(between) if related(history, one, change) and _counts(history, one)), None)
+
+
+def _counts(history: History, disturbance: Disturbance) -> bool:
+    """A command that sets a value of a node or a service counts only if the value was different before."""
+    verb, act = _verb(disturbance), disturbance.act
+    if verb not in NODE_UPDATES and verb != "scale":
+        return True
+    before: dict[str, object] = {}
+    for write in history.trace.of(ServiceChanged if verb == "scale" else NodeChanged):
+        e = write.event
+        key, value = (
+            (e.service, (e.replicas, e.completions, e.iteration))
+            if verb == "scale"
+            else (e.id, (e.availability, e.labels, e.desired_role))
+        )
+        if history.roots[write.seq] == act.seq and before.get(key) != value:
+            return True
+        before[key] = value
+    return False
 
 
 def to_leader(history: History, disturbance: Disturbance, change: Micros) -> bool:
@@ -86,14 +117,32 @@ def to_node_containers(name: str, history: History, disturbance: Disturbance, ch
 
 
 def to_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    if _exits_by_itself(name, history, change):
+        return _changes_service(name, history, disturbance)
     return any(_to_one_service(one, history, disturbance, change) for one in _with_dependencies(name, history))
+
+
+def _exits_by_itself(name: str, history: History, at: Micros) -> bool:
+    """Does a container of the service reach the end of its `run` time then? Nothing done to a node explains that."""
+    exits = {one.event.task for one in history.trace.of(ContainerExited) if one.at == at and _is_own_exit(one, name)}
+    return bool(exits) and bool(exits - {one.event.task for one in history.trace.of(ContainerFailing)})
+
+
+def _is_own_exit(recorded: Recorded, service: str) -> bool:
+    return bool(recorded.event.service == service and recorded.event.why == "exited")
+
+
+def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:
+    act = disturbance.act
+    writes = history.services.by_name[name].events
+    return isinstance(act.event, StepSent) and any(history.roots[write.seq] == act.seq for write in writes)
 
 
 def _to_one_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     service, event = history.services.by_name.get(name), disturbance.act.event
     if service is None:
         return False
-    if isinstance(event, StepSent) and any(history.roots[write.seq] == disturbance.act.seq for write in service.events):
+    if _changes_service(name, history, disturbance):
         return True
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
     if isinstance(event, FaultStarted) and event.tasks and event.kind != "oom":

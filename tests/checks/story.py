@@ -112,8 +112,10 @@ class Story:
     def runs(self, id: str = "t1", node: str = "w1", name: str = "web.1", service: str = "web") -> Story:
         return self.add(ContainerStarted(node, id, name, service))
 
-    def exits(self, id: str = "t1", node: str = "w1", name: str = "web.1", service: str = "web") -> Story:
-        return self.add(ContainerExited(node, id, name, service, 0, "exited"))
+    def exits(
+        self, id: str = "t1", node: str = "w1", name: str = "web.1", service: str = "web", why: str = "exited"
+    ) -> Story:
+        return self.add(ContainerExited(node, id, name, service, 0, why))
 
     def running(self, id: str = "t1", node: str = "w1", **changes: Any) -> Story:
         """A new task, brought by all components as far as it goes, and its container."""

@@ -205,13 +205,13 @@ def test_true_in_passing_is_not_enough() -> None:
 
 def test_it_need_not_last_beyond_the_next_disturbance() -> None:
     """An entry that begins or ends takes over: what it does is no broken promise."""
-    story = restored(at=12).at(14).fault("crash", "w2", entry="second").exits("t2", "w2")
+    story = restored(at=12).at(14).fault("crash", "w2", entry="second").exits("t2", "w2", why="crash")
 
     assert said(running(story, after=10, within=5)) == ("PASS", "after 2.0 s, until `second` began")
 
 
 def test_the_end_of_an_entry_is_a_disturbance_too() -> None:
-    story = restored(at=12).at(30).fault_ends("crash", "w1").at(30.5).exits("t2", "w2")
+    story = restored(at=12).at(30).fault_ends("crash", "w1").at(30.5).exits("t2", "w2", why="stopped")
 
     assert said(running(story, after=10, within=5)) == ("PASS", "after 2.0 s, until w1 came back")
 
@@ -251,7 +251,7 @@ def test_a_condition_that_is_reached_in_a_run_that_ends_before_the_deadline_is_u
 
 
 def test_a_condition_that_a_related_entry_ended_is_decided_before_the_deadline() -> None:
-    story = restored(at=12).at(14).fault("crash", "w2", entry="second").exits("t2", "w2")
+    story = restored(at=12).at(14).fault("crash", "w2", entry="second").exits("t2", "w2", why="crash")
 
     assert running(story, after=10, within=30, end=15).state is PASS
 

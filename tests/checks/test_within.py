@@ -207,3 +207,54 @@ def test_a_condition_that_the_fault_brings_about_at_once_did_not_hold_before() -
 
     assert (ready.undisturbed, lost.undisturbed) == (True, False)
     assert lost.seen == "after 0.0 s, to the end"
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        {"kill": "other"},
+        {"scale": "web", "replicas": 3},
+        {"activate": "workers"},
+        {"label": "nodes", "labels": {"missing": None}},
+    ],
+)
+def test_each_service_must_converge_within_the_bound_after_its_own_last_entry(entry: dict[str, Any]) -> None:
+    services = {"web": {**WEB, "x-sim": {"start": "20s"}}, "other": OTHER}
+    timeline = [{"at": "30s", "kill": "web.1", "name": "first"}, {"at": "52s", **entry}]
+
+    verdict = first_verdict(timeline, {"convergence": "10s"}, services=services)
+
+    assert (verdict.state, verdict.seen[:23]) == ("FAIL", "web converged too late,")
+    assert "after `first` began" in verdict.seen
+    assert first_verdict(timeline, {"convergence": "30s"}, services=services).state == "PASS"
+
+
+def test_a_first_start_that_is_over_before_any_entry_is_not_timed() -> None:
+    services = {"web": {**WEB, "x-sim": {"start": "20s"}}}
+    timeline = [{"at": "60s", "label": "w1", "labels": {"a": "b"}}]
+
+    assert first_verdict(timeline, {"convergence": "10s"}, services=services).state == "PASS"
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        {"registry": "nodes", "is": "unreachable", "for": "1s"},
+        {"delay": "workers", "by": "1ms", "for": "1s"},
+        {"scale": "web", "replicas": 3},
+    ],
+)
+def test_an_entry_on_its_node_does_not_excuse_a_container_that_exits_by_itself(entry: dict[str, Any]) -> None:
+    services = {"web": {**WEB, "x-sim": {"run": "10s", "exit": 1}}}
+    timeline = [{"at": "10s", "create": "web"}, {"at": "18s", **entry}]
+
+    assert first_verdict(timeline, running(3, "5s", "create"), services=services, duration="40s").state == "FAIL"
+
+
+def test_a_failure_at_the_deadline_names_the_entry_that_caused_it() -> None:
+    timeline = [{"at": "10s", "drain": "w1"}, {"at": "28s", "kill": "web.1"}]
+
+    assert (
+        "it held until 28.0 s, after `kill` began, and again from 3"
+        in first_verdict(timeline, running(3, "20s", "drain")).seen
+    )

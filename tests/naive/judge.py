@@ -131,10 +131,22 @@ def _excused(expect: Words, seen: Observed, start: int, end: int) -> bool:
     """Did a related entry begin, or a related fault end, after the condition was reached?"""
     for entry in seen.entries.values():
         for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None):
-            if time is not None and start < time <= end and not entry.refused:
+            if time is not None and start < time <= end and not entry.refused and not _changed_nothing(entry, seen):
                 if _related(expect, entry, seen, time, end):
                     return True
     return False
+
+
+def _changed_nothing(entry: Entry, seen: Observed) -> bool:
+    if entry.began is None or entry.ended is None:
+        return False
+    before, after = seen.at(entry.began - 1).store, seen.at(entry.ended).store
+    if _is(entry, "scale"):
+        service = before.services.get(entry.words["scale"])
+        return service is not None and service.replicas == entry.words["replicas"]
+    return _is(entry, "label", "drain", "pause", "activate") and all(
+        before.settings[node] == after.settings[node] for node in entry.nodes
+    )
 
 
 def _related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -> bool:
@@ -152,6 +164,8 @@ def _related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -
 def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     if any(entry.words.get(verb) == service for verb in ("scale", "update", "rollback", "remove")):
         return True
+    if (end, service) in seen.ran_out:
+        return False
     if any(entry.words.get(verb) in (service, f"one of {service}") for verb in ("kill", "unhealthy")):
         return True
     samples = [sample for _, sample in seen.during(time - 1, end)]

@@ -17,6 +17,7 @@ from unittest.mock import patch
 import swarmsim
 from swarmsim.agent.service_binding import ServiceBinding
 from swarmsim.api.health import Health, health_check
+from swarmsim.sim.engine import Engine
 
 STOPPED = ("shutdown", "remove")
 
@@ -51,6 +52,7 @@ class Service(NamedTuple):
 
 class Store(NamedTuple):
     nodes: dict[str, str]
+    settings: dict[str, Any]  # the spec of each node
     services: dict[str, Service]
     tasks: list[Task]
 
@@ -79,6 +81,7 @@ class Observed:
     elections: list[int] = field(default_factory=list)  # when a manager became leader
     entries: dict[str, Entry] = field(default_factory=dict)
     missed: set[tuple[str, str]] = field(default_factory=set)  # a service, and one without which it has failed
+    ran_out: set[tuple[int, str]] = field(default_factory=set)  # when a container's `run` time ended, and its service
     steady: int | None = None
     end: int = 0  # the last microsecond of the run
 
@@ -102,7 +105,13 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
 
         return patch.object(ServiceBinding, method.__name__, call)
 
-    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False):
+    def ran_out(engine: Engine, event: Any, method: Any = Engine._ran_out) -> None:
+        if event.value[0].running:
+            sampler.seen.ran_out.add((engine.env.now, event.value[0].service))
+        method(engine, event)
+
+    exits = patch.object(Engine, "_ran_out", ran_out)
+    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits:
         simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=False)
         sampler = _Sampler(simulation.cluster, balanced)
         simulation.env.after_each_microsecond(sampler.look)
@@ -129,7 +138,7 @@ class _Sampler:
         self.listens_at: dict[str, int] = {}  # by task, for every container that has started
         self.terms = {(name, node.raft.term) for name, node in cluster.nodes.items() if name == cluster.leader()}
         self.index = -1
-        self.store = Store({}, {}, [])
+        self.store = Store({}, {}, {}, [])
 
     def look(self) -> None:
         now, next_event = self.cluster.env.now, self.cluster.env.peek()
@@ -215,4 +224,4 @@ def _copy(store: Any, before: Store) -> Store:
         )
         for task in store.tasks.values()
     ]
-    return Store(nodes, services, tasks)
+    return Store(nodes, {node.description.hostname: node.spec for node in store.nodes.values()}, services, tasks)
