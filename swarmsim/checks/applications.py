@@ -26,6 +26,8 @@ from .problems import MAX_REASONS
 from .verdict import FAIL, PASS, UNKNOWN, Broken, Handlers, Verdict, listen, seconds
 from .violation import Violation, violation
 
+_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
 
 class FailingContainers:
     """The containers that run and fail their requests. The runner waits for them, too.
@@ -65,6 +67,25 @@ class Release:
         self.started: dict[str, Micros] = {}  # by task
         self.exits = 0
         self.crashes: list[Recorded] = []
+        self._paused_by_exit = False
+
+    def change(self, event: ServiceChanged) -> None:
+        if event.update in _PAUSED and self.event.update not in _PAUSED:
+            self._paused_by_exit = bool(self.exits)
+        self.event = event
+
+    @property
+    def is_judged(self) -> bool:
+        """Not while an update is in progress, or is paused after an exit and so reports the crash itself.
+
+        Any later change of the service, even of its scale, erases the update's status. That excuses nothing.
+        """
+        e = self.event
+        if e.mode == "replicated" and not e.replicas:
+            return False
+        if e.update in _PAUSED:
+            return not self._paused_by_exit
+        return e.update not in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 class Applications:
@@ -81,8 +102,9 @@ class Applications:
         self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
         self._troubled = False
         self._steady: set[str] = set()  # services that were created to keep running
-        self._releases: dict[str, Release] = {}
-        self._templates: dict[str, str] = {}  # of the tasks that were created while their service had such a release
+        self._releases: dict[str, Release] = {}  # the current one, by service
+        self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
+        self._release_of: dict[str, Release] = {}  # by task
         self.handlers: Handlers = {
             ContainerFailing: self._trouble,
             OutOfMemory: self._trouble,
@@ -129,7 +151,7 @@ class Applications:
 
     def _service(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
-        release = self._releases.pop(e.service, None)
+        self._releases.pop(e.service, None)
         if e.action == "REMOVE" or (e.mode == "replicated" and not e.replicas):
             self._given_up = {name: r for name, r in self._given_up.items() if name.partition(".")[0] != e.service}
         if e.action == "REMOVE":
@@ -137,9 +159,8 @@ class Applications:
         elif not e.ends_alone:
             self._steady.add(e.service)
         elif e.service in self._steady and not e.mode.endswith("job"):
-            same = release is not None and release.event.template == e.template
-            self._releases[e.service] = release = release if release is not None and same else Release(e)
-            release.event = e
+            self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
+            self._releases[e.service].change(e)
 
     def _task(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
@@ -149,32 +170,29 @@ class Applications:
             self._troubles[e.task] = self._denied[e.node, e.image]
         if e.action == "CREATE":
             self._given_up.pop(e.name, None)
-            if e.service in self._releases:
-                self._templates[e.task] = e.template
+            release = self._releases.get(e.service)
+            if release is not None and release.event.template == e.template:
+                self._release_of[e.task] = release
 
     def _started(self, recorded: Recorded) -> None:
         self._replacing.pop(recorded.event.task, None)
-        release = self._releases.get(recorded.event.service)
-        if release is not None and self._templates.get(recorded.event.task) == release.event.template:
+        release = self._release_of.get(recorded.event.task)
+        if release is not None:
             release.started[recorded.event.task] = recorded.at
 
     def _exited(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
-        release = self._releases.get(e.service)
+        release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
             release.exits += 1
             release.crashes += [recorded] if e.code else []
 
     # -- the verdict --
-    def _completed(self) -> list[Release]:
-        """An update that is paused or rolled back has noticed the crash, and says so itself."""
-        return [one for one in self._releases.values() if one.event.update is UpdateState.COMPLETED]
-
     def _crashing(self) -> list[Release]:
-        return [one for one in self._completed() if one.crashes]
+        return [one for one in self._releases.values() if one.is_judged and one.crashes]
 
     def _untried(self) -> list[Release]:
-        return [one for one in self._completed() if one.started and not one.exits]
+        return [one for one in self._releases.values() if one.is_judged and one.started and not one.exits]
 
     def verdict(self, end: Micros) -> Verdict:
         certain = [*map(self._not_restarted, self._given_up.values()), *map(_crashes, self._crashing())]
@@ -234,8 +252,14 @@ def _crashes(release: Release) -> Violation:
     e, first = release.event, release.crashes[0]
     ran = first.at - release.started[first.event.task]
     why = "its update_config tolerates failures"
-    if ran > e.monitor:
+    if e.update in _PAUSED:
+        why = "its update was paused by another failure"
+    elif e.update is UpdateState.ROLLBACK_COMPLETED:
+        why = "a rollback returned to this version"
+    elif ran > e.monitor:
         why = f"an update watches each task only for `monitor` ({format_duration(e.monitor)})"
+    elif e.update is None:
+        why = "the service was changed again, and no update is watching its tasks"
     times = "once" if len(release.crashes) == 1 else f"{len(release.crashes)} times"
     template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
     about = {"times": times, "ran": seconds(ran), "why": why}
