@@ -118,6 +118,7 @@ class _Kept:
         self.tolerated = tolerated
         self.writes = writes
         self.unknown: list[str] = []
+        self.undecided: list[tuple[str, str]] = []  # file and service
 
     @classmethod
     def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, anew: bool) -> _Kept:
@@ -142,8 +143,11 @@ class _Kept:
         return cls(there, tolerated, anew)
 
     def judge(self, report: FileReport) -> None:
-        if self.baseline is not None and not self.writes and not self.baseline.judge(report, self.tolerated):
+        if self.baseline is None or self.writes:
+            return
+        if not self.baseline.judge(report, self.tolerated):
             self.unknown.append(report.file)
+        self.undecided += [(report.file, service) for service in self.baseline.undecided(report)]
 
     def end(self, reports: list[FileReport], outputs: Outputs) -> None:
         if self.baseline is None:
@@ -154,6 +158,9 @@ class _Kept:
             say(f"{self.baseline.path} written")
         for file in self.unknown:
             say(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
+        for file, service in self.undecided:
+            old = f"{self.baseline.path} is too old to say whether it did before"
+            say(f"warning: {file}: {service} never recovered, and {old}; if that is expected, use --update-baseline")
 
 
 def _note_inputs(files: list[str], overrides: Overrides) -> None:

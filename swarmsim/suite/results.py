@@ -17,6 +17,7 @@ class SuiteRun(RunRecord):
     outages: dict[str, float] = field(default_factory=dict)  # the longest of each service; 0: none
     unmerged_outages: dict[str, float] = field(default_factory=dict)  # the same, as the first baselines measured it
     outages_without_starts: dict[str, float] = field(default_factory=dict)  # before interrupted starts were counted
+    not_recovered: tuple[str, ...] = ()  # the services that still lacked replicas when the run ended
     twice: bool = False  # only the second run, in another process, has shown the failure
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if it failed because an expectation could not fail with any of these seeds

@@ -37,6 +37,7 @@ def _record(spec: RunSpec, result: Result, mutates: bool) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short
     record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
+    record.not_recovered = tuple(short_name(name) for name, one in history.downtime.items() if not one.recovered)
     record.outages_without_starts = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
     for name, outages in history.outages.items():
         record.unmerged_outages[short_name(name)] = max((one.length / 1e6 for one in outages), default=0)

@@ -179,3 +179,49 @@ def test_a_baseline_that_has_zero_for_an_interrupted_start_still_passes(file: Pa
     Path("kept/times.json").write_text(json.dumps(kept))
 
     assert compared() == 0
+
+
+LATE_KILL = """
+duration: 30s
+cluster: {managers: 1}
+services: {web: {image: "web:1", deploy: {restart_policy: {condition: CONDITION}}}}
+timeline: [{at: 23s, kill: web}]
+expect: [{convergence: waived}]
+"""
+
+
+def test_a_service_that_no_longer_recovers_fails_however_soon_the_run_ends(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file.write_text(LATE_KILL.replace("CONDITION", "any"))
+    assert compared() == 0
+    file.write_text(LATE_KILL.replace("CONDITION", "none"))
+
+    assert compared("--tolerance", "100%") == 1
+
+    assert "  web: never recovered with seed 1; " in capsys.readouterr().out
+
+
+def test_no_recovery_is_saved_as_never_and_any_recovery_is_better(file: Path) -> None:
+    never = LATE_KILL.replace("CONDITION", "none")
+    file.write_text(never)
+    assert compared() == 0
+    assert times()["../killed.yaml"] == {"web": "never"}
+    assert compared() == 0
+
+    file.write_text(never.replace("23s", "10s"))
+    assert compared() == 1, "the outage begins earlier"
+    file.write_text(KILLED.replace("DELAY", "20s"))
+    assert compared() == 0
+
+
+def test_an_older_baseline_cannot_tell_whether_a_service_recovered(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file.write_text(LATE_KILL.replace("CONDITION", "none"))
+    Path("kept").mkdir()
+    Path("kept/times.json").write_text('{"seconds short": {"../killed.yaml": {"web": 7.0}}, "seeds": "1..2"}')
+
+    assert compared() == 0
+
+    assert "killed.yaml: web never recovered, and kept/times.json is too old" in capsys.readouterr().out
