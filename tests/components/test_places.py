@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Any
 
 import swarmsim
 from swarmsim.api.values import Micros
-from swarmsim.components import NodeInfo, Placement, RawNode, RestartSupervisor, Task
+from swarmsim.components import NodeInfo, Orchestrator, Placement, RawNode, RestartSupervisor, Task, Updater
 from swarmsim.components.named import check
 from swarmsim.manager.dispatcher import Dispatcher
 from swarmsim.trace.events import BecameLeader, ContainerStarted, HeartbeatExpired, RestartScheduled, TaskPlaced
@@ -101,3 +102,29 @@ def test_the_dispatcher_decides_when_a_node_is_down() -> None:
     (down,) = swarmsim.run(scenario, components=[Generous]).trace.of(HeartbeatExpired)
 
     assert 45_000_000 < down.at < 65_000_000
+
+
+def test_a_hook_that_may_be_a_generator_may_also_return_none() -> None:
+    calls: list[str] = []
+
+    class Periodic(Orchestrator):
+        def begin(self, out: Any) -> None:
+            out.start(self.loop(out))
+
+        def loop(self, out: Any) -> Any:
+            yield out.sleep(1_000_000)
+            calls.append("loop")
+
+        def handle(self, changes: Any, out: Any) -> None:
+            calls.append("handle")
+
+    class Idle(Updater):
+        def run(self, slots: Any, out: Any) -> Any:
+            calls.append("run")
+
+    update = {"at": "10s", "update": "web", "image": "nginx:1.28"}
+    scenario = swarmsim.Scenario(cluster={"managers": 1}, services=WEB, timeline=[update], duration="15s")
+
+    swarmsim.run(scenario, components=[Periodic, Idle])
+
+    assert set(calls) == {"loop", "handle", "run"}

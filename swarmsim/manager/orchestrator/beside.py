@@ -26,9 +26,10 @@ POLL: Micros = 1_000_000  # how often `move` looks whether the successor runs
 class Orchestrator(EventLoop):
     """Hears of every commit that changes tasks, services or nodes, one after the other, while its manager leads."""
 
-    def begin(self, out: Outbox) -> Work:
+    def begin(self, out: Outbox) -> Work | None:
         """What to do first, when its manager becomes the leader."""
         yield from ()
+        return None
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
         """What to do about a commit. Later commits wait until it is done; `self.store` shows how things are now."""

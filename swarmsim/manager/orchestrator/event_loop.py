@@ -36,7 +36,7 @@ class EventLoop(Machine):
         self._backlog: deque[tuple[Change, ...]] = deque()
         self._busy = False
 
-    def begin(self, out: Outbox) -> Work:
+    def begin(self, out: Outbox) -> Work | None:
         """Repair what the last leader left, then reconcile everything."""
         raise NotImplementedError
 
@@ -81,12 +81,13 @@ class EventLoop(Machine):
         return None
 
     # -- the loop --
-    def _carry_out(self, work: Work, out: Outbox) -> None:
+    def _carry_out(self, work: Work | None, out: Outbox) -> None:
         self._busy = True
         out.start(carry(self._loop(work, out), out))
 
-    def _loop(self, work: Work, out: Outbox) -> Work:
-        yield from work
+    def _loop(self, work: Work | None, out: Outbox) -> Work:
+        if work is not None:
+            yield from work
         while self._backlog:
             more = self.handle(self._backlog.popleft(), out)
             if more is not None:

@@ -62,7 +62,7 @@ class UpdateSupervisor:
         running = self.updates.get(service.id)
         if running is not None:
             if running.service.spec != service.spec:
-                yield from running.cancel(out)
+                yield from running.cancel(out) or ()
             elif running.finishing:
                 yield running.done
             else:
@@ -72,7 +72,7 @@ class UpdateSupervisor:
         out.start(carry(self._run(updater, slots, out), out))
 
     def _run(self, updater: Updater, slots: list[Slot], out: Outbox) -> Work:
-        yield from updater.run(slots, out)
+        yield from updater.run(slots, out) or ()  # a component's method need not be a generator
         if self.updates.get(updater.service.id) is updater:
             del self.updates[updater.service.id]
         updater.done.fire(out)
