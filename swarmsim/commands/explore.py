@@ -63,7 +63,7 @@ def explore(
     """Generate random scenarios, run them, and report those that the swarm does not recover from."""
     from ..checks.outcome import Tally
     from ..explore.search import comparing, open_log, search
-    from ..explore.situations import Situations
+    from ..explore.situations import Situations, unrelated_to
     from ..report.outcomes import tally_lines
     from ..report.unused import Unused, in_all
     from ..scenario.words import count_of
@@ -105,6 +105,9 @@ def explore(
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for one in uncalled or ():
         say(one.warning)
+    if base is not None and base.compares and causes:
+        searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
+        say(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
     for same in sorted(causes.values(), key=len, reverse=True):
         if same[0].worker_died:  # minimizing it would end this process, too
             for failure in same:
@@ -112,7 +115,8 @@ def explore(
         else:
             _report_cause(same, base, out)
     own = [] if base is None else [kind.__name__ for kind in base.components]
-    exercised = [] if first and causes else situations.lines(own)  # a search that stops early has missed most
+    # A search that stops early has missed most situations.
+    exercised = [] if first and causes else situations.lines(own, unrelated_to(base))
     for line in (*exercised, *tally_lines(tally, _command(file, overrides))):
         say(line)
     failures = [failure for same in causes.values() for failure in same]

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+from ..invariants.elections import Elections
+from ..invariants.roles import Roles
+from ..invariants.scope import changes_of
+from ..manager.manager import Manager
+from ..raft.raft import RawNode
+
+if TYPE_CHECKING:
+    from ..scenario.loader import Scenario
 
 #: The summary lists at most this many situations that were not reached.
 LISTED = 5
@@ -22,15 +31,16 @@ class Situations:
             self.runs[name] += bool(count)
             self.times[name] += count
 
-    def lines(self, own: Iterable[str] = ()) -> list[str]:
+    def lines(self, own: Iterable[str] = (), left_out: Iterable[str] = ()) -> list[str]:
         """`own`: the names of the user's invariants, whose situations come first and are never left out."""
-        if not self.runs:
+        names = self.runs.keys() - set(left_out)
+        if not names:
             return []
         prefixes = tuple(f"{name}: " for name in own)
-        missed = sorted(name for name, runs in self.runs.items() if not runs)
+        missed = sorted(name for name in names if not self.runs[name])
         shown = [name for name in missed if name.startswith(prefixes)]
         shown += [name for name in missed if name not in shown][:LISTED]
-        head = f"situations: {len(self.runs) - len(missed)} of {len(self.runs)} reached"
+        head = f"situations: {len(names) - len(missed)} of {len(names)} reached"
         more = [f"  and {len(missed) - len(shown)} more, which --json lists"] if len(missed) > len(shown) else []
         return [head + ("; not reached:" if missed else ""), *(f"  {name}" for name in shown), *more]
 
@@ -38,4 +48,14 @@ class Situations:
         return {name: {"runs": self.runs[name], "times": self.times[name]} for name in sorted(self.runs)}
 
 
-__all__ = ["Situations"]
+def unrelated_to(base: Scenario | None) -> tuple[str, ...]:
+    """Raft's situations, if the search tests components and none of them takes part in Raft."""
+    if base is None or base.without or base.cluster.only:
+        return ()
+    changes = changes_of(base)
+    if not changes or any(issubclass(kind, RawNode | Manager) for kind in changes):
+        return ()
+    return (*Elections.situations, *Roles.situations)
+
+
+__all__ = ["Situations", "unrelated_to"]

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from swarmsim import cli
-from swarmsim.components import Invariant, Swarm
+from swarmsim.components import BinPack, Invariant, RawNode, Swarm
 from swarmsim.explore.search import look, search
-from swarmsim.explore.situations import LISTED, Situations
+from swarmsim.explore.situations import LISTED, Situations, unrelated_to
 
 from .mutants import NEUTRAL
 
@@ -80,6 +80,23 @@ def test_the_summary_is_brief() -> None:
 
     assert lines[0] == f"situations: 1 of {LISTED + 3} reached; not reached:"
     assert lines[LISTED + 1 :] == ["  and 2 more, which --json lists"]
+
+
+def test_raft_situations_are_listed_unless_only_other_components_are_tested() -> None:
+    class Voter(RawNode):
+        def draw_election_timeout(self) -> int:
+            return 10
+
+    of_raft = "two candidates campaign in the same term"
+    situations = Situations()
+    situations.add([(of_raft, 0), ("a task waits", 0)])
+
+    def listed(*components: type) -> list[str]:
+        return situations.lines((), unrelated_to(NEUTRAL.using(components)))
+
+    assert listed(BinPack) == ["situations: 0 of 1 reached; not reached:", "  a task waits"]
+    for components in ((), (Leaders,), (BinPack, Voter)):
+        assert f"  {of_raft}" in listed(*components)
 
 
 #: It needs a demotion to be accepted during another manager's outage, which takes more runs.
