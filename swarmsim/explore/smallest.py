@@ -13,6 +13,7 @@ from itertools import islice
 from ..api.values import format_duration
 from ..batch.time_limit import limited
 from ..invariants import PROBE
+from ..runner.comparison import WORSE, provisionally
 from ..runner.run import run
 from ..scenario.loader import Scenario
 from ..trace.events import FaultStarted, StepSent
@@ -43,6 +44,10 @@ def smaller(base: Scenario | None, failure: GeneratedRun) -> tuple[GeneratedRun,
         return judged(less, file).cause == failure.cause
 
     less: Words | None = words
+    if failure.judgement.name == WORSE:  # confirming every step would take twenty runs each
+        with provisionally():
+            small, _ = minimal(words, fails)
+        less = small if fails(small) else words
     while less is not None:
         small, _ = minimal(less, fails)
         seen, written = _without_probe(small, file, failure)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from copy import copy
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -21,6 +23,7 @@ TOLERANCE = 0.1
 #: A change shifts timing and tie-breaks, so one seed can be worse by chance. It must be worse with this many seeds
 #: before it is better with any, which chance does once in 512 times at most. So many ties in a row end the attempt.
 WORSE_SEEDS, MAX_TIES = 10, 6
+_seeds_needed = ContextVar("seeds_needed", default=WORSE_SEEDS)
 
 #: The measures in the order in which they are reported, and their messages.
 MEASURES = {
@@ -68,6 +71,16 @@ def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
     return [*worse, *differences(result.cluster, same_seed.cluster)]
 
 
+@contextmanager
+def provisionally() -> Iterator[None]:
+    """Within it, two seeds confirm that a run is worse. The caller must confirm what it reports outside of it."""
+    token = _seeds_needed.set(2)
+    try:
+        yield
+    finally:
+        _seeds_needed.reset(token)
+
+
 def _harm(history: History) -> dict[Key, Harm]:
     from ..history.metrics import METRICS
 
@@ -89,7 +102,7 @@ def _confirmed(
 ) -> list[Key]:
     """Those that are worse with the following seeds too. `harms` gives both runs' figures for a seed."""
     worse, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
-    while undecided := [key for key, count in worse.items() if count < WORSE_SEEDS]:
+    while undecided := [key for key, count in worse.items() if count < _seeds_needed.get()]:
         seed += 1
         both = harms(seed)
         for key in undecided:

@@ -12,7 +12,7 @@ from swarmsim.explore.draw import draw
 from swarmsim.explore.search import GeneratedRun, judged, look
 from swarmsim.explore.shrink import shrink
 from swarmsim.explore.smallest import smallest
-from swarmsim.runner.comparison import WORSE, Harm
+from swarmsim.runner.comparison import WORSE, WORSE_SEEDS, Harm, _confirmed, provisionally
 
 CAUTIOUS, EQUAL = "tests.components.harmful:Cautious", "tests.components.harmful:LeastLoaded"
 CLIENT, KILL = {"at": "5s", "request": "web", "rate": "10/s", "to": "m1"}, {"at": "10s", "kill": "web.1"}
@@ -75,6 +75,20 @@ def test_a_component_that_is_only_unlucky_with_one_seed_is_not_worse() -> None:
 )
 def test_the_tolerance_is_a_tenth_plus_one_second(ours: Harm, theirs: float, is_worse: bool) -> None:
     assert ours.exceeds(Harm(theirs)) is is_worse
+
+
+def test_only_a_provisional_comparison_takes_fewer_than_ten_seeds() -> None:
+    key, seeds = ("down", "web"), []
+
+    def harms(seed: int) -> Any:
+        seeds.append(seed)
+        return {key: Harm(20)}, {key: Harm(5)}
+
+    with provisionally():
+        assert _confirmed([key], harms, 1) == [key]
+    assert seeds == [2]
+    assert _confirmed([key], harms, 1) == [key]
+    assert seeds[-1] == WORSE_SEEDS
 
 
 @pytest.mark.slow
