@@ -232,6 +232,7 @@ class Services:
         self.by_name: dict[str, Service] = {}
         self.served: dict[str, list[Served]] = {}  # by task
         self._unproven: dict[str, None] = {}  # tasks whose health check has not decided yet
+        self._shut_down: set[str] = set()  # tasks that shall stop, whether or not their container has started
         self._running: dict[str, ContainerStarted] = {}  # by task
         self._routed: set[str] = set()  # tasks that get traffic
         self._failing: set[str] = set()  # tasks that get traffic in vain, or would
@@ -301,7 +302,7 @@ class Services:
         e: ContainerHealthChanged = recorded.event
         if e.health == "starting":
             self._unproven[e.task] = None
-        elif e.health == "healthy" and self._unproven.pop(e.task, 0) is None:
+        elif e.health == "healthy" and self._unproven.pop(e.task, 0) is None and e.task not in self._shut_down:
             self._routed.add(e.task)
             self._update(recorded)
 
@@ -309,7 +310,7 @@ class Services:
         """A task that shall stop before it was healthy is not put into the load balancers, if its node knows that."""
         e: TaskChanged = recorded.event
         if e.desired >= task_state.SHUTDOWN:
-            self._unproven.pop(e.task, None)
+            self._shut_down.add(e.task)
 
     def _learned(self, recorded: Recorded) -> None:
         """A node that is cut off from the managers announces a task that they have already shut down."""

@@ -35,6 +35,11 @@ def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage()
     assert (recovery.product, recovery.naive) == (0, 0)
 
 
+@pytest.mark.parametrize("seed", [3311, 3777])
+def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available(seed: int) -> None:
+    assert list(disagreements(seed, answers(seed))) == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("module", "name", "wrong"),
