@@ -358,6 +358,9 @@ class ConvergenceWatch:
         """The state of the slot, the kind of its problem, and its unwanted containers on READY nodes."""
         service = slot.service.event
         wanted = list(slot.tasks.values())
+        if len(wanted) > 1 and service is not None and service.mode == "global" and self._is_paused(slot.key):
+            # global.go `reconcileServices` skips a paused node, so the task of an abandoned update stays PENDING there.
+            wanted = [t for t in wanted if t.now >= task_state.ASSIGNED or t.template == service.template] or wanted
         # A job's slot keeps the completed tasks of its earlier runs.
         current = [task for task in wanted if service is not None and task.iteration == service.iteration]
         meant = self._container_of(current[0]) if len(current) == 1 else None
