@@ -223,6 +223,9 @@ def _put(state: State, event: TableEvent, out: Outbox) -> None:
 def _changed(state: State, network: str, old: TableEvent | None, new: TableEvent | None, out: Outbox) -> None:
     """What can be seen of a row changed: the digest follows, and the load balancer."""
     digests = state.db.digests
+    if old is not None and network in state.db.own:
+        # The digest may return to the agreed one, though the neighbour has learned of this row and not of its end.
+        state.db.own[network].agreed = None
     for event in (old, new):
         if event is not None:
             digests[network] ^= fingerprint(event.key, event.owner, event.born, event.ltime)
