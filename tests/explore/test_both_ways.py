@@ -12,7 +12,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.explore.draw import draw, verbs
 from swarmsim.explore.objects import Objects
 from swarmsim.faults import FAULTS
-from swarmsim.invariants.ends import end_problems
+from swarmsim.invariants.ends import absent_nodes, end_problems
 from swarmsim.invariants.snapshot import Snapshot
 from swarmsim.scenario.loader import Scenario
 from swarmsim.workload import STEPS
@@ -44,13 +44,13 @@ def test_a_number_always_gives_the_same_scenario() -> None:
 
 def test_a_node_that_lost_touch_without_a_word_is_found() -> None:
     result = swarmsim.run(Scenario(cluster={"managers": 1, "workers": 1, "probes": "exact"}), seed=1)
-    assert end_problems(Snapshot(result)) == []
+    assert list(absent_nodes(result.cluster)) == []
     before = end_of(result)
 
     result.cluster.hosts["w1"].halt("agent", 0)
     result.cluster.run(result.ended_at + 30_000_000)
 
-    assert [problem.text for problem in end_problems(Snapshot(result))] == ["w1 is up but is DOWN: heartbeat failure"]
+    assert [problem.text for problem in absent_nodes(result.cluster)] == ["w1 is up but is DOWN: heartbeat failure"]
     assert end_of(result) != before
 
 
