@@ -62,6 +62,7 @@ def test_a_service_that_fails_and_starts_again_for_ever_ends_alike_whenever_the_
     for halves in range(60, 84):
         result = swarmsim.run(Scenario.of_words({**words, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
         assert end_problems(Snapshot(result)) == []
+        assert list(absent_nodes(result.cluster)) == []
         states |= {task.state for task in result.cluster.store().tasks.values()}
         ends.add(end_of(result))
 
