@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass, field
+from itertools import groupby
 from typing import TYPE_CHECKING, Any, Self
 
 from ..bugs import bug_said
@@ -34,6 +35,7 @@ class RunRecord:
     digest: str = ""  # "" if the run did not finish, and in commands that show no digests, because they cost time
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
+    downtime: dict[str, dict[str, float]] | None = None  # by service; None if it was not measured
     strict: bool = False
     seconds: float = field(default=0.0, compare=False)  # of wall time
 
@@ -42,6 +44,7 @@ class RunRecord:
         """The record of a finished run. `own` are the fields of a subclass."""
         lines = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         fields: dict[str, Any] = {"digest": result.digest, "judgement": result.judgement, "unused": result.unused}
+        fields["downtime"] = _downtime(result)
         return cls(spec, result.seed, result.state, lines, strict=result.strict, **(fields | own))
 
     @classmethod
@@ -99,9 +102,27 @@ class RunRecord:
         return (
             {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.lines, "digest": self.digest}
             | ({} if self.judgement is None else self.judgement.to_json())
-            | {"unused": [one.to_json() for one in self.unused or ()]}
+            | {"unused": [one.to_json() for one in self.unused or ()], "downtime": self.downtime}
             | {"error": self.error or None, "again": self.command or None}
         )
+
+
+def _downtime(result: Result) -> dict[str, dict[str, float]] | None:
+    """The times of each service, in seconds."""
+    history = result.history
+    if history.why_not_measured and history.longest_outage is None:
+        return None
+    return {
+        result.scenario.stack.short(name): {
+            "longest_down": one.down / 1e6,
+            "total_down": one.total_down / 1e6,
+            "longest_degraded": one.degraded / 1e6,
+            "total_degraded": one.total_degraded / 1e6,
+            "longest_recovery": one.longest / 1e6,
+            "recovered": one.recovered,
+        }
+        for name, one in history.downtime.items()
+    }
 
 
 def worst_state(records: Iterable[RunRecord]) -> str:
@@ -120,6 +141,12 @@ def format_seeds(seeds: Sequence[int]) -> str:
     shown = [str(seed) for seed in seeds[:5]]
     last = f"{len(seeds) - 4} more" if len(seeds) > 5 else shown[-1]
     return f"seeds {', '.join(shown[:4] if len(seeds) > 5 else shown[:-1])} and {last}"
+
+
+def seeds_argument(seeds: Sequence[int]) -> str:
+    """The value of `--seeds` that gives these ascending seeds: `1..5`, or `1..3,7..7`."""
+    ranges = [[seed for _, seed in some] for _, some in groupby(enumerate(seeds), lambda pair: pair[1] - pair[0])]
+    return ",".join(f"{some[0]}..{some[-1]}" for some in ranges)
 
 
 def verdict_line(verdict: Verdict) -> str:
@@ -141,4 +168,4 @@ def _error_lines(error: SwarmsimError, file: str) -> list[str]:
     return lines
 
 
-__all__ = ["FAILED", "MISTAKE", "RunRecord", "exit_code", "format_seeds", "worst_state"]
+__all__ = ["FAILED", "MISTAKE", "RunRecord", "exit_code", "format_seeds", "seeds_argument", "worst_state"]

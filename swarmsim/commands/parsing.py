@@ -1,11 +1,16 @@
-"""What all commands have in common: headings in `--help`, and an error for an option whose value was forgotten."""
+"""What all commands have in common: headings in `--help`, and checks for forgotten and repeated values."""
 
 from __future__ import annotations
 
+import sys
+from copy import copy
 from itertools import pairwise, takewhile
 from typing import Any
 
 from typer.core import TyperCommand, TyperGroup
+
+from ..errors import shell_word
+from .output import say
 
 
 def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
@@ -32,10 +37,27 @@ class Command(TyperCommand):
         """Refuses `--fix --all`, where the parser would take `--all` for the name of a file."""
         options = [one for one in self.get_params(ctx) if one.param_type_name == "option"]
         takes_value = {flag: not getattr(one, "is_flag", False) for one in options for flag in one.opts}
-        for flag, value in pairwise(takewhile(lambda word: word != "--", args)):
+        words = list(takewhile(lambda word: word != "--", args))
+        for flag, value in pairwise(words):
             if takes_value.get(flag) and (value.startswith("--") or value.rstrip("0123456789") in takes_value):
                 ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
+        for option, values in self._repeated(ctx, args, [one for one in options if takes_value[one.opts[0]]]):
+            if "--seeds" in option.opts and any(word.partition("=")[0] == "--seed" for word in words):
+                args = [*words, f"--seeds={','.join(values)}", *args[len(words) :]]
+            else:
+                flag, last = max(option.opts, key=len), shell_word(values[-1])
+                say(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
         return super().parse_args(ctx, args)
+
+    def _repeated(self, ctx: Any, args: list[str], options: list[Any]) -> list[tuple[Any, list[str]]]:
+        """Those of the options that take one value but were given different ones, with these values."""
+        parser = self.make_parser(ctx)
+        single = [copy(one) for one in options if not one.multiple]
+        for one in single:
+            one.multiple = True
+            one.add_to_parser(parser, ctx)
+        given = parser.parse_args(list(args))[0]
+        return [(one, given[one.name]) for one in single if len(set(given.get(one.name, ()))) > 1]
 
 
 class Commands(TyperGroup):

@@ -122,6 +122,7 @@ class _Kept:
 
     @classmethod
     def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, anew: bool) -> _Kept:
+        from ..batch.record import seeds_argument
         from ..faults.loss import parse_share
         from ..suite.baseline import Baseline, read_baseline
 
@@ -133,7 +134,7 @@ class _Kept:
             if anew:
                 raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
             return cls(None, tolerated, False)
-        said = "" if seeds is None else f"{seeds[0]}..{seeds[-1]}"
+        said = seeds_argument(seeds or ())
         there = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
         if there is None or (anew and there.seeds != said):
             return cls(Baseline(path, said), tolerated, True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from ..batch.record import RunRecord, format_seeds, worst_state
+from ..batch.record import RunRecord, format_seeds, seeds_argument, worst_state
 from ..report.unused import EXPECTATION, Unused, in_all
 from ..scenario.words import count_of
 
@@ -54,8 +54,8 @@ class FileReport:
         """After `--mutate`: a file that passed fails if one of its expectations could not fail with any seed."""
         untested = [one.text for one in self.unused if one.kind == EXPECTATION]
         if untested and self.state == "PASS":
-            first, last = self.runs[0], self.runs[-1]
-            first.state, first.mutated_seeds = "FAIL", f"{first.seed}..{last.seed}"
+            first = self.runs[0]
+            first.state, first.mutated_seeds = "FAIL", seeds_argument([run.seed for run in self.runs])
             first.lines = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
 
     def head(self) -> str:

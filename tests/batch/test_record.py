@@ -40,3 +40,13 @@ def test_a_mistake_of_the_user_is_an_error_and_any_other_exception_is_a_bug() ->
 )
 def test_the_worst_state_decides_the_exit_code(states: str, code: int) -> None:
     assert exit_code(RunRecord(SPEC, 1, state) for state in states.split()) == code
+
+
+def test_the_json_of_a_run_has_the_longest_and_the_total_times_of_each_service() -> None:
+    spec = SPEC.adding(crash="w2@50s", set={"duration": "200s"})
+
+    web = RunRecord.of(spec, swarmsim.run(spec.load(), 1)).to_json()["downtime"]["web"]
+
+    assert web["total_degraded"] > web["longest_degraded"] == web["longest_recovery"] > 15
+    assert (web["longest_down"], web["total_down"], web["recovered"]) == (0, 0, True)
+    assert RunRecord.of_dead_worker(spec, 1).to_json()["downtime"] is None

@@ -17,6 +17,7 @@ from matplotlib.collections import PolyCollection
 from matplotlib.colors import to_hex
 
 import swarmsim
+from swarmsim.batch.record import RunRecord
 from swarmsim.checks.leadership import Leadership
 from swarmsim.explore.grid import run_grid
 from swarmsim.history.step_function import together
@@ -28,6 +29,7 @@ from swarmsim.plots.time_axis import said as duration
 from swarmsim.report.columns import Grid, Line
 from swarmsim.report.page import lines
 from swarmsim.report.summary import MAX_SHORT
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from swarmsim.web.data import run_data
 from swarmsim.web.updates import Updates
@@ -182,6 +184,19 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monk
     for measure, field in {"down": "total_down", "degraded": "total_degraded", "recovery": "longest"}.items():
         expected = max((getattr(one, field) for one in times.values()), default=0) / 1e6
         assert swept[measure] == (None if history.why_not_measured and not printed else expected), measure
+
+    recorded = RunRecord.of(RunSpec(str(path)), result).to_json()["downtime"]
+    assert (recorded is None) == (swept["down"] is None)
+    if recorded is not None:
+        for name, row in printed.items():
+            service = recorded[result.scenario.stack.short(name)]
+            assert row == pytest.approx((service["longest_down"], service["longest_degraded"]), abs=0.1), name
+        for measure, key in {
+            "down": "total_down",
+            "degraded": "total_degraded",
+            "recovery": "longest_recovery",
+        }.items():
+            assert swept[measure] == max((service[key] for service in recorded.values()), default=0), measure
 
 
 def test_a_partitioned_task_is_shown_as_unreachable() -> None:
