@@ -8,7 +8,8 @@ also runs in a web worker.
     forms      the fields of each verb's form, and reading what was typed into them
     server     the transport on this machine: HTTP on the loopback address
 
-`swarmsim learn` (docs/lessons.md) and `swarmsim site` (docs/lessons.md#a-static-site) build on that. Their browser code is in `static/`.
+`swarmsim learn` (docs/lessons.md) and `swarmsim site` (docs/lessons.md#a-static-site) build on that.
+Their browser code is in `static/`.
 
     lessons    reads lesson files; `conditions` decides their facts and goals
     classroom  a session that opens lessons, checks challenges and offers a playground

@@ -1,4 +1,4 @@
-"""Builds the static site: the lessons, the playground and `survive`, running in Pyodide (docs/lessons.md#a-static-site).
+"""Builds the static site: the lessons, the playground and `survive`, running in Pyodide (docs/lessons.md).
 
 index.html, survive.html   the two pages, each with its code and style
 opening-N.json             the first answer of each lesson, so that it appears before Python has started
