@@ -263,7 +263,7 @@ class ConvergenceWatch:
             if e.error:
                 slot.failure = f"{e.now.name}: {e.error}"
             if e.now is task_state.COMPLETE and e.iteration is not None:
-                slot.done = e.iteration
+                slot.done = max(e.iteration, slot.done or 0)  # a task of an earlier iteration may be reported late
         if e.action == "REMOVE" and e.now < task_state.RUNNING and e.desired <= task_state.RUNNING:
             slot.service.lost = e.name
         if e.action != "REMOVE" and e.now < task_state.RUNNING and e.desired >= task_state.SHUTDOWN:
