@@ -1,0 +1,88 @@
+"""What the real swarm's leader reports over time. Each host is polled by its own thread, so none delays another."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Sequence
+from typing import Any
+
+from .engine import RequestFailed
+from .lab import Host
+from .recording import ABSENT, NONE, Recording, node_state
+
+PERIOD, TIMEOUT = 0.5, 2.0
+
+
+class Observer:
+    def __init__(self, recording: Recording, names: Sequence[str], services: Sequence[str]) -> None:
+        self.recording = recording
+        self.managers: set[str] = set()  # hosts whose engine takes a manager's requests
+        self.converged: set[str] = set()  # services that have all their tasks running
+        self._names, self._services = names, services
+        self._leading: list[str] = []  # a leader that is cut off stays here, before its successor, until it steps down
+        self._lock = threading.Lock()
+        self._began = time.monotonic()
+
+    def now(self) -> float:
+        return self.since_start(time.monotonic())
+
+    def since_start(self, monotonic: float) -> float:
+        return monotonic - self._began
+
+    def leader(self) -> str | None:
+        return next(reversed(self._leading), None)
+
+    def poll(self, host: Host) -> None:
+        try:
+            nodes = host.engine.get("/nodes", TIMEOUT) if host.up else []
+        except RequestFailed as error:
+            nodes = []
+            # The API has the same status for this and for a manager that is not ready.
+            (self.managers.discard if "not a swarm manager" in str(error) else self.managers.add)(host.name)
+        if nodes:
+            self.managers.add(host.name)
+        self.claim(
+            host.name, any(_hostname(n) == host.name and n.get("ManagerStatus", {}).get("Leader") for n in nodes)
+        )
+        if self.leader() == host.name:
+            self.read_nodes(nodes)
+            try:
+                self.read_services(nodes, host.engine.get("/services", TIMEOUT), host.engine.get("/tasks", TIMEOUT))
+            except RequestFailed:
+                return  # the next poll finds out whether it is still the leader
+
+    def claim(self, name: str, is_leader: bool) -> None:
+        with self._lock:
+            if is_leader != (name in self._leading):
+                (self._leading.append if is_leader else self._leading.remove)(name)
+                self.recording.put("leader", self.now(), self.leader() or NONE)
+
+    def read_nodes(self, nodes: list[Any]) -> None:
+        newest = {_hostname(node): node for node in sorted(nodes, key=lambda node: node["CreatedAt"])}
+        for name in self._names:
+            state = ABSENT
+            if node := newest.get(name):
+                state = node_state(node["Status"]["State"], "ManagerStatus" in node, node["Spec"]["Availability"])
+            self.recording.put(f"node {name}", self.now(), state)
+
+    def read_services(self, nodes: list[Any], services: list[Any], tasks: list[Any]) -> None:
+        hostnames, now = {node["ID"]: _hostname(node) for node in nodes}, self.now()
+        by_name = {service["Spec"]["Name"]: service for service in services}
+        for name in self._services:
+            service = by_name.get(name, {})
+            own = [task for task in tasks if task["ServiceID"] == service.get("ID")]
+            running = sum(task["Status"]["State"] == "running" for task in own)
+            replicas = service["Spec"]["Mode"].get("Replicated", {}).get("Replicas", "global") if service else ABSENT
+            self.recording.put(f"{name}: replicas", now, replicas)
+            self.recording.put(f"{name}: running", now, running)
+            self.recording.put(f"{name}: update", now, service.get("UpdateStatus", {}).get("State", NONE))
+            states = [(task["Status"]["State"], hostnames.get(task.get("NodeID"), "removed node")) for task in own]
+            self.recording.put_tasks(name, states)
+            desired = max(1, sum(task["DesiredState"] == "running" for task in own))
+            is_converged = running == (desired if replicas == "global" else replicas)
+            (self.converged.add if is_converged else self.converged.discard)(name)
+
+
+def _hostname(node: Any) -> str:
+    return str(node.get("Description", {}).get("Hostname", ""))

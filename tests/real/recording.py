@@ -1,0 +1,155 @@
+"""What was observed in one run, in the same form for the real swarm and for the simulator. Times are in seconds."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import asdict, dataclass, field
+from itertools import pairwise
+
+from swarmsim.history.step_function import together
+from swarmsim.runner.result import Result
+from swarmsim.scenario.loader import Scenario
+from swarmsim.trace.events import NodeChanged
+from swarmsim.version import __version__
+
+ABSENT = "absent"
+NONE = "none"
+
+
+@dataclass
+class Recording:
+    """`series` has the changes of each subject, such as `leader` or `web: answering`, as (time, new value).
+
+    `entries` has what happened to each entry of the timeline in the same form, and `tasks` the end state of each
+    service's tasks.
+    """
+
+    engine: str
+    scenario: str
+    seed: int
+    duration: float
+    entries: dict[str, list[tuple[float, str]]] = field(default_factory=dict)
+    series: dict[str, list[tuple[float, str]]] = field(default_factory=dict)
+    tasks: dict[str, str] = field(default_factory=dict)
+    warnings: list[str] = field(default_factory=list)
+
+    def put(self, subject: str, at: float, value: object) -> None:
+        changes = self.series.setdefault(subject, [])
+        at = round(max(at, 0), 2)
+        if at > self.duration:
+            return
+        if changes and changes[-1][0] == at:
+            changes.pop()
+        if not changes or changes[-1][1] != str(value):
+            changes.append((at, str(value)))
+
+    def note(self, entry: str, at: float, text: str) -> None:
+        self.entries.setdefault(entry, []).append((round(at, 2), text))
+
+    def put_tasks(self, service: str, tasks: Iterable[tuple[str, str]]) -> None:
+        """`tasks` are the state and the node of each task in the store."""
+        tasks = list(tasks)
+        states, nodes = Counter(state for state, _ in tasks), Counter(n for state, n in tasks if state == "running")
+        self.tasks[f"{service}: tasks"] = ", ".join(f"{n} {state}" for state, n in sorted(states.items())) or NONE
+        self.tasks[f"{service}: running on"] = ", ".join(f"{node} ×{n}" for node, n in sorted(nodes.items())) or NONE
+
+    def time_down(self, service: str) -> float | None:
+        """How long no task answered while replicas were desired, since the first answer. None if none ever answered."""
+        answering, desired = (self.series.get(f"{service}: {what}", []) for what in ("answering", "replicas"))
+        first = next((at for at, count in answering if count != "0"), None)
+        if first is None:
+            return None
+        times = sorted({at for at, _ in answering + desired if at >= first} | {self.duration})
+        return sum(
+            end - start
+            for start, end in pairwise(times)
+            if _value_at(answering, start) == "0" and _value_at(desired, start) not in ("0", ABSENT)
+        )
+
+    def to_json(self) -> str:
+        """JSON with one line for each subject, so that two recordings can be compared with diff."""
+        parts = []
+        for key, value in {"format": 1, **asdict(self)}.items():
+            text = json.dumps(value)
+            if isinstance(value, dict) and value:
+                text = "{\n" + ",\n".join(f"  {json.dumps(k)}: {json.dumps(v)}" for k, v in value.items()) + "\n }"
+            parts.append(f' "{key}": {text}')
+        return "{\n" + ",\n".join(parts) + "\n}\n"
+
+
+def _value_at(changes: list[tuple[float, str]], time: float) -> str:
+    return next((value for at, value in reversed(changes) if at <= time), ABSENT)
+
+
+def node_state(state: str, is_manager: bool, availability: str) -> str:
+    return f"{state} {'manager' if is_manager else 'worker'}" + (
+        "" if availability == "active" else f", {availability}"
+    )
+
+
+def begun(targets: Iterable[str]) -> str:
+    return " ".join(["begins", *(["on", names] if (names := ", ".join(targets)) else [])])
+
+
+def new_recording(engine: str, scenario: Scenario) -> Recording:
+    assert scenario.duration is not None, "both sides run for the same, fixed time"
+    return Recording(engine, scenario.name, scenario.seed, scenario.duration / 1e6)
+
+
+def simulated(result: Result) -> Recording:
+    scenario, history, end = result.scenario, result.history, result.ended_at
+    recording = new_recording(f"swarmsim {__version__}", scenario)
+    if end != scenario.duration:
+        recording.warnings.append(f"the run ended at {end / 1e6:.1f} s: {result.why_ended}")
+    _entries(result, recording)
+    for at, _, leader in history.nodes.leader.spans(0, end):
+        recording.put("leader", at / 1e6, leader or NONE)
+    _nodes(result, recording)
+    for name in scenario.services:
+        service = history.services.get(name)
+        functions = (service.stored, service.wanted, service.listed, service.update, service.serving)
+        cut_off = [history.unreachable[name]] if name in history.unreachable else []
+        for at, _, (stored, wanted, listed, update, serving, *lost) in together(0, end, *functions, *cut_off):
+            replicas = ABSENT if not stored else "global" if service.mode == "global" else wanted
+            recording.put(f"{name}: replicas", at / 1e6, replicas)
+            recording.put(f"{name}: running", at / 1e6, listed if stored else 0)
+            recording.put(f"{name}: update", at / 1e6, update.name.lower() if stored and update is not None else NONE)
+            recording.put(f"{name}: answering", at / 1e6, serving - sum(lost))
+        tasks = [] if service.removed else [history.tasks.by_id[task].at(end) for task in service.tasks]
+        recording.put_tasks(name, ((task.now.name.lower(), task.node.partition("~")[0]) for task in tasks if task))
+    return recording
+
+
+def _entries(result: Result, recording: Recording) -> None:
+    entries = result.history.entries
+    if entries.steady_at is not None:
+        recording.note("steady", entries.steady_at / 1e6, "reached")
+    errors = {getattr(act.event, "entry", ""): act.error for act in entries.acts}
+    for label in (entry.label for entry in result.scenario.timeline):
+        if label not in entries.began:
+            recording.note(label, recording.duration, "did not fire")
+            continue
+        recording.note(label, entries.began[label] / 1e6, begun(entries.hit[label]))
+        if label in entries.ended:
+            recording.note(label, entries.ended[label] / 1e6, f"fails: {errors[label]}" if errors[label] else "ends")
+
+
+def _nodes(result: Result, recording: Recording) -> None:
+    """A host that has joined again is shown as its newest node."""
+    hosts = {
+        host.name: node_state("ready", host.role == "manager", host.availability) for host in result.scenario.hosts
+    }
+    nodes = {name: {name: hosts[name]} if name in hosts else {} for name in result.scenario.known.names}
+    for name in nodes:
+        recording.put(f"node {name}", 0, hosts.get(name, ABSENT))
+    for recorded in result.trace.of(NodeChanged):
+        event: NodeChanged = recorded.event
+        if event.hostname in nodes:
+            own = nodes[event.hostname]
+            is_manager = event.role.name == "MANAGER"
+            own[event.id] = node_state(event.state.name.lower(), is_manager, event.availability.name.lower())
+            if event.action == "REMOVE":
+                del own[event.id]
+            recording.put(f"node {event.hostname}", recorded.at / 1e6, next(reversed(own.values()), ABSENT))

@@ -1,0 +1,126 @@
+"""What the lab cannot run. The tables list what it can, so a new key of the scenario language is refused."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import fields
+from typing import Any
+
+from swarmsim.api.specs import DEFAULT_BEHAVIOUR, Global, Replicated, ServiceSpec
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.schema import Entry
+from swarmsim.scenario.selectors import NodesRunning, flat
+from swarmsim.workload.update import Update, merged
+
+from .translation import CLIENT
+
+MAX_NODES = 20
+MAX_DURATION = 3_600_000_000
+
+#: The supported verbs and their settings. All steps also take `via` and `refused`.
+VERBS: dict[str, tuple[str, ...]] = {
+    "crash": ("for", "how"),
+    "stop_engine": ("for",),
+    "partition": ("for", "peers", "direction"),
+    "loss": ("for", "peers", "direction", "share"),
+    "promote": (),
+    "demote": (),
+    "drain": (),
+    "pause": (),
+    "activate": (),
+    "join": ("as", "availability"),
+    "leave": ("force",),
+    "remove_node": ("force",),
+    "create": (),
+    "remove": (),
+    "scale": ("replicas",),
+    "update": ("force",),
+    "rollback": (),
+}
+_FILE = ("cluster", "services", "env", "timeline", "expect", "checks", "budget", "duration", "seed", "name")
+_CLUSTER = ("managers", "workers", "defaults", "nodes", "swarm", "probes")
+_NODE = ("labels", "availability")
+_SWARM = ("dispatcher_heartbeat", "task_history_limit")
+_SERVICE = (
+    "image", "command", "entrypoint", "environment", "labels", "healthcheck", "stop_grace_period", "deploy",
+)  # fmt: skip
+_DEPLOY = ("mode", "replicas", "labels", "placement", "restart_policy", "update_config", "rollback_config")
+_X_SIM = ("pull", "start", "stop", "stop_exit", "run", "exit", "health", "listen", "fail")
+
+
+def refusals(scenario: Scenario) -> list[str]:
+    """Everything in the scenario that the lab does not support, each with its name and place."""
+    found = [*_others("", scenario.words, _FILE), *_cluster(scenario)]
+    for name, keys in (scenario.words.get("services") or {}).items():
+        if name in scenario.services:
+            found += _service(f"services.{name}.", keys, scenario.services[name])
+    patches: dict[str, dict[str, Any]] = {}
+    for entry in scenario.timeline:
+        found += [f"{text} (line {entry.line})" if entry.line else text for text in _entry(scenario, entry, patches)]
+    if (scenario.duration or 0) > MAX_DURATION:
+        found.append("a duration of more than 1h")
+    return list(dict.fromkeys(found))
+
+
+def _others(prefix: str, keys: Iterable[str] | None, supported: Iterable[str]) -> list[str]:
+    return [f"{prefix}{key}" for key in keys or () if key not in supported and not key.startswith("x-")]
+
+
+def _cluster(scenario: Scenario) -> Iterator[str]:
+    cluster, names = scenario.words["cluster"], scenario.known.names
+    yield from _others("cluster.", cluster, _CLUSTER)
+    yield from _others("cluster.defaults.", cluster.get("defaults"), _NODE)
+    for name, keys in (cluster.get("nodes") or {}).items():
+        yield from _others(f"cluster.nodes.{name}.", keys, _NODE)
+    swarm = cluster.get("swarm")
+    yield from ["cluster.swarm: none"] if isinstance(swarm, str) else _others("cluster.swarm.", swarm, _SWARM)
+    if len(names) > MAX_NODES:
+        yield f"more than {MAX_NODES} nodes"
+    if CLIENT in names:
+        yield f"a node named {CLIENT}"
+    if scenario.cluster.defaults.labels and len(names) > len(scenario.hosts):
+        yield "cluster.defaults.labels for a new host that joins"
+
+
+def _service(prefix: str, keys: Mapping[str, Any], spec: ServiceSpec) -> Iterator[str]:
+    yield from _others(prefix, keys, _SERVICE)
+    yield from _others(f"{prefix}deploy.", keys.get("deploy"), _DEPLOY)
+    if not isinstance(spec.mode, Replicated | Global):
+        yield f"{prefix}deploy.mode of a job"
+    container = spec.task.container
+    if container.healthcheck and container.healthcheck.start_interval:
+        yield f"{prefix}healthcheck.start_interval"
+    behaviour = container.behaviour
+    changed = [f.name for f in fields(behaviour) if getattr(behaviour, f.name) != getattr(DEFAULT_BEHAVIOUR, f.name)]
+    yield from _others(f"{prefix}x-sim.", changed, _X_SIM)
+    if behaviour.fail == "pull":
+        yield f"{prefix}x-sim.fail: pull"
+
+
+def _entry(scenario: Scenario, entry: Entry, patches: dict[str, dict[str, Any]]) -> Iterator[str]:
+    verb, what = entry.verb, entry.what
+    if verb not in VERBS or entry.live:
+        yield f"{verb} with live: true" if entry.live else verb
+        return
+    model = type(what).model_fields
+    given = [field.alias or name for name, field in model.items() if name in what.model_fields_set]
+    yield from _others(f"{verb} with ", given, (verb, "via", "refused", *VERBS[verb]))
+    if (how := getattr(what, "how", "power")) != "power":
+        yield f"crash with how: {how}"
+    if entry.when is not None:
+        yield f"{verb} with when"
+    for part in (part for aim in entry.aims.values() for part in flat(aim)):
+        if isinstance(part, NodesRunning):
+            yield f"{verb} with the selector `node running` or `nodes running`"
+    if isinstance(what, Update) and what.patch and entry.aims[verb] in scenario.services:
+        name = entry.aims[verb]
+        before = scenario.stack.update(name, patches[name]) if name in patches else scenario.services[name]
+        patches[name] = merged(patches.get(name, {}), what.patch)
+        after = scenario.stack.update(name, patches[name])
+        yield from _service("update with ", what.patch, after)
+        if "mode" in (what.patch.get("deploy") or {}):
+            yield "update with deploy.mode"
+        # The simulator keeps the tasks, but the lab would have to replace them to change their script.
+        old, new = before.task.container, after.task.container
+        if old == new and old.behaviour != new.behaviour and not what.force:
+            yield "update of x-sim without a change of the container"

@@ -1,0 +1,196 @@
+"""Forms a swarm in the lab, and carries out a scenario's steps and faults on it."""
+
+from __future__ import annotations
+
+import threading
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from typing import Any
+
+from swarmsim.scenario.loader import Scenario
+from swarmsim.workload.update import merged
+
+from . import packages
+from .engine import Engine, RequestFailed
+from .lab import Lab, wait_until
+from .translation import CLIENT, NETWORK, link_rules, service_body, sides
+
+#: The verbs that change a node's spec.
+NODE_UPDATES = {
+    "promote": {"Role": "manager"},
+    "demote": {"Role": "worker"},
+    "drain": {"Availability": "drain"},
+    "pause": {"Availability": "pause"},
+    "activate": {"Availability": "active"},
+}
+#: The service label with the index of the Compose keys that are in force. A rollback restores it with the spec.
+_PATCH = "lab.patch"
+
+
+def in_parallel(action: Callable[[str], object], names: Iterable[str]) -> None:
+    pool = ThreadPoolExecutor(32)
+    try:
+        list(pool.map(action, names))
+    finally:
+        pool.shutdown(wait=False)  # after Ctrl-C, the threads end when the lab is closed
+
+
+class Swarm:
+    def __init__(self, lab: Lab, scenario: Scenario) -> None:
+        self.lab, self.scenario = lab, scenario
+        self.names = [host.name for host in scenario.hosts]  # grows when a new host joins
+        self.image = ""
+        self._tokens: dict[str, str] = {}
+        self._patches: list[dict[str, Any]] = [{}]
+        self._holds: Counter[tuple[str, str]] = Counter()  # the faults in force, by host and verb
+        self._rules: dict[str, list[str]] = {}  # by entry
+        self._host_locks = {name: threading.Lock() for name in scenario.known.names}
+        self._lock = threading.Lock()
+
+    def form(self) -> str:
+        """Start all hosts, also those that join later. Returns the path of the client's network namespace."""
+        lab, scenario, settings = self.lab, self.scenario, self.scenario.cluster.swarm
+        for name in (*scenario.known.names, CLIENT):
+            lab.add_host(name)
+        in_parallel(lambda name: lab.hosts[name].start_engine(), lab.hosts)
+        first = lab.hosts[self.names[0]]
+        first.engine.post("/images/create?fromSrc=-&repo=lab", packages.image(lab.programs))
+        self.image = first.engine.get("/images/lab/json")["Id"]
+        archive = first.engine.get("/images/lab/get")
+        in_parallel(lambda name: lab.hosts[name].engine.post("/images/load", archive), lab.hosts)
+        spec = {
+            "Dispatcher": {"HeartbeatPeriod": settings.dispatcher_heartbeat * 1000},
+            "Orchestration": {"TaskHistoryRetentionLimit": settings.task_history_limit},
+        }
+        first.engine.post("/swarm/init", {"ListenAddr": "0.0.0.0:2377", "AdvertiseAddr": first.address, "Spec": spec})
+        self._tokens = first.engine.get("/swarm")["JoinTokens"]
+        for host in scenario.hosts[1:]:
+            self._join(host.name, first.name, host.role, "active")
+        self._join(CLIENT, first.name, "worker", "active")
+
+        def all_ready() -> bool:
+            return all(node["Status"]["State"] == "ready" for node in first.engine.get("/nodes"))
+
+        wait_until(all_ready, "all nodes to be ready")
+        namespace = self._attach_client(first.engine)
+        for host in scenario.hosts:
+            self._set_up_node(first.engine, host.name, {"Labels": host.labels, "Availability": host.availability})
+        self._set_up_node(first.engine, CLIENT, {"Availability": "pause"})
+        return namespace
+
+    def _attach_client(self, manager: Engine) -> str:
+        manager.post("/networks/create", {"Name": NETWORK, "Driver": "overlay", "Attachable": True})
+        engine = self.lab.hosts[CLIENT].engine
+        body = {"Image": self.image, "Cmd": ["/bin/sleep", "1000000"], "HostConfig": {"NetworkMode": NETWORK}}
+        engine.post("/containers/create?name=client", body)
+        engine.post("/containers/client/start")
+        return str(engine.get("/containers/client/json")["NetworkSettings"]["SandboxKey"])
+
+    def _set_up_node(self, manager: Engine, name: str, changes: dict[str, Any]) -> None:
+        """The managers still write to a node that has just joined, which makes an update fail."""
+        for _ in range(3):
+            with suppress(RequestFailed):
+                return update_node(manager, name, changes)
+        return update_node(manager, name, changes)
+
+    def _join(self, name: str, via: str, role: str, availability: str) -> None:
+        host = self.lab.hosts[name]
+        body = {
+            "ListenAddr": "0.0.0.0:2377",
+            "AdvertiseAddr": host.address,
+            "RemoteAddrs": [f"{self.lab.hosts[via].address}:2377"],
+            "JoinToken": self._tokens[role.title()],
+            "Availability": availability,
+        }
+        host.engine.post("/swarm/join", body)
+
+    def hold(self, verb: str, names: Sequence[str], change: int) -> None:
+        """Begin (+1) or end (-1) a `crash` or `stop_engine`. A host is off for as long as any fault applies to it."""
+
+        def apply(name: str) -> None:
+            host = self.lab.hosts[name]
+            with self._host_locks[name]:
+                self._holds[name, verb] += change
+                if self._holds[name, "crash"]:
+                    host.power_off()
+                elif self._holds[name, "stop_engine"]:
+                    host.stop_engine()
+                else:
+                    host.start_engine()
+
+        in_parallel(apply, names)
+
+    def disturb(self, entry: str, nodes: Sequence[str], peers: Sequence[str], direction: str, share: float) -> None:
+        groups = sides(nodes, peers, self.names) if share == 1 else (nodes, peers)
+        one, other = ([self.lab.hosts[name].address for name in group] for group in groups)
+        self.set_rules(entry, link_rules(one, other, direction, share))
+
+    def set_rules(self, entry: str, rules: list[str]) -> None:
+        with self._lock:
+            self._rules[entry] = rules
+            self.lab.set_firewall([rule for some in self._rules.values() for rule in some])
+
+    def node_step(self, step: Any, names: Sequence[str], via: str) -> None:
+        """Raises `RequestFailed`, like `service_step`."""
+        if step.verb == "join":
+            self.names += [name for name in names if name not in self.names]
+            in_parallel(lambda name: self._join(name, via, step.role, step.availability), names)
+            return
+        errors = []
+        for name in names:
+            if step.verb == "leave":
+                self.lab.hosts[name].engine.post(f"/swarm/leave?force={step.force:d}")
+            elif step.verb == "remove_node":
+                try:
+                    self.lab.hosts[via].engine.request("DELETE", f"/nodes/{name}?force={step.force:d}")
+                except RequestFailed as error:
+                    errors.append(str(error))
+            else:
+                update_node(self.lab.hosts[via].engine, name, NODE_UPDATES[step.verb])
+        if errors:
+            raise RequestFailed("; ".join(errors))
+
+    def create(self, name: str, via: str) -> None:
+        self.lab.hosts[via].engine.post("/services/create", service_body(self.scenario.services[name], self.image))
+
+    def service_step(self, step: Any, name: str, via: str) -> None:
+        engine = self.lab.hosts[via].engine
+        if step.verb == "create":
+            self.create(name, via)
+        elif step.verb == "remove":
+            engine.request("DELETE", f"/services/{name}")
+        else:
+            service = engine.get(f"/services/{name}")
+            route = f"/services/{name}/update?version={service['Version']['Index']}"
+            if step.verb == "rollback":
+                engine.post(f"{route}&rollback=previous", service["Spec"])
+            else:
+                engine.post(route, self.changed_spec(step, service["Spec"]))
+
+    def changed_spec(self, step: Any, current: dict[str, Any]) -> dict[str, Any]:
+        """The spec after a `scale` or an `update`. What the step does not name keeps its current value."""
+        body = dict(current)
+        replicas = step.replicas if step.verb == "scale" else (step.patch.get("deploy") or {}).get("replicas")
+        if replicas is not None:
+            if "Replicated" not in current["Mode"]:
+                raise RequestFailed("replicas can only be used with replicated mode")
+            body["Mode"] = {"Replicated": {"Replicas": int(replicas)}}
+        if step.verb == "scale":
+            return body
+        if step.patch:
+            with self._lock:
+                patch = merged(self._patches[int(current["Labels"].get(_PATCH, 0))], step.patch)
+                self._patches.append(patch)
+                index = len(self._patches) - 1
+            spec = self.scenario.stack.update(current["Name"], patch)
+            body = service_body(spec, self.image) | {"Mode": body["Mode"]}
+            body["Labels"][_PATCH] = str(index)
+        forced = current["TaskTemplate"].get("ForceUpdate", 0) + step.force
+        return body | {"TaskTemplate": body["TaskTemplate"] | {"ForceUpdate": forced}}
+
+
+def update_node(manager: Engine, name: str, changes: dict[str, Any]) -> None:
+    node = manager.get(f"/nodes/{name}")
+    manager.post(f"/nodes/{node['ID']}/update?version={node['Version']['Index']}", node["Spec"] | changes)

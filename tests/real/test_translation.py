@@ -1,0 +1,157 @@
+"""Services, `x-sim` and entries become the right requests, scripts and firewall rules. No daemon is started."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import Mock, call
+
+import pytest
+
+from swarmsim.runner.run import Scenario
+
+from .probe import addresses_in
+from .swarm import Swarm
+from .translation import CLIENT, RUNC_WRAPPER, link_rules, service_body, sides
+
+Keys = dict[str, Any]
+
+
+def scenario(*timeline: Keys, web: Keys | None = None) -> Scenario:
+    services = {"web": {"image": "example.com/web:1", **(web or {})}}
+    entries = [{"at": "5s", **entry} for entry in timeline]
+    return Scenario(cluster={"managers": 1, "workers": 2}, services=services, timeline=entries)
+
+
+def container(web: Keys) -> Any:
+    return service_body(scenario(web=web).services["web"], "sha256:1")["TaskTemplate"]["ContainerSpec"]
+
+
+def swarm_of(*timeline: Keys) -> tuple[Swarm, Any, list[Any]]:
+    """A swarm on a lab that only records its calls, and the faults and steps of the timeline."""
+    loaded = scenario(*timeline)
+    hosts = {name: Mock(address=name) for name in (*loaded.known.names, CLIENT)}
+    lab: Any = SimpleNamespace(hosts=hosts, set_firewall=Mock())
+    return Swarm(lab, loaded), lab, [entry.what for entry in loaded.timeline]
+
+
+def test_the_engine_gets_an_image_id_and_none_of_the_users_commands() -> None:
+    sent = container({"command": ["own-program"], "healthcheck": {"test": ["CMD", "own-check"], "retries": 7}})
+
+    assert sent["Image"] == "sha256:1"
+    assert sent["Healthcheck"] == {"Test": ["CMD", "/bin/test", "-e", "/healthy"], "Retries": 7}
+    assert "own-" not in json.dumps(sent)
+    assert "example.com" not in json.dumps(sent)
+
+
+@pytest.mark.parametrize("change", [{"image": "web:2"}, {"environment": {"A": "1"}}, {"command": ["other"]}])
+def test_a_change_that_replaces_simulated_tasks_changes_the_real_spec(change: Keys) -> None:
+    assert container({}) == container({})
+    assert container(change) != container({})
+
+
+def test_x_sim_becomes_the_containers_script() -> None:
+    settings = {"stop": "3s", "stop_exit": 9, "run": "1s..2s", "exit": 4, "health": "7s", "listen": "250ms"}
+
+    sent = container({"x-sim": settings})
+
+    assert "Healthcheck" in sent
+    assert sent["Command"][2].splitlines()[1:] == [
+        "trap 'pause 2500 2500; exit 9' TERM",
+        "mkdir /www; touch /www/web",
+        "(pause 250 250; httpd -f -h /www) &",
+        "(pause 7000 7000; touch /healthy) &",
+        "pause 1000 2000 &",
+        "wait $!",
+        "exit 4",
+    ]
+
+
+def test_a_container_has_no_health_check_unless_the_simulated_one_has() -> None:
+    assert "Healthcheck" not in container({"healthcheck": {"interval": "1s"}})
+    assert "Healthcheck" not in container({"healthcheck": {"disable": True}, "x-sim": {"health": "1s"}})
+
+
+def test_the_pull_time_passes_once_for_an_image_and_the_start_time_for_each_container(tmp_path: Path) -> None:
+    environment = container({"x-sim": {"pull": "1050ms", "start": "4s"}})["Env"]
+    (tmp_path / "config.json").write_text(json.dumps({"process": {"env": environment}}))
+    script = 'sleep() { echo "$1"; }\n' + RUNC_WRAPPER.replace("/var/lib/", "./")
+
+    def pauses(*arguments: str) -> list[str]:
+        return subprocess.check_output(["sh", "-c", script, "runc", *arguments], cwd=tmp_path, text=True).split()
+
+    assert pauses("create", "--bundle", ".", "id") == ["1.050", "3.500"]
+    assert pauses("create", "--bundle", ".", "id") == ["3.500"]
+    assert pauses("kill", "id") == []
+
+
+def test_updates_add_up_and_keep_the_scaled_replicas_but_not_what_was_rolled_back() -> None:
+    swarm, _, (scale, slow, image, force) = swarm_of(
+        {"scale": "web", "replicas": 5},
+        {"update": "web", "stop_grace_period": "3s"},
+        {"update": "web", "image": "web:2"},
+        {"update": "web", "force": True},
+    )
+    scaled = swarm.changed_spec(scale, service_body(swarm.scenario.services["web"], swarm.image))
+
+    both = swarm.changed_spec(image, swarm.changed_spec(force, swarm.changed_spec(slow, scaled)))
+    after_rollback = swarm.changed_spec(image, scaled)
+
+    assert both["Mode"] == {"Replicated": {"Replicas": 5}}
+    assert both["TaskTemplate"]["ForceUpdate"] == 1
+    assert both["TaskTemplate"]["ContainerSpec"]["StopGracePeriod"] == 3_000_000_000
+    assert "StopGracePeriod" not in after_rollback["TaskTemplate"]["ContainerSpec"]
+
+
+def test_a_node_update_keeps_the_rest_of_the_spec() -> None:
+    swarm, lab, (promote,) = swarm_of({"promote": "w1"})
+    engine = lab.hosts["m1"].engine
+    engine.get.return_value = {"ID": "a", "Version": {"Index": 7}, "Spec": {"Role": "worker", "Availability": "drain"}}
+
+    swarm.node_step(promote, ["w1"], "m1")
+
+    assert engine.post.mock_calls == [call("/nodes/a/update?version=7", {"Role": "manager", "Availability": "drain"})]
+
+
+def test_a_host_starts_only_when_its_last_fault_has_ended() -> None:
+    swarm, lab, _ = swarm_of()
+
+    for verb, change in [("stop_engine", 1), ("crash", 1), ("stop_engine", -1), ("crash", -1)]:
+        swarm.hold(verb, ["w1"], change)
+
+    assert lab.hosts["w1"].mock_calls == [call.stop_engine(), call.power_off(), call.power_off(), call.start_engine()]
+
+
+def test_the_end_of_a_link_fault_leaves_the_other_faults_in_force() -> None:
+    swarm, lab, _ = swarm_of()
+
+    swarm.disturb("partition", ["w1"], ["m1", "w2"], "both", 1)
+    swarm.disturb("loss", ["w2"], ["m1"], "in", 0.305)
+    swarm.set_rules("partition", [])
+
+    assert lab.set_firewall.call_args == call(["ip saddr { m1 } ip daddr { w2 } numgen random mod 10000 < 3050 drop"])
+
+
+def test_a_partition_drops_every_packet_in_its_direction() -> None:
+    outward, inward = "ip saddr { a } ip daddr { b, c } drop", "ip saddr { b, c } ip daddr { a } drop"
+
+    assert link_rules(["a"], ["b", "c"], "out", 1) == [outward]
+    assert link_rules(["a"], ["b", "c"], "both", 1) == [outward, inward]
+
+
+def test_the_client_is_on_the_larger_side_of_a_partition_that_divides_the_swarm() -> None:
+    assert sides("ab", "c", "abc") == (["a", "b", CLIENT], ["c"])
+    assert sides("a", "b", "ab") == (["a"], ["b", CLIENT])
+    assert sides("a", "b", "abc") == (["a"], ["b"])
+
+
+def test_the_client_reads_addresses_after_full_and_compressed_names() -> None:
+    question = bytes.fromhex("0001 8000 0001 0002 0000 0000") + b"\3web\0" + bytes.fromhex("0001 0001")
+    record = bytes.fromhex("0001 0001 00000258 0004 0a0001")
+
+    reply = question + b"\3web\0" + record + b"\5" + b"\xc0\x0c" + record + b"\6"
+
+    assert addresses_in(reply, len(question)) == {"10.0.1.5", "10.0.1.6"}

@@ -1,0 +1,106 @@
+"""Services, `x-sim` and link faults in the terms of the Engine API, busybox and nftables. No I/O."""
+
+from __future__ import annotations
+
+import hashlib
+import shlex
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.api.docker_json import service_spec_to_json
+from swarmsim.api.health import health_check
+from swarmsim.api.specs import (
+    DEFAULT_BEHAVIOUR,
+    ContainerSpec,
+    EndpointSpec,
+    NetworkAttachmentConfig,
+    ResolutionMode,
+    ServiceSpec,
+    Times,
+)
+
+#: The host of the probing client, and the overlay network on which it reaches the services.
+CLIENT = "lab-client"
+NETWORK = "lab"
+
+#: `pause LOW HIGH` sleeps for a random number of milliseconds in that range.
+_PAUSE = 'pause() { ms=$(shuf -i "$1-$2" -n 1); sleep "$((ms / 1000)).$(printf %03d $((ms % 1000)))"; }'
+
+#: Runs before runc. A task is RUNNING as soon as its command starts, so `pull` and `start` have to pass before that.
+RUNC_WRAPPER = rf"""{_PAUSE}
+setting() {{ sed -n "s/.*\"$1=\([0-9a-f ]*\)\".*/\1/p" "$bundle/config.json"; }}
+for argument; do
+    [ "$previous" = --bundle ] && bundle=$argument
+    previous=$argument
+done
+if [ -n "$bundle" ] && [ -n "$(setting LAB_IMAGE)" ]; then
+    pulled=/var/lib/pulled-$(setting LAB_IMAGE)
+    [ -e "$pulled" ] || {{ pause $(setting LAB_PULL); touch "$pulled"; }}
+    pause $(setting LAB_START)
+fi"""
+
+
+def _milliseconds(times: Times, less: Times = (0, 0)) -> str:
+    return " ".join(str(max(0, time - less[0]) // 1000) for time in times)
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:16]
+
+
+def program(service: str, container: ContainerSpec) -> str:
+    """The shell script that stands in for the container's program. It serves a file named after its service."""
+    behaviour = container.behaviour
+    run = f"pause {_milliseconds(behaviour.run)}" if behaviour.run else "sleep 1000000"
+    lines = [
+        _PAUSE,
+        f"trap 'pause {_milliseconds(behaviour.stop, DEFAULT_BEHAVIOUR.stop)}; exit {behaviour.stop_exit}' TERM",
+        f"mkdir /www; touch /www/{shlex.quote(service)}",
+        f"(pause {_milliseconds(behaviour.listen)}; httpd -f -h /www) &",
+        f"(pause {_milliseconds(behaviour.health or behaviour.listen)}; touch /healthy) &",
+        f"{run} &",
+        "wait $!",
+        f"exit {behaviour.exit}",
+    ]
+    return "\n".join(lines)
+
+
+def service_body(spec: ServiceSpec, image_id: str) -> dict[str, Any]:
+    """The body of a request that creates or updates the service.
+
+    An engine pulls nothing for an image that is given by its ID. The default `start` and `stop` times stand for the
+    engine's own work, so only the time beyond them is added.
+    """
+    original = spec.task.container
+    behaviour, check = original.behaviour, health_check(original)
+    container = ContainerSpec(
+        image_id,
+        command=("/bin/missing",) if behaviour.fail == "start" else ("/bin/sh", "-c", program(spec.name, original)),
+        env=(
+            f"LAB_IMAGE={_digest(original.image)}",
+            f"LAB_PULL={_milliseconds(behaviour.pull)}",
+            f"LAB_START={_milliseconds(behaviour.start, DEFAULT_BEHAVIOUR.start)}",
+            # A change of a setting that is left out here must still replace the tasks.
+            f"LAB_SPEC={_digest(repr(original))}",
+        ),
+        healthcheck=check and replace(check, test=("CMD", "/bin/test", "-e", "/healthy")),
+        stop_grace_period=original.stop_grace_period,
+    )
+    task = replace(spec.task, container=container, networks=(NetworkAttachmentConfig(NETWORK),))
+    return service_spec_to_json(replace(spec, task=task, endpoint=EndpointSpec(ResolutionMode.DNSRR)))
+
+
+def link_rules(nodes: Sequence[str], peers: Sequence[str], direction: str, share: float) -> list[str]:
+    """nftables rules that drop that share of the IP packets between two groups of addresses."""
+    ways = {"out": [(nodes, peers)], "in": [(peers, nodes)], "both": [(nodes, peers), (peers, nodes)]}[direction]
+    limit = round(share * 10_000)
+    chance = f"numgen random mod 10000 < {limit} " if limit < 10_000 else ""
+    return [f"ip saddr {{ {', '.join(src)} }} ip daddr {{ {', '.join(dst)} }} {chance}drop" for src, dst in ways]
+
+
+def sides(nodes: Sequence[str], peers: Sequence[str], everyone: Sequence[str]) -> tuple[list[str], list[str]]:
+    """Both sides of a link fault. If it divides the swarm in two, the client is on the larger side (measures.md)."""
+    if {*nodes, *peers} != set(everyone):
+        return [*nodes], [*peers]
+    return ([*nodes, CLIENT], [*peers]) if len(nodes) > len(peers) else ([*nodes], [*peers, CLIENT])
