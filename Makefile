@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test test-slow test-all frontend lowest bench docs notebooks docs/page.png clean
+.PHONY: help demo test test-slow test-all frontend lowest bench real docs notebooks docs/page.png clean
 .DELETE_ON_ERROR:
 
 help:
@@ -19,6 +19,7 @@ help:
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
+	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
 	@echo 'make docs       build the manual as a site in build/docs; fails on a broken link'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
 	@echo 'make docs/page.png  take the screenshots of the viewer again (needs chromium)'
@@ -32,6 +33,7 @@ test: $(VENV)/.installed-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
+	$(BIN)/mypy --package tests.real
 	$(BIN)/lint-imports --no-logo
 	$(BIN)/python -m pytest -m 'not slow' --dist worksteal $(PYTEST_ARGS)
 
@@ -64,6 +66,11 @@ lowest:
 
 bench: $(VENV)/.installed
 	$(BIN)/python tests/benchmarks/bench.py
+
+real: $(VENV)/.installed
+	@test -n "$$FILE" || { echo 'usage: make real FILE=scenario.yaml [RECORD=file] [LOGS=folder] [DOCKERD=path]'; exit 2; }
+	@exec $(BIN)/python -m tests.real "$$FILE" $(if $(RECORD),--record "$$RECORD") $(if $(LOGS),--logs "$$LOGS") \
+		$(if $(DOCKERD),--dockerd "$$DOCKERD")
 
 docs: $(VENV)/.installed-docs
 	$(BIN)/sphinx-build --quiet --fresh-env --fail-on-warning --conf-dir docs --doctree-dir build/doctrees . build/docs
