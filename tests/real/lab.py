@@ -29,8 +29,9 @@ from .translation import RUNC_WRAPPER
 #: The signals that end a run.
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
-#: The first process of a host; $1 is the host's folder and $2 its name. The engine writes to /etc, /var/lib and /opt
-#: whatever its flags say, and would use a containerd that it finds in /run.
+#: The first process of a host; the arguments are its folder, name and address. The engine writes to /etc, /var/lib
+#: and /opt whatever its flags say, and would use a containerd that it finds in /run. The name server is the host's own
+#: address, because the engine replaces a loopback address with public servers.
 _BOOT = """
 set -e
 mount -t proc proc /proc
@@ -43,7 +44,7 @@ for path in /etc /var/lib /opt; do
 done
 mount --make-rshared /
 rm -f /etc/resolv.conf
-echo 'nameserver 127.0.0.1' >/etc/resolv.conf
+echo "nameserver $3" >/etc/resolv.conf
 printf %s "$2" >/proc/sys/kernel/hostname
 ip link set lo up
 echo ready
@@ -213,7 +214,8 @@ class Host:
 
     def boot(self) -> None:
         namespaces = ["--net", "--mount", "--pid", "--uts", "--ipc", "--cgroup", "--propagation", "private"]
-        command = ["unshare", *namespaces, "--kill-child", "sh", "-c", _BOOT, "boot", self._folder, self.name]
+        arguments = [self._folder, self.name, self.address]
+        command = ["unshare", *namespaces, "--kill-child", "sh", "-c", _BOOT, "boot", *arguments]
         init = self._lab.spawn(self._cgroup, command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert init.stdout is not None
         if init.stdout.readline() != "ready\n":
