@@ -12,7 +12,7 @@ import itertools
 import os
 import re
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager, redirect_stdout
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, TextIO
@@ -80,9 +80,10 @@ class Outputs:
     The command reads a log or a baseline too, so `force` does not apply to these.
     """
 
-    def __init__(self, paths: Mapping[str, str | None], force: bool = False) -> None:
+    def __init__(self, paths: Mapping[str, str | None], force: bool = False, measures: Collection[str] = ()) -> None:
         self.paths = {kind: path for kind, path in paths.items() if path is not None}
         self.force = force
+        self.measures = measures  # the columns of a CSV file
         seen: dict[object, str] = {}
         for kind, path in self.paths.items():
             if is_standard_output(path):
@@ -133,7 +134,7 @@ class Outputs:
                 same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
                 what = "an input of this command" if same else f"the same file as the input {from_here(source)}"
                 raise Refused(f"{path}: is {what} and is not overwritten; choose another name for the output")
-            reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind)
+            reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind, self.measures)
             if reason is not None:
                 way_out = "; choose another name" + ", or replace it with --force" * (kind not in _UPDATED)
                 raise Refused(f"{path}: {reason}{'' if reason.endswith('?') else way_out}")

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import csv
 import json
 import os
 import re
+from collections.abc import Collection
 from contextlib import suppress
 
+from ..errors import said
 from ..files import KINDS, encoding_of, is_yaml, output_kind
 
 #: Each kind of output, as messages name it. A scenario is never recognised, because people edit theirs.
@@ -40,6 +43,14 @@ _JSON_KEYS = {
     "survive json": {"file", "seeds", "assumed", "failures"},
     "sweep json": {"name", "runs_per_variant", "variants"},
 }
+#: The other top-level keys that any release has written. A key beyond these was added by the user.
+_OTHER_JSON_KEYS = {
+    "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again"},
+    "test json": {"disabled", "unused"},
+    "explore json": {"disabled", "situations", "unused"},
+    "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"},
+    "sweep json": {"runs"},
+}
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
 _YAML_KEYS = r"""(^|\A\{\s*)["']?(cluster|services|managers)["']?:"""
 #: Scripts create such files before the run, as in `echo {} > result.json`.
@@ -47,14 +58,19 @@ _EMPTY = r"(\{\}|\[\]|<\w+ ?/>)?\s*"
 _MAX_BYTES = 1 << 22
 
 
-def reason_to_keep(path: str, kind: str) -> str | None:
-    """Why an output of this kind must not replace this existing file, if it must not."""
+def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str | None:
+    """Why an output of this kind must not replace this existing file, if it must not.
+
+    `measures` are those that a CSV file is about to get, which may include functions of the user's.
+    """
     with open(path, "rb") as stream:
         data = stream.read(_MAX_BYTES)
     text, is_whole = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
     found = _kind_of(text, is_whole)
     if found == kind == "log" and encoding_of(data) == "utf-16":
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
+    if found == kind and (added := _addition(path, kind, encoding_of(data), measures)):
+        return f"has {added}, which this command does not write, and is not overwritten"
     if found == kind or (is_whole and re.fullmatch(_EMPTY, text)):
         return None
     if kind not in NAMES or kind == "override":
@@ -66,6 +82,35 @@ def reason_to_keep(path: str, kind: str) -> str | None:
     if kind in ("log", "baseline"):  # their readers have more exact errors
         return None
     return f"is not {NAMES[kind]} and is not overwritten"
+
+
+def _addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
+    """The first column or top-level key that was added to a report."""
+    with open(path, encoding=encoding, errors="replace", newline="") as stream:
+        if kind == "csv":
+            with suppress(csv.Error):
+                rows = csv.reader(stream)
+                header = next(filter(None, rows), [])
+                if added := _added_columns(header, measures):
+                    return f"the column {said(added[0])}" if added[0] else "a column without a name"
+                if any(any(row[len(header) :]) for row in rows):
+                    return "a column without a name"
+        elif kind in _JSON_KEYS:
+            with suppress(ValueError, RecursionError):
+                keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
+                known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind]
+                return next((f"the key {said(key)}" for key in keys if key not in known), None)
+    return None
+
+
+def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:
+    """A sweep writes the paths of its settings, then `seed,state,recovered`, then its measures."""
+    from ..history.metrics import METRICS
+    from ..scenario.kinds import TOP_KEYS
+
+    at = header.index("state") if "state" in header else 0
+    paths = [name for name in header[:at] if re.split(r"[.\[]", name)[0] not in TOP_KEYS]
+    return paths + [name for name in header[at + 2 :] if name not in (*METRICS, *measures)]
 
 
 def _kind_of(text: str, is_whole: bool) -> str | None:

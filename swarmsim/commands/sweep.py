@@ -69,7 +69,7 @@ def sweep(
     axes = [Axis.parse(text) for text in overrides.set]
     plan = Plan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
     figure = figure_path(figure, out, f"{file_name(plan.name)}-sweep.svg", force)
-    outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force)
+    outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
     saved = None if log is None else plan.open_log(log)
     if saved is not None and saved.outdated:
         say(f"{log}: {count_of(len(saved.outdated), 'result')} from another version of swarmsim, kept but not used")

@@ -292,7 +292,8 @@ def closing(result: Result, figure: str | None) -> list[Line]:
             out[-1] += f"   {fact}"
         else:
             out.append(" " * STATE_WIDTH + fact)
-    return [Line(text) for text in [*out, f"again: {result.again}"]]
+    file, overrides, _ = result.scenario.origin
+    return [Line(text) for text in [*out, f"again: {result.again}", *overrides.input_note(file)]]
 
 
 def worst_said(history: History) -> list[str]:

@@ -204,10 +204,10 @@ class Scenario:
             self._record({"cluster": {"images": missing}}, missing=images)
 
     def using(self, components: Sequence[Any]) -> Scenario:
-        """The same with more components, by name (`mypackage:BinPack`) or by class."""
+        """The same with more components, by name (`mypackage:BinPack`) or by class. It skips those that it has."""
         from ..components.named import check_together, component, has_name, name_of
 
-        found = [component(one, self.file) for one in components]
+        found = [kind for one in components if (kind := component(one, self.file)) not in self.components]
         check_together([*self.components, *found])
         made = copy(self)
         made.components = (*self.components, *found)

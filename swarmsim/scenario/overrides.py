@@ -140,6 +140,11 @@ class Overrides:
         """The timeline entries of `--crash` and `--request`."""
         return [*map(crash_entry, self.crash), *map(request_entry, self.request)]
 
+    def input_note(self, file: str) -> list[str]:
+        """The line to print below a command that reads `file` with these options, if it needs the standard input."""
+        is_piped = {"-", "/dev/stdin"} & {file, self.nodes, *self.over, *self.env_file}
+        return ["       (pipe the same input into this command)"] if is_piped else []
+
     def node_keys(self) -> dict[str, Any]:
         """`--label` and `--node`, by the nodes that they name."""
         found: dict[str, dict[str, Any]] = {}
@@ -161,12 +166,12 @@ class Overrides:
                         keys[part] = _value(part, value)
         return found
 
-    def variables_of_files(self) -> dict[str, tuple[str, str]]:
-        """The value and the `FILE:LINE` of each variable that comes from `--env-file`."""
+    def variable_sources(self) -> dict[str, tuple[str, str]]:
+        """The value of each variable, and where it is set: `--env`, or the `FILE:LINE` of an `--env-file`."""
         from ..compose.env_file import shell_variables
 
-        given = {text.partition("=")[0].strip() for text in self.env}
-        return {name: one for file in self.env_file for name, one in shell_variables(file).items() if name not in given}
+        given = {name.strip(): (value, "--env") for name, _, value in (text.partition("=") for text in self.env)}
+        return {name: one for file in self.env_file for name, one in shell_variables(file).items()} | given
 
     def variables(self) -> dict[str, str]:
         from ..compose.env_file import shell_variables

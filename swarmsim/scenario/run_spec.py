@@ -89,14 +89,16 @@ class RunSpec:
         try:
             scenario = _read(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
         except ScenarioError as error:
-            if not options.env_file or not is_stack_file(self.path):
+            if not (options.env or options.env_file) or not is_stack_file(self.path):
                 raise
-            variables = options.variables_of_files()
-            raise ScenarioError([_with_variables(problem, variables) for problem in error.problems]) from None
+            raise ScenarioError(_blaming_variables(error.problems, self.path, options)) from None
         if options.failure:
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)
-            scenario = scenario.then([entry for one in chosen(scenario, options.failure) for entry in one.entries])
+            cases = chosen(scenario, options.failure)
+            scenario = scenario.then([entry for one in cases for entry in one.entries])
+            if len(cases) > 1:
+                scenario.warnings = [_all_at_once(scenario, [one.name for one in cases]), *scenario.warnings]
         scenario.miss(options.missing)
         scenario.switch(options.without, options.with_)
         try:
@@ -156,8 +158,33 @@ def _read(file: str, options: Overrides) -> Scenario:
     return loader.load(file, options.entries(), options.settings())
 
 
+def _all_at_once(scenario: Scenario, cases: Sequence[str]) -> str:
+    kind, _, subject = cases[-1].partition(":")
+    form = f"{kind}:{'NODE' if subject in scenario.nodes else 'NAME'}"
+    return (
+        f"--failure {kind} applies {len(cases)} cases at once, whereas `survive` tries them one by one; "
+        f"for one case write {form}, such as {cases[-1]}"
+    )
+
+
+def _blaming_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
+    """A problem that also occurs without the `--set` options names the variables of its line instead of them."""
+    anyway = () if options.set else problems
+    if options.set:
+        with suppress(SwarmsimError):
+            try:
+                _read(file, options.dropping("set"))
+            except ScenarioError as error:
+                anyway = error.problems
+    variables, found = options.variable_sources(), []
+    for one in problems:
+        same = [plain for plain in anyway if replace(one, text=one.text[: len(plain.text)]) == plain]
+        found.append(_with_variables(max(same, key=lambda plain: len(plain.text)), variables) if same else one)
+    return found
+
+
 def _with_variables(problem: Problem, variables: Mapping[str, tuple[str, str]]) -> Problem:
-    """The mistake may be in an env file, so name the variables that the problem's line takes from one."""
+    """The mistake may be in `--env` or an env file, so name the variables that the problem's line takes from them."""
     with suppress(ScenarioError):
         line = "".join(read_text(problem.file).split("\n")[problem.line - 1 : problem.line])
         for name in dict.fromkeys(re.findall(r"\$\{?(\w+)", line)):

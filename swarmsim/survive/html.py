@@ -104,8 +104,8 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
     yield "<h2>What each failure does to each service</h2>"
     yield '<p class="key"><span class="never">does not recover, or risks data</span>'
     yield '<span class="down">down: nothing serves</span>'
-    yield '<span class="degraded">degraded: fewer replicas serve</span> Each cell shows the worst seed. An underlined'
-    yield "cell opens that run; the others lead to its command.</p>"
+    yield '<span class="degraded">degraded: fewer replicas serve</span> Each cell shows the longest time of the'
+    yield "worst seed. An underlined cell opens that run; the others lead to its command.</p>"
     yield '<div class="scroll"><table><thead><tr><th scope="col">failure</th>'
     yield from (f'<th scope="col">{_text(report.label(name))}</th>' for name in report.services)
     yield "</tr></thead>"

@@ -39,7 +39,8 @@ def _lines(report: Report) -> Iterator[str]:
             yield f"- and {len(finding.hits) - MAX_SERVICES} more services"
         yield from ("", f"Worst run: {_code(finding.hits[0].trial.command)}", "")
     if table := report.service_table():
-        yield from ("### Services", "", _row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
+        yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "")
+        yield from (_row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
     yield from (f"- {_text(note)}" for note in report.notes())
     if report.repair.after is not None:
         yield from ("", f"With {_code(report.override)}: {counts(report.repair.after)}")

@@ -31,6 +31,7 @@ def lines(report: Report, took: float, *, everything: bool = False, table: bool 
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.hits[0].trial
     again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
+    again += worst.spec.overrides.input_note(worst.file) if again else []
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {took:.1f} s · exit {report.exit_code}"
     room = BUDGET + max(10, len(report.services)) - len(head) - len(tail) - len(again) - 3
@@ -146,13 +147,20 @@ def _services(report: Report) -> list[str]:
     if any(len(line) > WIDTH for line in table):
         table = aligned(report.service_table(name_kinds=False))
     notes = [line for note in report.notes() for line in wrap(note, WIDTH, then="  ")]
-    return ["", *table, *notes] if table or notes else []
+    return (
+        ["", *["longest time down or degraded, over all seeds:"] * bool(table), *table, *notes]
+        if table or notes
+        else []
+    )
 
 
 def _failures(report: Report) -> list[str]:
     """A line for each failure with the longest outage of any service, and below it every service that it affects."""
     rows = report.survey.rows
-    table = [["--failure", "", "median", "worst"], *([*row.failure[:2], *_times(row)] for row in rows)]
+    table = [
+        ["--failure", "longest recovery time:", "median", "worst"],
+        *([*row.failure[:2], *_times(row)] for row in rows),
+    ]
     head, *body = aligned(table)
     out = ["", head]
     for row, line in zip(rows, body, strict=True):

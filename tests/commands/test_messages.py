@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import subprocess
 import sys
 from pathlib import Path
 
@@ -141,3 +142,38 @@ def test_a_data_frame_without_pandas_names_the_extra(command: Command, monkeypat
 
     with pytest.raises(ModuleNotFoundError, match=r"swarmsim\[pandas\]"):
         swarmsim.run("tiny.yaml").to_dataframe()
+
+
+def test_a_wrong_variable_is_blamed_instead_of_an_unrelated_setting(command: Command) -> None:
+    line = "run needs-tag.yml --set services.api.deploy.replicas"
+
+    variable, setting = command(f"{line}=2 --env 'TAG=a b'").err, command(f"{line}=many --env TAG=1").err
+
+    assert ("(--env sets TAG to `a b`)" in variable, "--set" in variable) == (True, False)
+    assert ("--set" in setting, "--env" in setting) == (True, False)
+
+
+def test_a_kind_of_failure_is_applied_with_a_warning_that_names_one_case(command: Command) -> None:
+    kind, case = (" ".join(command(f"run app.yml --out '' --failure {one}").out.split()) for one in ("gone", "gone:w1"))
+
+    assert "warning: --failure gone applies" in kind
+    assert "write gone:NODE, such as gone:w" in kind
+    assert "cases at once" not in case
+
+
+def test_the_command_that_repeats_a_piped_run_asks_for_the_same_input(command: Command) -> None:
+    line = [sys.executable, "-m", "swarmsim", "run", "-", "-q"]
+
+    piped = subprocess.run(line, input=Path("tiny.yaml").read_bytes(), capture_output=True, check=True)
+
+    assert "again: swarmsim run - --seed 1 (pipe the same input" in " ".join(piped.stdout.decode().split())
+    assert "pipe the same" not in command("run tiny.yaml -q").out
+
+
+@pytest.mark.slow
+def test_the_tables_of_survive_say_that_their_times_are_the_longest(command: Command) -> None:
+    out = command("survive app.yml --nodes hosts --failure gone --seeds 1 -j1 --all --markdown r.md").out
+
+    assert "longest time down or degraded" in out
+    assert "longest recovery time" in out
+    assert "Longest time down or degraded" in Path("r.md").read_text()

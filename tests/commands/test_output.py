@@ -207,6 +207,12 @@ def test_the_standard_output_is_refused_where_it_cannot_work(command: Command, l
         ("test json", lambda data: data[:30]),
         ("test json", lambda data: b'{"mine": 1, "report": ' + data + b"}"),
         ("trace", gzip.compress),
+        ("test json", lambda data: b'{"mine": 1,' + data[1:]),
+        ("run json", lambda data: data.rstrip()[:-1] + b" " * (1 << 22) + b', "mine": 1}'),
+        ("sweep json", lambda data: b'\xef\xbb\xbf{"mine": 1,' + data[1:]),
+        ("csv", lambda data: data.replace(b"\r\n", b",notes\r\n")),
+        ("csv", lambda data: b"notes," + data),
+        ("csv", lambda data: data.rstrip() + b",mine\r\n"),
     ],
 )
 def test_force_replaces_a_report_that_was_changed(
@@ -445,3 +451,12 @@ def test_an_input_is_seen_by_every_enclosing_block() -> None:
             note_input("b")
 
     assert (list(outer), list(inner)) == (["a", "b"], ["b"])
+
+
+def test_a_sweep_replaces_a_csv_file_with_other_settings_and_measures(command: Command) -> None:
+    Path("own.py").write_text("def one(result):\n    return 1\n")
+    line = "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv r.csv"
+
+    assert command(f"{line} --set cluster.managers=1,3").code == 0
+    Path("r.csv").write_text(Path("r.csv").read_text(), encoding="utf-8-sig")
+    assert [command(f"{line} --measure own:one").code for _ in range(2)] == [0, 0]

@@ -91,6 +91,21 @@ def test_a_class_without_a_module_is_repeated_from_python(here: Path) -> None:
     assert swarmsim.run(scenario, 2, components=[Any]).again == "swarmsim.run(scenario, seed=2, components=[Any])"
 
 
+def test_the_printed_call_works_whether_or_not_the_scenario_has_the_class(here: Path) -> None:
+    class Last(Placement):
+        def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+            return nodes[-1]
+
+    plain = swarmsim.load("shop.yaml").but(cluster={"workers": 4})
+
+    for scenario, components in ((plain.using([Last]), []), (plain, [Last])):
+        result = swarmsim.run(scenario, components=components)
+        again = eval(result.again, {"swarmsim": swarmsim, "scenario": scenario, "Last": Last})
+        assert (again.digest, again.again) == (result.digest, result.again)
+    with pytest.raises(ValueError, match="two components are called `Last`"):
+        plain.using([Last]).using([type("Last", (Last,), {})])
+
+
 def test_other_processes_use_it_too(here: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """With `--twice` one of them has another hash seed and begins from nothing."""
     write(here / "mine.py", FIRST)
