@@ -28,10 +28,12 @@ from ..trace.recorder import Recorded
 
 #: Steps that change only where tasks may run, and faults that affect only containers.
 ABOUT_TASKS = frozenset({"label", "drain", "pause", "activate", "kill", "unhealthy", "oom", "memory", "registry"})
-#: Steps that matter to a service's placement only through its constraints.
-NEED_CONSTRAINTS = frozenset({"label", "promote", "demote"})
+#: Steps that matter to a service's placement only if one of its constraints names this attribute.
+NEED_CONSTRAINTS = {"label": "node.labels", "promote": "node.role", "demote": "node.role"}
+#: Steps that are a `docker service update`, or several.
+SERVICE_UPDATES = frozenset({"scale", "update", "deploy"})
 #: Steps that are a `docker node update`.
-NODE_UPDATES = NEED_CONSTRAINTS | {"drain", "pause", "activate"}
+NODE_UPDATES = frozenset({*NEED_CONSTRAINTS, "drain", "pause", "activate"})
 #: Entries that change nothing about a node, although they name one.
 NEUTRAL = HARMLESS | {"pause", "read"}
 #: Entries that cannot help a waiting task to a node.
@@ -78,16 +80,19 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
 def _counts(history: History, disturbance: Disturbance) -> bool:
     """A command that sets a value of a node or a service counts only if the value was different before."""
     verb, act = _verb(disturbance), disturbance.act
-    if verb not in NODE_UPDATES and verb != "scale":
+    if verb not in NODE_UPDATES and verb not in SERVICE_UPDATES:
         return True
     before: dict[str, object] = {}
-    for write in history.trace.of(ServiceChanged if verb == "scale" else NodeChanged):
+    for write in history.trace.of(ServiceChanged if verb in SERVICE_UPDATES else NodeChanged):
         e = write.event
+        value: tuple[object, ...]
         key, value = (
-            (e.service, (e.replicas, e.completions, e.iteration))
-            if verb == "scale"
+            (e.service, (e.action == "REMOVE", e.replicas, e.completions, e.iteration, e.template, e.ports, e.update))
+            if verb in SERVICE_UPDATES
             else (e.id, (e.availability, e.labels, e.desired_role))
         )
+        if verb == "scale":  # it also clears the status of the last update, which changes no task
+            value = value[:-1]
         if history.roots[write.seq] == act.seq and before.get(key) != value:
             return True
         before[key] = value
@@ -147,8 +152,11 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
     if isinstance(event, FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
-    constrained = any(write.event.constraints for write in service.events)
-    can_matter = constrained or _verb(disturbance) not in NEED_CONSTRAINTS
+    if _verb(disturbance) == "registry":
+        return any(_pulls_during(task, disturbance.act, change) for task in tasks)
+    attribute = NEED_CONSTRAINTS.get(_verb(disturbance))
+    constraints = (constraint.lower() for write in service.events for constraint in write.event.constraints)
+    can_matter = attribute is None or any(attribute in constraint for constraint in constraints)
     if can_matter and _verb(disturbance) not in MAKE_NO_ROOM:
         if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
             return True
@@ -184,6 +192,14 @@ def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
     if not (before.error or (before.now is TaskState.NEW and start - task.created_at >= 1_000_000)):
         return False
     return after is None or after.now > TaskState.PENDING
+
+
+def _pulls_during(task: Task, fault: Act, end: Micros) -> bool:
+    """A task is reported PREPARING soon after it has begun to pull its image, or REJECTED if that fails at once."""
+    assert isinstance(fault.event, FaultStarted)
+    until = end if fault.over_at is None else min(end, fault.over_at + 1_000_000)
+    states = {write.event.now for write in task.events if fault.at <= write.at <= until}
+    return task.last.node in fault.event.nodes and not states.isdisjoint((TaskState.PREPARING, TaskState.REJECTED))
 
 
 def _occupies_its_node(task: Task, start: Micros, end: Micros) -> bool:

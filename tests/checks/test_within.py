@@ -215,11 +215,15 @@ def test_a_condition_that_the_fault_brings_about_at_once_did_not_hold_before() -
         {"kill": "other"},
         {"scale": "web", "replicas": 3},
         {"activate": "workers"},
+        {"update": "web", "image": "web:1"},
+        {"label": "nodes", "labels": {"a": "b"}},
+        {"registry": "nodes", "is": "unreachable", "for": "1s"},
         {"label": "nodes", "labels": {"missing": None}},
     ],
 )
 def test_each_service_must_converge_within_the_bound_after_its_own_last_entry(entry: dict[str, Any]) -> None:
-    services = {"web": {**WEB, "x-sim": {"start": "20s"}}, "other": OTHER}
+    deploy = {"replicas": 3, "placement": {"constraints": ["node.role==worker"]}}
+    services = {"web": {**WEB, "deploy": deploy, "x-sim": {"start": "20s"}}, "other": OTHER}
     timeline = [{"at": "30s", "kill": "web.1", "name": "first"}, {"at": "52s", **entry}]
 
     verdict = first_verdict(timeline, {"convergence": "10s"}, services=services)
@@ -258,3 +262,12 @@ def test_a_failure_at_the_deadline_names_the_entry_that_caused_it() -> None:
         "it held until 28.0 s, after `kill` began, and again from 3"
         in first_verdict(timeline, running(3, "20s", "drain")).seen
     )
+
+
+def test_a_registry_fault_that_delays_a_pull_is_related() -> None:
+    timeline = [
+        {"at": "10s", "registry": "nodes", "is": "unreachable", "for": "40s"},
+        {"at": "11s", "update": "web", "image": "web:2", "deploy": {"update_config": {"parallelism": 0}}},
+    ]
+
+    assert first_verdict(timeline, {"convergence": "30s"}).state == "PASS"

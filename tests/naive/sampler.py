@@ -210,7 +210,7 @@ def _copy(store: Any, before: Store) -> Store:
             service.update_status.state.name.lower() if service.update_status else "none",
             service.job_iteration,
             frozenset(completed).union(known.completed if known and known.iteration == service.job_iteration else ()),
-            bool(placement and placement.constraints),
+            bool(placement and any("node.labels" in constraint for constraint in placement.constraints)),
         )
     tasks = [
         Task(
