@@ -9,7 +9,7 @@ The Engine API has no `x-sim` field, so the same settings can be given as labels
 from __future__ import annotations
 
 import difflib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any
 
@@ -86,6 +86,24 @@ def of_image(image: str, images: Mapping[str, Mapping[str, Any]]) -> dict[str, A
         if any(fnmatchcase(name, pattern) for name in names):
             found |= settings(words, (), _refuse)
     return found
+
+
+def reachable(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
+    """What a service needs, directly or through others, nearest first."""
+    found = dict.fromkeys(needs.get(service, ()))
+    queue = list(found)
+    for name in queue:
+        new = [one for one in needs.get(name, ()) if one not in found]
+        found |= dict.fromkeys(new)
+        queue += new
+    return list(found)
+
+
+def cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...]]:
+    """The groups of services that need each other. A service that needs itself is a group of one."""
+    reached = {name: set(reachable(needs, name)) for name in needs}
+    looping = [name for name in needs if name in reached[name]]
+    return list(dict.fromkeys(tuple(b for b in looping if b in reached[a] and a in reached[b]) for a in looping))
 
 
 def _label_value(label: str, text: str) -> Any:

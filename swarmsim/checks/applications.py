@@ -164,6 +164,8 @@ class Applications:
 
     def _task(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
+        if e.now in (TaskState.REJECTED, TaskState.FAILED) and e.task in self._replacing:  # it never started
+            self._troubles[e.task] = self._replacing[e.task]
         if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
             self._replacing.pop(e.task, None)
         if e.now is TaskState.REJECTED and (e.node, e.image) in self._denied:

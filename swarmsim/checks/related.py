@@ -27,7 +27,9 @@ from ..trace.events import (
 from ..trace.recorder import Recorded
 
 #: Steps that change only where tasks may run, and faults that affect only containers.
-ABOUT_TASKS = frozenset({"label", "drain", "pause", "activate", "kill", "unhealthy", "oom", "memory", "registry"})
+ABOUT_TASKS = frozenset(
+    {"label", "drain", "pause", "activate", "kill", "exit", "unhealthy", "oom", "memory", "storage", "registry"}
+)
 #: Steps that matter to a service's placement only if one of its constraints names this attribute.
 NEED_CONSTRAINTS = {"label": "node.labels", "promote": "node.role", "demote": "node.role"}
 #: Steps that are a `docker service update`, or several.
@@ -154,6 +156,10 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
     if _verb(disturbance) == "registry":
         return any(_pulls_during(task, disturbance.act, change) for task in tasks)
+    if _verb(disturbance) == "storage":
+        hung = {one.event.task for one in history.trace.of(ContainerFailing) if one.cause == disturbance.act.seq}
+        ended = (task.last for task in tasks if task.last.node in _nodes(disturbance))
+        return any(task.last.task in hung for task in tasks) or any("mount" in e.error for e in ended)
     attribute = NEED_CONSTRAINTS.get(_verb(disturbance))
     constraints = (constraint.lower() for write in service.events for constraint in write.event.constraints)
     can_matter = attribute is None or any(attribute in constraint for constraint in constraints)

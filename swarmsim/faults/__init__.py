@@ -13,6 +13,7 @@ from .disk import Disk
 from .drop_message import DropMessage
 from .duplicate import Duplicate
 from .eavesdrop import Eavesdrop
+from .exit import Exit
 from .freeze import Freeze
 from .kill import Kill
 from .loss import Loss
@@ -23,6 +24,7 @@ from .registry import RegistryFault
 from .reorder import Reorder
 from .slow import Slow
 from .stop_engine import StopEngine
+from .storage import StorageFault
 from .unhealthy import Unhealthy
 from .wipe import Wipe
 
@@ -33,9 +35,11 @@ FAULTS: tuple[type[Fault], ...] = (
     Freeze,
     Slow,
     Kill,
+    Exit,
     Unhealthy,
     Oom,
     MemoryShortage,
+    StorageFault,
     Partition,
     Delay,
     Loss,

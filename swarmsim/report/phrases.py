@@ -65,7 +65,7 @@ def called(entry: str, verb: str) -> str:
     return f" ({entry})" if entry and entry != verb else ""
 
 
-_FAULT_NOUNS = {"unhealthy": "hang", "oom": "memory leak", "memory": "memory shortage"}
+_FAULT_NOUNS = {"unhealthy": "hang", "oom": "memory leak", "memory": "memory shortage", "storage": "storage outage"}
 
 
 def after(history: History, root: int) -> str:

@@ -159,12 +159,14 @@ def _verb(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
             problems.add((*path, key), text)
             return None
     known = ("at", "when", "wait", "name", "for", "via")
-    for key in words:
-        close = did_you_mean(str(key), VERBS) if key not in known else ""
-        if close:
+    settings = {key for verb in VERBS for key in _entry_keys(verb)}
+    others = [key for key in words if key not in known]
+    suspects = [key for key in others if key not in settings] or others
+    for key in suspects:
+        if close := did_you_mean(str(key), VERBS):
             problems.add((*path, key), f"unknown verb `{key}`; did you mean `{close}`?")
             return None
-    strange = next((key for key in words if key not in known), None)
+    strange = next(iter(suspects), None)
     if strange is not None:
         problems.add((*path, strange), f"unknown verb `{strange}`; choose from {', '.join(VERBS)}")
     else:

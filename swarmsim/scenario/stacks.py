@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 from typing import Any
 
+from ..api.behaviour import cycles
 from ..api.health import health_check
-from ..api.specs import ServiceSpec
+from ..api.specs import Replicated, ServiceSpec
 from ..compose.source import KeyPath
 from ..errors import ScenarioError, said
 from .deploys import check_stack_name, stack_name
@@ -100,7 +100,7 @@ def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: P
 
 
 def check_needs(stacks: Sequence[Any], problems: Problems) -> None:
-    """Every needed service must exist in some stack, and no service may need itself, directly or not."""
+    """Every needed service must exist in some stack, and a service can need itself only if it has peers."""
     known = [spec.name for stack in stacks for spec in stack.services]
     for stack in stacks:
         graph = {spec.name: [name for name, _ in _needs(spec)] for spec in stack.services}
@@ -108,15 +108,11 @@ def check_needs(stacks: Sequence[Any], problems: Problems) -> None:
             for name in (name for name in needed if name not in known):
                 text = f"{stack.short(service)} needs `{name}`, but there is no such service"
                 problems.found.append(stack.problem_with_needs(service, f"{text}; {_instead(name, stack, known)}"))
-        try:
-            TopologicalSorter(graph).prepare()
-        except CycleError as error:
-            circle = error.args[1][::-1]
-            text = (
-                f"{' needs '.join(map(stack.short, circle))}: circular dependency, so none of them could "
-                "ever serve; remove one of these needs"
-            )
-            problems.found.append(stack.problem_with_needs(circle[0], text))
+        for spec in stack.services:
+            if spec.name in graph[spec.name] and spec.mode == Replicated(1):
+                name = stack.short(spec.name)
+                text = f"{name} needs {name}: circular dependency, and its only replica has no peer; remove this need"
+                problems.found.append(stack.problem_with_needs(spec.name, text))
 
 
 def _instead(name: str, stack: Any, known: Sequence[str]) -> str:
@@ -144,7 +140,18 @@ def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
         for spec in stack.services:
             if health_check(spec.task.container) is None and any(how == "unhealthy" for _, how in _needs(spec)):
                 found.append(f"{spec.name} has no health check, so it fails requests instead of turning unhealthy")
+    for peers in deadlocked([spec for stack in stacks for spec in stack.services]):
+        found.append(
+            f"the health checks of {', '.join(peers)} wait for their peers, but a name resolves only once its task is "
+            "healthy, so they never start; let the health check pass without the peers"
+        )
     return list(dict.fromkeys(found))
+
+
+def deadlocked(specs: Sequence[ServiceSpec]) -> list[tuple[str, ...]]:
+    """The groups of services in which each becomes healthy only after another one has."""
+    checked = (spec for spec in specs if health_check(spec.task.container) is not None)
+    return cycles({spec.name: [name for name, how in _needs(spec) if how != "fail"] for spec in checked})
 
 
 def _needs(spec: ServiceSpec) -> tuple[tuple[str, str], ...]:

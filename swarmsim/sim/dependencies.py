@@ -2,6 +2,8 @@
 
 A need is met while at least one container of the needed service accepts connections, is in the load balancers, has no
 problem of its own, and is not behind a partition. A job meets a need once one of its containers has exited with 0.
+Services that need each other serve together as soon as nothing else is wrong with any of them. A container with a
+health check is not in DNS until it is healthy, so peers whose probes need each other never get there (moby#35451).
 
 All of this is read from the trace, starting when the first container with a need starts. Other runs pay nothing.
 """
@@ -14,6 +16,7 @@ from dataclasses import dataclass
 
 import simpy
 
+from ..api.behaviour import cycles
 from ..trace.events import (
     ContainerBoots,
     ContainerExited,
@@ -76,6 +79,8 @@ class Dependencies:
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
         self._boots: dict[str, Recorded] = {}  # by task
         self._partitions: dict[str, _Partition] = {}  # by timeline entry
+        self._needs: dict[str, set[str]] = {}  # service -> what its containers have needed
+        self._peers: list[str] = []  # the services that need themselves, directly or through others
         self._changed: dict[str, int] = {}  # services to look at again, each with the cause
         self._handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._service,
@@ -97,6 +102,10 @@ class Dependencies:
             for recorded in self.trace.of(*self._handlers):
                 self._hear(recorded)
             self.trace.listeners.append(self._hear)
+        known, needed = self._needs.setdefault(program.container.service, set()), dict(program.behaviour.needs)
+        if not known.issuperset(needed):
+            known.update(needed)
+            self._peers = [name for cycle in cycles(self._needs) for name in cycle]
         for service, _ in program.behaviour.needs:
             self._dependents.setdefault(service, {})[program.container.task] = program
             self._check(program, service, self._reason(service) or cause)
@@ -110,6 +119,9 @@ class Dependencies:
     def _check(self, program: Program, service: str, cause: int) -> None:
         side = self._side(program.container.node)
         met = service in self._finished or any(_reaches(side, other) for other in self._sides.get(service, ()))
+        self._tell(program, service, met, cause)
+
+    def _tell(self, program: Program, service: str, met: bool, cause: int) -> None:
         if met and program.has_problem(service):
             program.recover(service, service, cause)
         elif not met and not program.has_problem(service):
@@ -128,8 +140,37 @@ class Dependencies:
     def _look(self, _: object) -> None:
         changed, self._changed = self._changed, {}
         for service, cause in changed.items():
-            for program in self._dependents[service].values():
+            for program in self._dependents[service].values() if service not in self._peers else ():
                 self._check(program, service, cause)
+        if self._peers:
+            self._check_peers(max(changed.values()))
+
+    def _check_peers(self, cause: int) -> None:
+        """Assume that all peers serve which lack nothing but peers, and drop those that then still lack one."""
+        programs = {task: one for service in self._peers for task, one in self._dependents[service].items()}
+        able = {
+            task: (provider.service, self._side(provider.node))
+            for task, provider in self._providers.items()
+            if task in self._serving.get(provider.service, ())
+            or (
+                provider.service in self._peers
+                and self._obstacles.get(task) == {"failing"}
+                and task in programs
+                and programs[task].has_only_problems(self._peers)
+            )
+        }
+        counts = Counter(able.values())
+
+        def is_met(task: str, service: str) -> bool:
+            side = self._side(programs[task].container.node)
+            others = (key for key, count in counts.items() if key[0] == service and count > (able.get(task) == key))
+            return service in self._finished or any(_reaches(side, other) for _, other in others)
+
+        needs = [(task, service) for service in self._peers for task in self._dependents[service]]
+        while lacking := {task: None for task, service in needs if task in able and not is_met(task, service)}:
+            counts.subtract(able.pop(task) for task in lacking)
+        for task, service in needs:
+            self._tell(programs[task], service, is_met(task, service), cause)
 
     # -- what happens --
     def _hear(self, recorded: Recorded) -> None:
@@ -199,7 +240,7 @@ class Dependencies:
             serving.pop(task, None)
         if not (before and serving):
             self._reasons[provider.service] = seq
-        if before != len(sides):
+        if before != len(sides) or provider.service in self._peers:
             self._look_again(provider.service, seq)
 
     def _fault(self, recorded: Recorded) -> None:
@@ -216,6 +257,8 @@ class Dependencies:
     def _fault_ended(self, recorded: Recorded) -> None:
         if self._partitions.pop(recorded.event.entry, None) is not None:
             self._links_changed(recorded.seq)
+        for service in self._peers:  # the end of a hang has no event of its own while the container also lacks a peer
+            self._look_again(service, recorded.seq)
 
     def _count_sides(self) -> None:
         self._sides = {service: Counter(map(self._side, tasks.values())) for service, tasks in self._serving.items()}

@@ -27,6 +27,7 @@ import simpy
 from ..api.csi import CsiError
 from ..api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from ..api.health import Health, first_verdict, health_check
+from ..api.mounts import StorageOutage
 from ..api.objects import Network, Task
 from ..api.specs import ContainerSpec, Times
 from ..api.values import Micros
@@ -96,6 +97,8 @@ class Engine:
         self.follows: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
         self.memory = Memory(self)
+        self.storage_outages: list[StorageOutage] = []
+        self.unmountable: set[str] = set()  # the tasks that failed because of one
         #: What it has done, for `runner.unused`: (service, act, identity of the spec) -> the spec.
         self.acts: dict[tuple[str, str, int], ContainerSpec] = {}
         self._unfollowed: set[str] = set()
@@ -181,9 +184,7 @@ class Engine:
         """One that is there already will do."""
         if task.id in self.containers:
             return None
-        source = self._missing_source(task)
-        if source:
-            text = f'invalid mount config for type "bind": bind source path does not exist: {source}'
+        if text := self._mount_error(task):
             return Failure(ContainerError(text))
         image = task.spec.container.image
         version = f"{image}@{self._tags[image]}" if image in self._tags else ""
@@ -193,11 +194,19 @@ class Engine:
             self._unfollowed.add(task.id)
         return None
 
-    def _missing_source(self, task: Task) -> str:
-        """What a bind mount names and this host lacks; "" if nothing."""
+    def _mount_error(self, task: Task) -> str:
+        """Why this host cannot mount what the task needs; "" if it can."""
         container = task.spec.container
-        sources = (mount.source for mount in container.mounts if mount.type == "bind")
-        return next((source for source in sources if container.behaviour.lacks(self.host.name, source)), "")
+        binds = (mount for mount in container.mounts if mount.type == "bind")
+        mount = next((one for one in binds if container.behaviour.lacks(self.host.name, one.source)), None)
+        for outage in self.storage_outages:
+            if mount is None and (mount := outage.blocks(container)):
+                self.unmountable.add(task.id)
+        if mount is None:
+            return ""
+        if mount.type == "bind":
+            return f'invalid mount config for type "bind": bind source path does not exist: {mount.source}'
+        return f"error while mounting volume '{mount.source}': connection refused"
 
     def _pull(self, task: Task, cause: int) -> Pull:
         image, behaviour = task.spec.container.image, task.spec.container.behaviour
@@ -273,6 +282,9 @@ class Engine:
         if container.spec.spec.container.behaviour.fail == "start":
             text = START_FAILED.format(command=_command(container.spec))
             fire(done, Failure(ContainerError(text)), cause)
+            return
+        if self.storage_outages and (text := self._mount_error(container.spec)):
+            fire(done, Failure(ContainerError(f"starting container failed: {text}")), cause)
             return
         container.started_at, container.life = self.env.now, self._life
         behaviour = container.spec.spec.container.behaviour

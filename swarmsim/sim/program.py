@@ -40,6 +40,9 @@ class Program:
     def has_problem(self, key: str) -> bool:
         return key in self._problems
 
+    def has_only_problems(self, keys: list[str]) -> bool:
+        return all(key in keys for key in self._problems)
+
     def fail(self, key: str, needs: str, reaction: str, cause: int) -> None:
         """A problem begins. `needs` is the service that is missing, or "" if the program hangs."""
         c = self.container

@@ -206,7 +206,7 @@ def test_depends_on_is_ignored_with_a_warning_unless_it_is_treated_as_needs() ->
     ("needs", "error"),
     [
         ("bd", "stack.yml:4: app needs `bd`, but there is no such service"),
-        ("app", "stack.yml:4: app needs app: circular dependency, so none of them could ever serve"),
+        ("app", "stack.yml:4: app needs app: circular dependency, and its only replica has no peer"),
         ("{db: crash}", "stack.yml:4: `x-sim`: `needs`: `crash` is not valid for db"),
         ("[[db]]", "is not a service"),
     ],
@@ -220,3 +220,50 @@ def test_a_wrong_need_is_refused_with_its_line(needs: str, error: str, tmp_path:
         swarmsim.Scenario(cluster={"managers": 1}, stack=str(tmp_path / "stack.yml"))
 
     assert error in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("more", "reaction", "starts"),
+    [({}, "exit", True), (CHECK, "fail", True), (CHECK, "unhealthy", False), (CHECK, "exit", False)],
+)
+def test_peers_start_unless_their_health_checks_need_each_other(
+    more: dict[str, Any], reaction: str, starts: bool
+) -> None:
+    """moby#35451: a name resolves only once its task is healthy."""
+    pair = {"a": service(more=more, needs={"b": reaction}), "b": service(more=more, needs={"a": reaction})}
+    ring = {"ring": service({"replicas": 2}, more, needs={"ring": reaction})}
+
+    for services in (pair, ring):
+        result = run(services)
+
+        assert sum(serving(result, name) for name in services) == 2 * starts
+        assert result.passed == starts
+        assert ("so they never start" in page(result)) != starts
+
+
+@pytest.mark.parametrize(
+    "fault", [DB_OFF, {"at": "10s", "unhealthy": "c.1", "for": "20s"}, {"at": "10s", "partition": "w1", "for": "9s"}]
+)
+def test_an_outage_goes_round_a_cycle_and_ends_with_its_cause(fault: dict[str, Any]) -> None:
+    services = {
+        "a": service(on("w2"), needs={"b": "fail"}),
+        "b": service(on("w2"), needs={"c": "fail"}),
+        "c": service(on("w1"), needs={"a": "fail"}),
+        "user": service(on("m1"), needs={"a": "fail"}),
+    }
+
+    result = run(services, fault)
+
+    assert [[serving(result, name, at) for name in services] for at in (9, 15, None)] == [[1] * 4, [0] * 4, [1] * 4]
+
+
+def test_peers_recover_when_a_service_outside_their_cycle_does() -> None:
+    services = {
+        "a": service(on("w2"), needs={"b": "fail", "db": "fail"}),
+        "b": service(on("w2"), needs={"a": "fail"}),
+        "db": service(on("w1")),
+    }
+
+    result = run(services, DB_OFF)
+
+    assert [[serving(result, name, at) for name in "ab"] for at in (9, 15, None)] == [[1, 1], [0, 0], [1, 1]]

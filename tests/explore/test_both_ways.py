@@ -34,6 +34,7 @@ def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
     raft_only = {"propose", "change_members", "read", "campaign", "set_timer"}
     harmless = {"eavesdrop", "push", "ca", "drop_message"}
     not_generated = {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory", "api"}
+    not_generated |= {"exit", "storage"}
     assert left_out == not_generated | harmless | raft_only
     assert known <= drawn
 

@@ -1,0 +1,28 @@
+"""`exit`: containers exit with code 0, as a program does that handles a signal (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from .base import Aim, Fault, Hit
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+
+
+class Exit(Fault):
+    """Make the containers of tasks exit with code 0, which `condition: on-failure` does not restart."""
+
+    verb: ClassVar[str] = "exit"
+    aims: ClassVar[dict[str, str]] = {"exit": "tasks"}
+    independent_of_gossip: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and a seed must keep its scenario
+
+    exit: Aim
+
+    def detail(self) -> str:
+        return "code 0"
+
+    def begin(self, cluster: Cluster, hit: Hit) -> None:
+        for node, task, _ in hit.tasks:
+            cluster.engines[node].kill(task, code=0, cause=hit.started)

@@ -1,0 +1,54 @@
+"""`storage`: nodes lose a file server or a mount (docs/failures.md#shared-storage-is-away)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from ..api.mounts import StorageOutage
+from .base import Aim, Fault, Hit, Times
+
+if TYPE_CHECKING:
+    from ..cluster import Cluster
+    from ..sim.program import Program
+
+
+class StorageFault(Fault):
+    """Take shared storage, or one `path` or volume, away from nodes: its users hang, and new tasks are rejected."""
+
+    verb: ClassVar[str] = "storage"
+    recovery: ClassVar[tuple[str, str]] = ("has its storage again", "have their storage again")
+    independent_of_gossip: ClassVar[bool] = True
+    aims: ClassVar[dict[str, str]] = {"storage": "nodes"}
+    stops: ClassVar[bool] = True
+    needs_swarm: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
+
+    storage: Aim
+    path: str = ""
+    for_: Times | None = Field(None, alias="for")
+
+    def detail(self) -> str:
+        return f"{self.path or 'shared storage'} is away"
+
+    def missed(self, cluster: Cluster, hit: Hit) -> str:
+        what = self.path or "an NFS or plugin volume, or a path in x-sim: {shared: PATH}"
+        return "" if hit.done[0].hits else f"no task on these nodes mounted {what}"
+
+    def begin(self, cluster: Cluster, hit: Hit) -> tuple[StorageOutage, list[Program]]:
+        outage, programs = StorageOutage(self.path), []
+        for engine in (cluster.engines[node] for node in hit.nodes):
+            engine.storage_outages.append(outage)
+            users = [one for one in engine.running() if outage.blocks(one.spec.spec.container)]
+            programs += [engine.program(one.task) for one in users]
+        for program in programs:
+            program.hang(f"fault {hit.started}", hit.started)
+        return outage, programs
+
+    def undo(self, cluster: Cluster, hit: Hit, done: tuple[StorageOutage, list[Program]], cause: int) -> None:
+        outage, programs = done
+        for node in hit.nodes:
+            cluster.engines[node].storage_outages.remove(outage)
+        for program in programs:
+            program.recover(f"fault {hit.started}", "", cause)
