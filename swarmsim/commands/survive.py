@@ -120,7 +120,7 @@ def survive(
         repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
     report = Report(survey, wanted, policy, repaired, fix or "")
     if fix is not None and repaired.after is not None:
-        outputs.write("override", [report.override_text([file, *overrides.over], fix)])
+        outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
         outputs.write("junit", [as_junit(survey.trials)])

@@ -55,6 +55,7 @@ from ..api.specs import (
 )
 from ..api.values import format_duration
 from . import env_file, images, units
+from .findings import READERS
 from .decode import Body, Config
 from .source import KeyPath
 
@@ -270,7 +271,7 @@ class _Service:
         labelled: dict[str, Any] = {}
         for path, owner in ((["deploy"], self.deploy), ([], self.words)):
             try:
-                labelled |= of_labels(owner.get("labels") or {})
+                labelled |= of_labels(owner.get("labels") or {}, **READERS)
             except ValueError as error:
                 self.wrong(str(error), *path, "labels")
         return {**(self.words.get("x-sim") or {}), **labelled}
@@ -278,7 +279,7 @@ class _Service:
     def behaviour(self) -> ContainerBehaviour:
         """A stack file that was not written for a simulation does not say that a job ends, but it does."""
         assumed = {"run": (JOB_RUN, JOB_RUN)} if self.runs_for_ever and self.all.naming.stack else {}
-        given = {key: value for key, value in self.simulated.items() if key != "accept"}
+        given = {key: value for key, value in self.simulated.items() if key not in READERS}
         return ContainerBehaviour(**{**assumed, **given, "needs": self.needs()})
 
     def needs(self) -> tuple[tuple[str, str], ...]:

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..api import behaviour
 from . import env_file, short_forms, units
-from .findings import read_accepted
+from .findings import READERS
 from .source import KeyPath, Source
 
 Body = dict[str, Any]
@@ -66,7 +66,7 @@ class Decoder:
                 if decoded is not None:
                     found[key] = decoded
             elif key == "x-sim":
-                found[key] = behaviour.settings(value, (*path, key), self.tell, accept=read_accepted)
+                found[key] = behaviour.settings(value, (*path, key), self.tell, **READERS)
             elif not key.startswith("x-"):
                 found[key] = value
         self.environment(words, found, path)

@@ -1,4 +1,4 @@
-"""The causes that a finding of `survive` can have. Their keys appear in reports and in `x-sim: {accept: ...}`."""
+"""The causes of the findings of `survive`, and the roles of services: what `accept` and `role` in `x-sim` can name."""
 
 from __future__ import annotations
 
@@ -7,6 +7,15 @@ from enum import StrEnum
 from typing import Any
 
 from ..errors import said
+
+
+class Role(StrEnum):
+    STATELESS = "stateless"
+    SINGLETON = "singleton"
+    STATEFUL = "stateful"
+    MEMBER = "member"
+    JOB = "job"
+    UNKNOWN = "unknown"
 
 
 class Category(StrEnum):
@@ -32,6 +41,7 @@ class Cause(StrEnum):
     NO_START = "no-start", Category.OUTAGE, "does not start"
     NO_RECOVERY = "no-recovery", Category.OUTAGE, "does not recover"
     NO_MANAGER = "no-manager", Category.OUTAGE, "no manager can replace lost tasks"
+    CLUSTER_DOWN = "cluster-down", Category.OUTAGE, "a cluster loses its quorum"
     PINNED = "pinned", Category.OUTAGE, "pinned to the node with its data"
     ONE_NODE = "one-node", Category.OUTAGE, "the constraints allow only one node"
     NO_ROOM = "no-room", Category.OUTAGE, "no other node has room"
@@ -46,8 +56,9 @@ class Cause(StrEnum):
     SLOW_RECOVERY = "slow-recovery", Category.OUTAGE, "degraded for longer than --within"
     KILLED = "killed", Category.OUTAGE, "killed before it has shut down"
     NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check"
-    EMPTY_VOLUME = "empty-volume", Category.DATA, "empty volume after a move"
+    EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
     TWO_WRITERS = "two-writers", Category.DATA, "two writers on one volume"
+    TWO_INSTANCES = "two-instances", Category.DATA, "a singleton runs twice"
     STALE_WRITER = "stale-writer", Category.DATA, "a replaced container still writes"
     QUORUM_LOST = "quorum-lost", Category.QUORUM, "losing one manager loses the quorum"
     QUORUM_IN_ZONE = "quorum-in-zone", Category.QUORUM, "losing one zone loses the quorum"
@@ -68,3 +79,14 @@ def read_accepted(value: Any) -> tuple[str, ...]:
             instead = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
             raise ValueError(f"{said(name)} is not a category or cause of findings; {instead}")
     return tuple(names)
+
+
+def read_role(value: Any) -> Role:
+    """`x-sim: {role: ...}`."""
+    if value not in list(Role):
+        raise ValueError(f"{said(value)} is not a role; write one of {', '.join(Role)}")
+    return Role(value)
+
+
+#: The keys of `x-sim` that only `survive` reads.
+READERS = {"accept": read_accepted, "role": read_role}

@@ -6,7 +6,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ..api.behaviour import of_labels
 from . import schema
+from .findings import READERS, Role
 from .loader import Stack
 from .reader import STANDARD_INPUT
 from .source import KeyPath
@@ -62,7 +64,27 @@ def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | N
     return None
 
 
+def service_keys(stack: Stack, service: str) -> Mapping[str, Any]:
+    """The keys that the files give for a service, without defaults."""
+    return stack._loaded.config.services.get(stack.short(service), {})
+
+
+def _simulated(stack: Stack, service: str) -> dict[str, Any]:
+    """`x-sim`, and over it the labels that stand for it."""
+    body = service_keys(stack, service)
+    labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
+    return {**(body.get("x-sim") or {}), **of_labels(labels, **READERS)}
+
+
 def accepted(stack: Stack, service: str) -> tuple[str, ...]:
     """The findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
-    body = stack._loaded.config.services.get(stack.short(service), {})
-    return tuple((body.get("x-sim") or {}).get("accept", ()))
+    return tuple(_simulated(stack, service).get("accept", ()))
+
+
+def declared_role(stack: Stack, service: str) -> Role | None:
+    return _simulated(stack, service).get("role")
+
+
+def external_volumes(stack: Stack) -> set[str]:
+    """The names of the volumes that the stack does not create, so that their driver is unknown."""
+    return {body.get("name") or key for key, body in stack._loaded.config.volumes.items() if body.get("external")}

@@ -2,6 +2,7 @@
 
 The failure cases are in `scenario/failure_cases.py`. From there:
 
+    roles.py      what each service is: stateless, singleton, stateful, member of a cluster, or job
     trial.py      one failure under one seed, and one failure under all seeds
     impact.py     what a run did to each service, read from `History.downtime`
     diagnose.py   from an impact to its cause; the causes are listed in `compose/findings.py`

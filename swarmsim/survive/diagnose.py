@@ -9,8 +9,9 @@ from ..api.specs import FailureAction, UpdateOrder
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
 from ..checks.verdict import seconds
-from ..compose.findings import Cause
+from ..compose.findings import Cause, Role
 from ..compose.origin import accepted
+from ..history.data import LeftBehind
 from ..history.traffic import service_of
 from ..history.writers import two_writers
 from ..report.outages import killed_while_starting, lacks_address, main_part
@@ -21,11 +22,18 @@ from ..scenario.failure_cases import LATE_CRASH, Group, kind_of
 from ..sim.engine import KILLED, STOP_GRACE
 from ..trace.events import ContainerExited, ContainerFailing, RestartRefused
 from .facts import Facts
+from .groups import without_quorum
 from .impact import LONG_DELAY, Impact, rejection, wanted_tasks
+from .roles import roles
 from .trial import ServiceProblem
 
 #: Failures of several nodes that have nothing in common. Replicas cannot be expected to avoid all of them.
 _UNAVOIDABLE = ("majority", "power")
+#: What is expected of a single member of a cluster. Only the loss of the quorum is a finding.
+_NORMAL_FOR_A_MEMBER = (
+    Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
+    Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
+)  # fmt: skip
 
 
 def diagnose(
@@ -33,7 +41,8 @@ def diagnose(
 ) -> list[ServiceProblem]:
     """All problems of a run with the failure of this name; "" is the deployment by itself."""
     doctor = _Diagnosis(result, failure, impacts, within)
-    found = [*doctor.services(), *doctor.zone_risks(), *doctor.data(), *doctor.killed(), *doctor.quorum()]
+    found = [*doctor.services(), *doctor.clusters(), *doctor.zone_risks(), *doctor.data(), *doctor.killed()]
+    found += [*doctor.second_instances(), *doctor.quorum()]
     stack = result.scenario.stack
     return [
         one._replace(
@@ -49,6 +58,7 @@ class _Diagnosis:
         self.history = result.history
         self.failure = failure
         self.kind = kind_of(failure)
+        self.roles = roles(self.scenario)
         self.impacts = {name: impact for name, impact in impacts.items() if name in self.scenario.services}
         self.within = within
         self.zone_label, _, self.zone = failure.removeprefix("zone:").partition("=")
@@ -57,7 +67,9 @@ class _Diagnosis:
     def services(self) -> Iterator[ServiceProblem]:
         for name, impact in self.impacts.items():
             facts = Facts(self.scenario, name)
-            too_long = self.within is not None and impact.longest > self.within and self.kind.word != "power"
+            if self.failure and self.roles[name].role is Role.JOB and facts.container.behaviour.run is None:
+                continue  # it was simulated as running, but has ended long before a real failure
+            too_long = self._is_too_long(impact)
             lasting = not impact.recovered or impact.crashing or bool(impact.stuck)
             is_late = self._waits_for_delay(facts, impact) and self.kind.group is not Group.RELEASE
             matters = too_long or (self.within is None and (impact.down > 0 or is_late))
@@ -72,9 +84,43 @@ class _Diagnosis:
             effect = "update paused" if impact.paused and not lasting else str(impact)
             if too_long and not lasting and self.within is not None and impact.down <= self.within:
                 effect = impact.in_full if impact.down else f"degraded {seconds(impact.degraded)}"
+            keeps_serving = self.failure and not impact.recovered and not impact.ends_down and not impact.stuck
+            severe = too_long or (lasting and not keeps_serving)
+            if self.failure and (group := self.roles[name].group):
+                causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
+                whole = self._of_cluster(group)
+                severe = whole.ends_down or self._is_too_long(whole) or bool(impact.stuck)
+                severe = severe or (impact.crashing and impact.recovered)
             for cause in filter(None, causes):
                 subject = self._subject(cause, name)
-                yield ServiceProblem(cause, name, effect, impact.rank, lasting or too_long, impact.reason, subject)
+                yield ServiceProblem(cause, name, effect, impact.rank, severe, impact.reason, subject)
+
+    def _is_too_long(self, impact: Impact) -> bool:
+        if self.within is None or self.kind.word == "power":
+            return False
+        return impact.longest > self.within or not impact.recovered
+
+    def _of_cluster(self, group: tuple[str, ...]) -> Impact:
+        members = (Facts(self.scenario, name) for name in group)
+        size = sum(member.replicas or len(member.eligible) for member in members)
+        return without_quorum(self.history, group, size, self.impacts)
+
+    def clusters(self) -> Iterator[ServiceProblem]:
+        """What a bad release does to the members is reported for each, because each needs the fix."""
+        if not self.failure or self.kind.group is Group.RELEASE:
+            return
+        for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
+            impact = self._of_cluster(group)
+            severe = impact.ends_down or self._is_too_long(impact)
+            hangs = self.kind.word in ("unhealthy", "oom") and len(group) > 1  # these hit every service at once
+            if impact and not hangs and (severe or (self.within is None and self.kind.word not in _UNAVOIDABLE)):
+                names = both([self.scenario.stack.short(name) for name in group])
+                by_update = self.kind.group is Group.UPDATE
+                detail = f"{'a deploy stops' if by_update else 'it takes down'} most members of {names} at once"
+                effect = f"without quorum {'forever' if impact.ends_down else f'for {seconds(impact.down)}'}"
+                weight = (impact.ends_down, by_update, impact.down)
+                for name in group:
+                    yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, "update" * by_update)
 
     @staticmethod
     def _waits_for_delay(facts: Facts, impact: Impact) -> bool:
@@ -152,12 +198,13 @@ class _Diagnosis:
             return None
         if not impact.down:
             return Cause.SLOW_RECOVERY
-        if self.kind.group is Group.UPDATE and not facts.is_single_writer:
+        has_data = self.roles[facts.name].role is Role.STATEFUL
+        if self.kind.group is Group.UPDATE and not has_data:
             starts_first = facts.update.order is UpdateOrder.START_FIRST
             return Cause.NO_HEALTHCHECK if starts_first and not facts.has_healthcheck else Cause.STOP_FIRST
         if self.kind.group is not Group.UPDATE and (confined := self._confinement(facts)):
             return confined
-        if facts.is_single_writer and (facts.replicas == 1 or self.kind.group is Group.UPDATE):
+        if has_data and (facts.replicas == 1 or self.kind.group is Group.UPDATE):
             return Cause.ONE_WRITER
         return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
 
@@ -211,18 +258,17 @@ class _Diagnosis:
     # -- data --
     def data(self) -> Iterator[ServiceProblem]:
         for left in self.history.data.left:
-            if service_of(left.name) in self.scenario.services:
-                effect = "leaves its data behind"
-                detail = f"{left.name} moves from {left.old} to {left.node}, without {both(left.sources)}"
-                by_update = self.kind.group is Group.UPDATE  # the worst case, because it needs no failure at all
-                yield ServiceProblem(Cause.EMPTY_VOLUME, service_of(left.name), effect, (by_update,), detail=detail)
+            if (name := service_of(left.name)) in self.scenario.services and self.roles[name].role is not Role.JOB:
+                yield self._left_behind(Facts(self.scenario, name), left)
         for name in self.scenario.services:
             facts = Facts(self.scenario, name)
-            yield from self._anonymous_volumes(facts)
+            yield from self._without_a_volume(facts)
             yield from self._apart_from_its_data(facts)
         for overlap in two_writers(self.history, self.scenario.services):
-            if overlap.service not in self.scenario.services:
+            if overlap.service not in self.scenario.services or self.roles[overlap.service].role is Role.JOB:
                 continue
+            if self.roles[overlap.service].role is Role.STATELESS and not self.roles[overlap.service].probable:
+                continue  # declared so, or what it writes is not data
             by_update = self.kind.group in (Group.UPDATE, Group.RELEASE)
             starts_first = by_update and Facts(self.scenario, overlap.service).starts_first
             replicas = len(set(overlap.names)) > 1
@@ -230,28 +276,71 @@ class _Diagnosis:
             effect = f"has two writers for {seconds(overlap.length)}"
             weight = self.kind.group is Group.UPDATE, overlap.length
             subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
-            yield ServiceProblem(cause, overlap.service, effect, weight, False, writers_said(overlap), subject)
+            severe = cause is Cause.TWO_WRITERS and bool(self.roles[overlap.service].store)
+            yield ServiceProblem(cause, overlap.service, effect, weight, severe, writers_said(overlap), subject)
 
-    def _anonymous_volumes(self, facts: Facts) -> Iterator[ServiceProblem]:
+    def _loses_data(self, name: str) -> bool:
+        """Does an empty volume in this run mean that data is lost? One member gets it back from the others."""
+        role = self.roles[name]
+        if role.group:
+            left = {one.name for one in self.history.data.left if service_of(one.name) in role.group}
+            return len(left) > 1 or self.kind.group is Group.UPDATE
+        return role.role is not Role.STATELESS
+
+    def _left_behind(self, facts: Facts, left: LeftBehind) -> ServiceProblem:
+        data = [source for source in left.sources if source in facts.data_sources]
+        local = [source for source in data if not facts.may_be_on_the_network(source)]
+        effect = "leaves its data behind"
+        if not data:
+            effect = f"leaves {both(left.sources, 2)} behind"
+        elif not set(data) & set(facts.local_volumes):
+            effect += f" unless {(local or data)[0]} is shared"
+        detail = f"{left.name} moves from {left.old} to {left.node}, without {both(left.sources)}"
+        by_update = self.kind.group is Group.UPDATE  # the worst case, because it needs no failure at all
+        weight = bool(data), self.roles[facts.name].store == "database", by_update
+        severe = bool(local) and self._loses_data(facts.name)
+        return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
+
+    def _without_a_volume(self, facts: Facts) -> Iterator[ServiceProblem]:
+        """A cache without a volume is meant to start empty."""
         service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
-        if facts.anonymous_volumes and service and acts and any(at > acts[0].at for at in service.started):
-            detail = f"every new task gets a new anonymous volume at {both(facts.anonymous_volumes)}"
-            yield ServiceProblem(
-                Cause.EMPTY_VOLUME, facts.name, "loses its data", (), detail=detail, subject="anonymous"
-            )
+        role = self.roles[facts.name]
+        if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is Role.JOB:
+            return
+        keeps_data = role.store == "database" or (role.declared and role.role is Role.STATEFUL)
+        if facts.anonymous_volumes:
+            subject, detail = "anonymous", f"a new anonymous volume at {both(facts.anonymous_volumes)}"
+        elif keeps_data and role.role is not Role.STATELESS and not facts.has_volume:
+            subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
+        else:
+            return
+        weight = True, keeps_data, self.kind.group is Group.UPDATE
+        severe = self._loses_data(facts.name)
+        effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
+        yield ServiceProblem(
+            Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, f"every new task gets {detail}", subject
+        )
+
+    def second_instances(self) -> Iterator[ServiceProblem]:
+        for name, role in self.roles.items() if self.kind.word == "update" else ():
+            facts = Facts(self.scenario, name)
+            if role.role is Role.SINGLETON and facts.update.order is UpdateOrder.START_FIRST:
+                detail = "with start-first, the new container starts while the old one still works"
+                yield ServiceProblem(Cause.TWO_INSTANCES, name, "runs twice in an update", (), role.declared, detail)
 
     def _apart_from_its_data(self, facts: Facts) -> Iterator[ServiceProblem]:
         """At the end, a task is on another node than the local data that another service writes for it."""
         service = self.history.services.by_name.get(facts.name)
-        if service is None or not facts.neighbours or facts.is_confined:
+        if service is None or not facts.neighbours or facts.is_confined or self.roles[facts.name].role is Role.JOB:
             return
         own = {e.node for e in wanted_tasks(self.history, service) if e.node}
         places = self.history.data.places.items()
         for other in facts.neighbours:
-            for source in (source for source in other.local_data if source in facts.local_storage):
+            for source in (source for source in other.data_sources if source in facts.local_storage):
                 has = {node for (task, what), node in places if what == source and service_of(task) == other.name}
                 if has and own - has:
                     effect = f"does not see the data of {self.scenario.stack.short(other.name)}"
+                    effect += f" unless {source} is shared" * (source not in facts.local_volumes)
                     detail = f"it runs on {min(own - has)}, and {source} is on {both(sorted(has))}"
                     yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
 

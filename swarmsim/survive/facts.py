@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from functools import cached_property
 
@@ -18,19 +19,22 @@ from ..api.specs import (
     UpdateOrder,
 )
 from ..api.values import Micros
+from ..compose.origin import external_volumes
 from ..scenario.loader import Scenario
 from ..scenario.placeable import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from ..scenario.schema import HostWords
-from ..sim.registry import repository
 
-#: Images of databases and queues, whose instances do not share their data unless they are configured to.
-_DATA_STORES = (
-    "cassandra", "clickhouse-server", "couchdb", "elasticsearch", "etcd", "influxdb", "kafka", "mariadb", "minio",
-    "mongo", "mongodb", "mysql", "neo4j", "opensearch", "postgis", "postgres", "postgresql", "prometheus", "rabbitmq",
-    "redis", "timescaledb", "valkey", "zookeeper",
-)  # fmt: skip
 #: Files that a container only reads, although they are often mounted without `:ro`. JSON is also used for data.
-_CONFIG_FILES = (".cfg", ".cnf", ".conf", ".ini", ".properties", ".sh", ".toml", ".xml", ".yaml", ".yml", "Caddyfile")
+_CONFIG_FILES = (
+    ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
+    ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
+)  # fmt: skip
+#: Folders in a container whose content is deployed with the stack, or can be lost.
+_NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
+_NETWORK_PATH = re.compile(
+    r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moosefs|seaweed|juicefs)(fs)?(?![a-z])",
+    re.IGNORECASE,
+)
 
 
 class Facts:
@@ -56,9 +60,36 @@ class Facts:
         on_its_node = bool(self.local_data or self.anonymous_volumes)
         return on_its_node or (self.replicas == 1 and bool(shared_data(self.container)))
 
+    @cached_property
+    def data_sources(self) -> list[str]:
+        """Its local data without configuration files, certificates, logs and caches."""
+        mounts = (m for m in self.container.mounts if m.local_data in self.local_data)
+        return [
+            m.local_data
+            for m in mounts
+            if not _NOT_DATA.search(m.target) and not (m.type == "bind" and m.source.endswith(_CONFIG_FILES))
+        ]
+
     @property
-    def is_data_store(self) -> bool:
-        return repository(self.container.image).rpartition("/")[2] in _DATA_STORES
+    def has_volume(self) -> bool:
+        """Has it any place for data? A tmpfs counts, because it says that the data is meant to be lost."""
+        return bool(self.data_sources or shared_data(self.container)) or any(
+            m.is_in_memory and not _NOT_DATA.search(m.target) and not m.target.startswith(("/dev", "/run"))
+            for m in self.container.mounts
+        )
+
+    @cached_property
+    def local_volumes(self) -> list[str]:
+        """The volumes that it mounts and that are known to be local. Any host path could be a network mount."""
+        external = external_volumes(self.scenario.stack.of(self.name))
+        mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
+        plain = (f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device"))
+        return [source for source in plain if source in self.local_storage or source in self.local_data]
+
+    def may_be_on_the_network(self, source: str) -> bool:
+        """Does the path or name of this local data suggest a network mount?"""
+        mounts = (m for m in self.container.mounts if m.local_data == source and source not in self.local_volumes)
+        return any(_NETWORK_PATH.search(f"{m.source} {m.options.get('driver_opts', '')}") for m in mounts)
 
     @property
     def has_only_config_files(self) -> bool:
@@ -90,7 +121,7 @@ class Facts:
             other
             for other in others
             if other.replicas
-            and self.local_storage & other.local_storage & {*self.local_data, *other.local_data}
+            and self.local_storage & other.local_storage & {*self.data_sources, *other.data_sources}
             and any(host in self.eligible for host in other.eligible)
         ]
 
@@ -105,7 +136,7 @@ class Facts:
     @property
     def depends_on_its_node(self) -> bool:
         """Does it write or read data that other nodes do not have?"""
-        return bool(self.local_data or self.neighbours)
+        return bool(self.data_sources or self.neighbours)
 
     @property
     def starts_first(self) -> bool:

@@ -29,6 +29,7 @@ class Hit:
     trial: Trial
     failures: dict[str, None] = field(default_factory=dict)
     fails: bool = False
+    baseline: str = ""  # with `--baseline`: new, worse or unchanged
 
     @property
     def key(self) -> Key:
@@ -57,12 +58,12 @@ class SurveyFinding:
         return any(hit.fails for hit in self.hits)
 
     @property
-    def order(self) -> tuple[int, bool, int]:
-        """Lasting outages come first, then data, quorum, outages that end, and releases."""
+    def order(self) -> tuple[bool, int, int]:
+        """Failures come before warnings. Within each: data, lasting outages, quorum, outages that end, releases."""
         worst = self.hits[0]
         lasting = worst.problem.severe and kind_of(worst.trial.failure).decides
-        tiers = {Category.OUTAGE: 0 if lasting else 3, Category.DATA: 1, Category.QUORUM: 2, Category.RELEASE: 4}
-        return tiers[self.cause.category], not self.fails, list(Cause).index(self.cause)
+        tiers = {Category.DATA: 0, Category.OUTAGE: 1 if lasting else 3, Category.QUORUM: 2, Category.RELEASE: 4}
+        return not self.fails, tiers[self.cause.category], list(Cause).index(self.cause)
 
 
 def hits_of(trials: Iterable[Trial]) -> dict[Key, Hit]:

@@ -1,6 +1,6 @@
 """The changes that are proposed for each cause, in the order in which they are tried.
 
-A fix is *written* if a Compose override can express it and it needs no knowledge of the application. Other fixes are
+A fix is *written* if a Compose override can express it and it is safe for the service's role. Other fixes are
 tested with an `Experiment` and left to the user. A fix with neither is advice.
 """
 
@@ -16,7 +16,7 @@ from typing import Any
 from ..api.specs import FailureAction, NetworkSpec, RestartCondition, UpdateOrder
 from ..api.values import Micros
 from ..compose import origin
-from ..compose.findings import Category, Cause
+from ..compose.findings import Category, Cause, Role
 from ..compose.source import KeyPath
 from ..report.phrases import both
 from ..scenario.failure_cases import LATE_CRASH
@@ -25,6 +25,7 @@ from .experiment import Experiment
 from .facts import Facts
 from .impact import LONG_DELAY
 from .override import Setting, as_mapping
+from .roles import roles
 from .trial import ServiceProblem
 
 S: Micros = 1_000_000
@@ -35,6 +36,7 @@ _UNCOVERED = (
 )  # fmt: skip
 #: What stopping the old container first can cause.
 _GAPS = (Cause.STOP_FIRST, Cause.ONE_WRITER, Cause.PINNED, Cause.SLOW_ROLLBACK, Cause.SLOW_RECOVERY)
+KEEPS_NEW_DATA = "a rollback does not undo changes to the data, and the old version may not start on them"
 
 
 @dataclass(frozen=True)
@@ -48,6 +50,8 @@ class Fix:
     trade_off: str = ""
     introduces: tuple[Cause, ...] = ()
     label: tuple[str, str] | None = None  # the node and the label that it needs, in a cluster that the user has given
+    owner: str = ""  # the service whose node must get that label
+    confirm: str = ""  # what the user must check before applying a manual fix
     cause: Cause = Cause.NO_RECOVERY
     service: str = ""
 
@@ -68,7 +72,7 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
         found = _OF_A_SERVICE[problem.cause](_Service(problem, original, current))
     for fix in found:
         stack = original.stack.of(problem.service)
-        needed = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written else ""
+        needed = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written or fix.confirm else ""
         if needed:
             fix = _manual(replace(fix, change=f'{fix.change}, which needs version: "{needed}"'))
         if stack.name != original.stack.name:
@@ -76,10 +80,10 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
         yield replace(fix, cause=problem.cause, service=problem.service)
 
 
-def _manual(fix: Fix) -> Fix:
+def _manual(fix: Fix, confirm: str = "") -> Fix:
     """The same change, tested but left to the user."""
     labels = () if fix.label is None else ((*fix.label, "true"),)
-    return replace(fix, experiment=Experiment(settings=fix.settings, labels=labels))
+    return replace(fix, experiment=Experiment(settings=fix.settings, labels=labels), confirm=confirm or fix.confirm)
 
 
 def _in_another_stack(fix: Fix, stack: str) -> Fix:
@@ -101,6 +105,7 @@ class _Service:
         self.path = ("services", self.stack.short(self.name))
         self.written, self.now = Facts(original, self.name), Facts(current, self.name)
         self.behaviour = self.now.container.behaviour
+        self.role = roles(original)[self.name]
 
     def _at(self, key: str) -> origin.Location:
         return origin.locate(self.stack, (*self.path, *key.split(".")))
@@ -118,38 +123,45 @@ class _Service:
     def _may_be_one_off(self) -> bool:
         """A task that ends by itself, or is never restarted, must not be run twice."""
         rarely = self.written.restart.condition is RestartCondition.NONE or (self.now.restart.delay or 0) >= LONG_DELAY
-        return rarely or self.behaviour.run is not None
+        return rarely or self.behaviour.run is not None or self.role.role is Role.JOB
 
     @property
     def _use_configs(self) -> str:
         return f"move {both(self.now.local_data, 2)} to configs (or add :ro if every node has a copy)"
 
     # -- steps that several causes share --
+    def _second_container(self, fix: Fix) -> Iterator[Fix]:
+        """Written for a stateless service, manual where that is not certain, and otherwise not proposed."""
+        role = self.role
+        if self._may_be_one_off:
+            return
+        if role.may_run_twice:
+            yield fix
+        elif role.role in (Role.STATELESS, Role.UNKNOWN):
+            yield _manual(replace(fix, trade_off=""), "two can run at once; x-sim: {role: stateless} says so")
+        elif role.role is Role.SINGLETON and not role.declared:
+            yield _manual(replace(fix, trade_off=""), "it takes a lock, or two instances do all its work twice")
+
     def _replicas(self, count: int) -> Iterator[Fix]:
         now = self.now
         fits = len(now.eligible) > 1 and (now.capacity is None or now.capacity >= count)
-        if now.replicas is None or now.replicas >= count or not fits:
-            return
-        if now.is_single_writer or now.depends_on_its_node or self._may_be_one_off:
+        if now.replicas is None or now.replicas >= count or not fits or now.depends_on_its_node:
             return
         trade_off = "the application must work with several instances"
-        if now.is_data_store:
-            trade_off = "each instance has its own data unless you set up replication"
         introduces: tuple[Cause, ...] = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
         if now.capacity is not None and len(now.eligible) <= count:
             trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
-        fix = self._set("deploy.replicas", count, trade_off, introduces)
-        yield _manual(fix) if now.is_data_store else fix
+        yield from self._second_container(self._set("deploy.replicas", count, trade_off, introduces))
 
     def _start_first(self) -> Iterator[Fix]:
         now = self.now
         has_room = now.capacity is None or (now.replicas is not None and now.capacity > now.replicas)
         unchanged = now.update.order is self.written.update.order is UpdateOrder.STOP_FIRST
-        may_overlap = not (now.is_single_writer or now.uses_host_network or self._may_be_one_off)
-        if unchanged and has_room and may_overlap:
+        if unchanged and has_room and not now.uses_host_network:
             trade_off = "the old and the new version run side by side"
             introduces = () if now.has_healthcheck else (Cause.NO_HEALTHCHECK,)
-            yield self._set("deploy.update_config.order", "start-first", trade_off, introduces)
+            fix = self._set("deploy.update_config.order", "start-first", trade_off, introduces)
+            yield from self._second_container(fix)
 
     def _stop_first(self) -> Iterator[Fix]:
         for key, config in (("update_config", self.now.update), ("rollback_config", self.now.rollback)):
@@ -196,22 +208,37 @@ class _Service:
         nodes = [host for host in self.now.eligible if all(host in member.eligible for member in group)]
         if self.now.is_confined or not nodes or any(member.replicas != 1 for member in group):
             return
-        label = None
+        label, confirm = None, ""
+        volumes = [source for member in group for source in member.data_sources if source in member.local_volumes]
+        owners = [member for member in group if set(member.data_sources) & set(volumes)] or group
+        owners.sort(key=lambda member: not roles(self.written.scenario)[member.name].store)
+        if not set(self.now.local_volumes) & set(volumes):
+            sources = both(self.now.data_sources or self.now.local_data or sorted(self.now.local_storage), 2)
+            confirm = f"{sources} is on a local disk; if all nodes mount it, write {self._shared_setting} instead"
         pinned = next((member for member in self.written.data_group if member.is_confined), None)
         if pinned is not None:
             constraints = [one for one in pinned.placement.constraints if one not in self.now.placement.constraints]
+            if own := [source for source in self.now.data_sources if source not in pinned.local_storage]:
+                confirm = confirm or f"that node has {both(own)}"
         else:
-            sources = (source for member in group for source in member.local_data if source.startswith("volume "))
-            name = next(sources, group[0].name).removeprefix("volume ")
+            name = next(iter(volumes), group[0].name).removeprefix("volume ")
             node = min(nodes, key=lambda host: (host.role == "manager", len(host.labels))).name
             label = node, "data." + re.sub(r"[^\w.-]+", "-", name, flags=re.ASCII)
             constraints = [f"node.labels.{label[1]} == true"]
+            if volumes and not any(set(volumes) <= member.local_storage for member in group):
+                confirm = confirm or f"one node has {both(volumes, 4)}"
         fix = self._set("deploy.placement.constraints", constraints, trade_off, introduces)
-        fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label)
+        names = tuple(self.stack.short(member.name) for member in owners if set(volumes) <= member.local_storage)
+        fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=next(iter(names), ""))
         # On one node, start-first would put two writers on the volume.
         for order in self._stop_first() if self.now.is_single_writer else ():
             fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
-        yield fix
+        yield _manual(fix, confirm) if confirm else fix
+
+    @property
+    def _shared_setting(self) -> str:
+        sources = (source.removeprefix("volume ") for source in self.now.data_sources or sorted(self.now.local_storage))
+        return f"x-sim: {{shared: [{', '.join(sources)}]}}"
 
     def healthcheck(self) -> Iterator[Fix]:
         given = self.now.container.healthcheck
@@ -226,21 +253,32 @@ class _Service:
     # -- outages --
     def one_replica(self) -> Iterator[Fix]:
         yield from self._replicas(2)
+        if self.role.role is Role.SINGLETON:
+            yield self._advice("a singleton has no standby; x-sim: {accept: one-replica} accepts that", "deploy")
         if self.now.depends_on_its_node:
             yield self._advice("move its data to shared storage, then run a second replica", "volumes")
         yield self._advice("run a second replica if the application allows it", "deploy.replicas")
 
     def one_writer(self) -> Iterator[Fix]:
         """The stack file can only shorten this outage. That is beside the point while the data can still be lost."""
-        if self.now.has_only_config_files:
-            yield self._advice(f"{self._use_configs}, then run a second replica", "volumes")
-            return
         accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(origin.accepted(self.stack, self.name))
         if not self.now.local_data or accepts_loss:
             yield from self._probe_sooner()
-            if self.problem.subject != "update" and (self.problem.severe or self.now.local_data):
-                yield from self._restart_sooner()  # on shared storage, this also lets a second writer start sooner
+            if self.problem.subject != "update" and self.now.local_data:
+                yield from self._restart_sooner()  # on shared storage, this would let a second writer start sooner
         yield self._advice("let the application replicate to a standby service with its own volume", "volumes")
+
+    def cluster_down(self) -> Iterator[Fix]:
+        """Swarm updates all services of a stack at once, and waits for a task only as long as it is told to."""
+        if self.problem.subject != "update":
+            yield from self._one_per_node(spare=0)
+            yield self._advice("give each member a node and a zone of its own", "deploy.placement")
+        elif len(self.role.group) > 1:
+            yield self._advice("change one member per deploy, and wait until it has rejoined")
+        else:
+            yield from self._one_at_a_time()
+            yield from self.healthcheck()
+            yield self._advice("set update_config.delay to the time that a member needs to rejoin", "deploy")
 
     def not_spread(self) -> Iterator[Fix]:
         now, label = self.now, self.problem.subject
@@ -259,6 +297,8 @@ class _Service:
         yield from self._one_at_a_time()
         yield from self._replicas(2)
         yield from self.healthcheck() if self.behaviour.listen[1] else ()
+        if self.role.role in (Role.SINGLETON, Role.JOB):
+            yield self._advice("it must stop first; x-sim: {accept: stop-first} accepts that", "deploy")
         yield self._advice("make room for a second container, then use order: start-first", "deploy.update_config")
 
     def slow_recovery(self) -> Iterator[Fix]:
@@ -288,12 +328,16 @@ class _Service:
 
     def restart_policy(self) -> Iterator[Fix]:
         policy = self.now.restart
+        is_server = self.role.may_run_twice or bool(self.role.store or self.role.group)
+        fixes = []
         if policy.condition is RestartCondition.NONE:
-            yield self._restart_policy("condition", "on-failure", "it is retried when it fails", _UNCOVERED)
+            fixes.append(self._restart_policy("condition", "on-failure", "it is retried when it fails", _UNCOVERED))
         if policy.max_attempts:
-            yield self._restart_policy("max_attempts", 0, "it is retried without limit", _UNCOVERED)
+            fixes.append(self._restart_policy("max_attempts", 0, "it is retried without limit", _UNCOVERED))
         if policy.condition is RestartCondition.ON_FAILURE and not self._may_be_one_off:
-            yield self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED)
+            fixes.append(self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED))
+        is_server = is_server or bool(self.now.spec.endpoint and self.now.spec.endpoint.ports)
+        yield from (fix if is_server else _manual(fix, "it is not a one-off task") for fix in fixes)
         yield self._advice(
             "use condition: any, or declare a one-off task with x-sim: {run: 10s}", "deploy.restart_policy"
         )
@@ -391,8 +435,22 @@ class _Service:
                 change += " (Docker reads a name of one letter as a Windows drive)"
             yield Fix(change, self._at("volumes"), (), experiment)
             return
+        if self.problem.subject == "no-volume":
+            text = "mount a volume at its data folder, after a backup; if it may start empty, x-sim: {accept: data}"
+            yield self._advice(text)
+            return
         if self.now.has_only_config_files:
             yield Fix(self._use_configs, self._at("volumes"), (), experiment)
+            return
+        if not self.now.depends_on_its_node:
+            yield self._advice("create it on every node; if it may be lost, x-sim: {accept: empty-volume}", "volumes")
+            return
+        if self.now.data_sources and all(map(self.now.may_be_on_the_network, self.now.data_sources)):
+            change = f"{self._shared_setting} if all nodes mount it; if it is on a local disk, pin the service"
+            yield Fix(change, self._at("volumes"), (), experiment)
+            return
+        if self.role.group:
+            yield self._advice("pin each member to the node that has its data", "deploy.placement")
             return
         trade_off = "its node becomes a single point of failure"
         if self.now.local_data:
@@ -408,6 +466,11 @@ class _Service:
             yield from self._one_per_node(spare=0)
         yield self._advice("give each replica a volume or a node of its own", "volumes")
 
+    def two_instances(self) -> Iterator[Fix]:
+        """The file asks for start-first, so only the user's own word overrides it."""
+        fixes = self._stop_first()
+        yield from fixes if self.role.declared else (_manual(fix, "it must not run twice") for fix in fixes)
+
     def stale_writer(self) -> Iterator[Fix]:
         """Pinning is not written: it gives up the failover that the shared storage is there for."""
         if self.problem.subject == "nodes":
@@ -418,10 +481,16 @@ class _Service:
     def no_rollback(self) -> Iterator[Fix]:
         if self.now.update.failure_action is not FailureAction.ROLLBACK:
             trade_off, introduces = "", (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS)
+            if self.role.role in (Role.STATEFUL, Role.MEMBER):
+                trade_off = KEEPS_NEW_DATA
             if self.now.local_data and self.now.replicas != 1:
-                trade_off = "a rollback can start a container while the old one is still stopping"
-            overlaps = (Cause.STALE_WRITER,) if trade_off else ()
-            yield self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces + overlaps)
+                overlap = "a rollback can start a container while the old one is still stopping"
+                trade_off, introduces = f"{trade_off}; {overlap}".lstrip("; "), (*introduces, Cause.STALE_WRITER)
+            fix = self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces)
+            if self.now.rollback.order is UpdateOrder.START_FIRST and not self.role.may_run_twice:
+                order = self._set("deploy.rollback_config.order", "stop-first")
+                fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
+            yield fix
         if self.now.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
             fix = _manual(self._set("deploy.update_config.max_failure_ratio", 1e-6))
             yield replace(fix, change="remove max_failure_ratio")
@@ -445,7 +514,7 @@ class _Service:
         if (self.now.replicas or len(self.now.eligible)) > 1 and self.now.update.delay < 10 * S:
             yield self._set("deploy.update_config.delay", "10s", "updates take longer")
         yield from self._replicas(2)
-        if self.now.update.order is UpdateOrder.START_FIRST and not self.now.is_single_writer:
+        if self.now.update.order is UpdateOrder.START_FIRST and self.role.may_run_twice:
             if self.now.rollback.order is UpdateOrder.STOP_FIRST:
                 yield self._set("deploy.rollback_config.order", "start-first")
         yield from self.healthcheck() if self.now.update.order is UpdateOrder.START_FIRST else ()
@@ -519,6 +588,7 @@ _OF_A_SERVICE: dict[Cause, Callable[[_Service], Iterator[Fix]]] = {
     Cause.START_PERIOD: _Service.start_period,
     Cause.NO_START: _Service.no_start,
     Cause.NO_RECOVERY: _Service.see_the_run,
+    Cause.CLUSTER_DOWN: _Service.cluster_down,
     Cause.PINNED: _Service.pinned,
     Cause.ONE_NODE: _Service.one_node,
     Cause.NO_ROOM: _Service.no_room,
@@ -535,6 +605,7 @@ _OF_A_SERVICE: dict[Cause, Callable[[_Service], Iterator[Fix]]] = {
     Cause.KILLED: _Service.killed,
     Cause.EMPTY_VOLUME: _Service.empty_volume,
     Cause.TWO_WRITERS: _Service.two_writers,
+    Cause.TWO_INSTANCES: _Service.two_instances,
     Cause.STALE_WRITER: _Service.stale_writer,
     Cause.NO_ROLLBACK: _Service.no_rollback,
     Cause.SHORT_MONITOR: _Service.short_monitor,

@@ -9,7 +9,7 @@ from ..scenario.loader import Scenario
 from .findings import Hit, Survey, SurveyFinding
 from .impact import Impact
 from .repair import Remedy
-from .report import Report, trade_off
+from .report import Report, confirmation, trade_off
 from .trial import FailureTrials
 
 
@@ -31,9 +31,16 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data |= {"state": "FAIL" if report.exit_code else "PASS", "comes_up": survey.ready_after is not None}
     data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey)}
     data["accepted"] = [_finding(report, finding, False) for finding in survey.accepted]
+    data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
     if after is not None:
         data["fixed"] = {"file": report.override, **_findings(report, after)}
     return data
+
+
+def _role(report: Report, service: str) -> dict[str, Any]:
+    role = report.role(service)
+    group = [report.short_name(name) for name in role.group]
+    return {"role": str(role.role), "reason": role.reason, "probable": role.probable, "group": group}
 
 
 def _findings(report: Report, survey: Survey) -> dict[str, Any]:
@@ -68,7 +75,8 @@ def _remedy(remedy: Remedy) -> dict[str, Any]:
         for fix in remedy.fixes
     ]
     measured = {"before": remedy.before, "after": remedy.after or None, "removes": remedy.removes}
-    return {"changes": changes, "written": remedy.is_written, **measured, "trade_off": trade_off(remedy)}
+    caveats = {"trade_off": trade_off(remedy), "confirm": confirmation(remedy), "assumes": remedy.assumes}
+    return {"changes": changes, "written": remedy.is_written, **measured, **caveats}
 
 
 def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:

@@ -14,6 +14,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+from ..api.behaviour import reachable
 from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
@@ -46,6 +47,8 @@ _GONE = {
     Cause.EMPTY_VOLUME: "it keeps its data",
     Cause.TWO_WRITERS: "it has one writer",
     Cause.STALE_WRITER: "it has one writer",
+    Cause.TWO_INSTANCES: "it runs once",
+    Cause.CLUSTER_DOWN: "the quorum holds",
     Cause.QUORUM_LOST: "the quorum holds",
     Cause.QUORUM_IN_ZONE: "the quorum holds",
     Cause.KILLED: "it shuts down in time",
@@ -60,6 +63,7 @@ class Remedy(NamedTuple):
     after: str = ""
     removes: bool = False
     compares: bool = False  # `before` and `after` are both downtimes
+    assumes: str = ""  # what `after` depends on, with the figure for the other case
 
     @property
     def is_written(self) -> bool:
@@ -75,6 +79,7 @@ class Repair:
     after: Survey | None = None
     unexpected: list[Hit] = field(default_factory=list)  # findings of `after` that are new and no trade-off
     uncovered: set[Key] = field(default_factory=set)  # those of them that other findings had only hidden
+    accepted: list[Key] = field(default_factory=list)  # the trade-offs that the override records
     runs: int = 0
     error: str = ""  # why the fixes could not be tested
 
@@ -128,7 +133,25 @@ class _Search:
         self._add_manual(remedies)
         if not thorough or self.latest.ready_after is None:
             return Repair(remedies, self.applied, runs=self.runs)
-        return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, self.runs)
+        accepted = self._to_accept()
+        for key in self.latest.hits.keys() & accepted:
+            self.latest.hits[key].fails = False
+        return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, accepted, self.runs)
+
+    def _to_accept(self) -> list[Key]:
+        """The price of the fixes. That of pinning is known even if no node failure was tried. Never lost data."""
+        pinned = [fix.service for fix in self.applied if fix.pins]
+        services = self.before.scenario.services
+        needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
+        keys = [(Cause.PINNED, name) for name in pinned]
+        keys += [(Cause.DEPENDENCY, name) for name in needs if set(reachable(needs, name)) & set(pinned)]
+        for key, hit in self.latest.hits.items():
+            was = self.known.get(key)
+            is_price = was is None and key[0] not in _LATENT
+            newly_fails = hit.fails and not (was and was.fails) and key[0] is not Cause.EMPTY_VOLUME
+            if key in self._trade_offs and (is_price or newly_fails):
+                keys.append(key)
+        return [key for key in dict.fromkeys(keys) if not (key in self.known and self.known[key].fails)]
 
     # -- the fixes of the override --
     def _improve(self, rounds: int, everything: bool) -> None:

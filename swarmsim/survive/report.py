@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from ..api.specs import RestartCondition
 from ..batch.record import exit_code
 from ..checks.verdict import seconds
 from ..compose import origin
-from ..compose.findings import Cause
-from ..report.phrases import both
+from ..compose.findings import Cause, Role
+from ..report.phrases import both, comma
 from ..scenario.failure_cases import Group, kind_of
 from ..scenario.words import count_of
 from .facts import Facts
 from .findings import Hit, Survey, SurveyFinding
 from .impact import Impact
-from .override import as_text
+from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
+from .roles import ServiceRole, roles
 from .trial import Policy, Trial
 
 
@@ -91,9 +92,14 @@ class Report:
         more = f" and {len(hit.failures) - 1} more" if count_cases and len(hit.failures) > 1 else ""
         return f"{hit.trial.failure}{more}" if hit.trial.failure else "at the first deployment"
 
+    def subject(self, hit: Hit) -> str:
+        """The service, or all members of its cluster if the finding is about that."""
+        cause, service = hit.key
+        return both([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
+
     def what(self, hit: Hit, count_cases: bool = True) -> str:
         """`db down forever (gone:w1)`."""
-        return f"{self.short_name(hit.problem.service)} {hit.problem.effect} ({self.case(hit, count_cases)})".strip()
+        return f"{self.subject(hit)} {hit.problem.effect} ({self.case(hit, count_cases)})".strip()
 
     def remedies(self, hit: Hit) -> list[Remedy]:
         return self.repair.remedies.get(hit.key, [])
@@ -120,8 +126,24 @@ class Report:
         size = "job" if self.is_job(service) else "global" if replicas is None else f"×{replicas}"
         return f"{self.short_name(service)} {size}"
 
+    def role(self, service: str) -> ServiceRole:
+        return roles(self.survey.scenario)[service]
+
+    def role_lines(self, most: int = 99) -> list[str]:
+        """`stateful: db and search (a database); files (writes to a volume)`."""
+        found: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
+        for name in sorted(self.services, key=lambda name: list(Role).index(self.role(name).role)):
+            role = self.role(name)
+            found.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
+        return [
+            f"{title}: " + "; ".join(f"{comma(names, most)} ({reason})" for (reason, _), names in reasons.items())
+            for title, reasons in found.items()
+        ]
+
     def is_job(self, service: str) -> bool:
-        return Facts(self.survey.scenario, service).is_job
+        """Is it one whose failures are not judged? Those of a service with `x-sim: {run: ...}` are."""
+        facts = Facts(self.survey.scenario, service)
+        return facts.is_job or (self.role(service).role is Role.JOB and facts.container.behaviour.run is None)
 
     def _cell(self, service: str, group: Group, name_kind: bool) -> str:
         worst = self.worst(service, group)
@@ -165,10 +187,12 @@ class Report:
         ]
 
     # -- the override --
-    def override_text(self, files: Sequence[str], path: str) -> str:
+    def override_text(self, files: Sequence[str], path: str, name: str = "") -> str:
+        """`name`: that of the stack, if the user has given it. A guessed one would create a second stack."""
         stack = self.survey.scenario.stack
-        comments = [f"Deploy with: {deploy_command(files, path, stack.name)}"]
-        labels = {fix.label[1]: fix.service for fix in self.repair.written if fix.label is not None}
+        comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
+        comments += ["Replace STACK with the name in `docker stack ls`; another name gets new volumes."] * (not name)
+        labels = {fix.label[1]: fix.owner for fix in self.repair.written if fix.label is not None}
         if labels:
             comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]
             comments += [
@@ -181,10 +205,25 @@ class Report:
         comments += ["", "Trade-offs:"] * bool(trade_offs)
         comments += [f"  {both(names, 10)}: {text}" for text, names in trade_offs.items()]
         settings = (setting for fix in self.repair.written for setting in fix.settings)
-        return as_text(settings, origin.version(stack), comments)
+        return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
+
+    def _acceptances(self) -> Iterator[Setting]:
+        """The list replaces that of the stack file. Old file versions allow no `x-sim`, and get it as a label."""
+        whole = self.survey.scenario.stack
+        for service in dict.fromkeys(name for _, name in self.repair.accepted if whole.of(name).name == whole.name):
+            stack = whole.of(service)
+            new = (str(cause) for cause, name in self.repair.accepted if name == service)
+            causes, path = [*origin.accepted(stack, service), *new], ("services", stack.short(service))
+            setting: Setting = (*path, "x-sim", "accept"), causes
+            labels = Facts(self.survey.scenario, service).spec.labels
+            if origin.required_version(stack, as_mapping([setting])) or "x-sim.accept" in labels:
+                setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
+            yield setting
 
     def status_after(self, hit: Hit) -> str:
         """Of a finding that the stack has with the override."""
+        if hit.key in self.repair.accepted:
+            return "trade-off"
         if hit.key in self.survey.hits:
             return "remains"
         if hit.key in self.repair.uncovered:
@@ -225,12 +264,22 @@ def change(remedy: Remedy) -> str:
 
 
 def effect(remedy: Remedy) -> str:
+    """The measured effect, what that assumes, and what must be confirmed first."""
+    confirm = confirmation(remedy) and f"first confirm that {confirmation(remedy)}"
+    return "; ".join(filter(None, (_measured(remedy), remedy.assumes, confirm)))
+
+
+def _measured(remedy: Remedy) -> str:
     """`down 19.0 s becomes degraded 19.0 s`."""
     if not remedy.after:
         return "not tested"
     if remedy.after == remedy.before:
         return f"still {remedy.after}"
     return f"{remedy.before} becomes {remedy.after}" if remedy.compares else f"afterwards {remedy.after}"
+
+
+def confirmation(remedy: Remedy) -> str:
+    return "; ".join(dict.fromkeys(fix.confirm for fix in remedy.fixes if fix.confirm))
 
 
 def trade_off(remedy: Remedy) -> str:

@@ -18,6 +18,7 @@ from .branch import Deployment
 from .diagnose import diagnose
 from .impact import Impact, impacts
 from .patience import Patience
+from .roles import roles
 from .trial import FailureTrials, Policy, Trial
 
 _loaded: list[Deployment] = []
@@ -117,6 +118,7 @@ def try_all(
 
 def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
     _loaded[:] = [Deployment(load(), shared)]
+    roles(_loaded[0].scenario)  # once, and not in every forked copy
 
 
 def _tried(within: Policy | Micros | None, one: tuple[Failure, int]) -> Trial:

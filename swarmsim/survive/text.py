@@ -20,6 +20,7 @@ from .trial import FailureTrials
 #: The default report has at most so many lines plus one for each service.
 BUDGET = 30
 MAX_WARNINGS = 1
+MAX_NAMES = 16
 #: How much is said about a finding: everything; the worst service's fixes; its first fix; only the finding itself.
 EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 
@@ -27,7 +28,7 @@ EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 def lines(report: Report, took: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """`everything`: every service of every finding, and the table of failures. `table`: only the latter."""
     head = _head(report, everything)
-    tail = [*_services(report), *_not_judged(report)]
+    tail = [*_roles(report, everything), *_services(report), *_not_judged(report)]
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.hits[0].trial
     again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
@@ -140,6 +141,12 @@ def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
 
 
 # ---- tables ----------------------------------------------------------------------------------------------
+
+
+def _roles(report: Report, everything: bool) -> list[str]:
+    lines = report.role_lines() if everything else report.role_lines(MAX_NAMES)
+    head = "roles decide which fixes are safe; set one with x-sim: {role: ROLE} or --role SERVICE=ROLE"
+    return ["", head, *(part for line in lines for part in wrap(line, WIDTH, "  ", "    "))]
 
 
 def _services(report: Report) -> list[str]:

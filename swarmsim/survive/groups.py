@@ -1,0 +1,37 @@
+"""Judges the members of a cluster as a whole: it serves while a majority of them does."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise
+
+from ..history import History
+from ..history.downtime import Period
+from .impact import Impact
+
+
+def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
+    """The longest time in which at most half of the `size` members served. `group` are their services."""
+    missing = [period for name in group for period in _missing(history, name, size if len(group) == 1 else 1)]
+    edges = sorted({at for period in missing for at in period})
+    lost: list[Period] = []
+    for since, until in pairwise(edges):
+        if 2 * sum(period.since <= since < period.until for period in missing) >= size:
+            lost.append(Period(lost.pop().since if lost and lost[-1].until == since else since, until))
+    if not lost:
+        return Impact()
+    stays_down = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovered for name in group)
+    longest = max(period.length for period in lost)
+    return Impact(down=longest, longest=longest, recovered=not stays_down, ends_down=stays_down)
+
+
+def _missing(history: History, service: str, size: int) -> Iterator[Period]:
+    """A period for each member that does not serve."""
+    downtime = history.downtime[service]
+    if size == 1:
+        yield from downtime.down_periods
+        return
+    levels = history.services.by_name[service].levels
+    for level, until in zip(levels, [*(one.at for one in levels[1:]), history.end], strict=True):
+        if any(outage.since <= level.at < outage.until for outage in downtime.outages):
+            yield from [Period(level.at, until)] * (size - level.serving)

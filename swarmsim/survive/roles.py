@@ -1,0 +1,305 @@
+"""What kind of program each service is, inferred from the stack file (docs/survive.md#roles).
+
+The role decides which changes are safe. A wrong `stateless` does harm and a wrong `member` hides an outage, so these
+two need the most evidence. The word lists only add evidence: a service that no rule matches is `unknown`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
+
+from ..api.mounts import shared_data
+from ..api.specs import RestartCondition, UpdateOrder
+from ..compose import origin
+from ..compose.findings import Role
+from ..compose.loader import Stack
+from ..scenario.loader import Scenario
+from ..sim.registry import repository
+from .facts import Facts
+from .impact import LONG_DELAY
+
+
+def _any_of(words: str) -> re.Pattern[str]:
+    """Matches one of the words where it is not part of a longer word. A space stands for any separator."""
+    choices = (word.strip().replace(" ", "[^a-z0-9]+") for word in words.split(","))
+    return re.compile(rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])", re.IGNORECASE)
+
+
+#: Stores whose instances elect a leader or replicate to a majority.
+_CLUSTERED = (
+    "cassandra, cockroach(db)?, consul, elasticsearch, etcd, galera, kafka, minio, nats, opensearch, patroni, "
+    "rabbitmq, redpanda, scylla, spilo, vault, xtradb, zookeeper"
+)
+_CACHES = "dragonfly, keydb, memcached, nats, redis, valkey"
+_STORES = (
+    f"{_CLUSTERED}, {_CACHES}, activemq, arangodb, clickhouse, couchbase, couchdb, influxdb, mariadb, meilisearch, "
+    "mongo(db)?, mssql, mysql, neo4j, percona, pgvector, postgis, postgres(ql)?, prometheus, qdrant, rethinkdb, solr, "
+    "timescaledb, typesense, victoria metrics"
+)
+_IS_CLUSTERED, _IS_CACHE, _IS_STORE = _any_of(f"{_CLUSTERED}, sentinel"), _any_of(_CACHES), _any_of(_STORES)
+#: The name of an image that is the store itself, and not a tool for it: `cp-kafka`, `mysql-server`, not `kafka-ui`.
+_STORE_IMAGE = re.compile(
+    rf"(?:[a-z0-9]+[-_/])?({_IS_STORE.pattern})\d*(?:[-_/](?:server|cluster|stack|ha|oss|repmgr|galera|alpine|\d+))*"
+)
+_STORE_VARIABLE = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
+_DATABASE = _any_of(f"db, database, {_STORES}")
+_CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
+_ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, provision, createbuckets?")
+_SCHEDULER = _any_of(
+    r"(celery)?beat, \w*crond?, crontab, cronjobs?, supercronic, \w*scheduler, schedule (run|work), clock(work)?, "
+    "backups?, ofelia, watchtower, shepherd, certbot, bot, singleton"
+)
+_SERVER_IMAGE = _any_of(
+    "nginx, httpd, haproxy, traefik, caddy, envoy, varnish, whoami, pgbouncer, kibana, adminer, phpmyadmin, exporter, "
+    "visualizer, cloudflared, oauth2 proxy, socket proxy"
+)
+_SERVER_COMMAND = _any_of(
+    "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, worker, sidekiq, queue work, messenger consume"
+)
+_ID_VARIABLE = re.compile(r"(?:\w*_)?(?:NODE|BROKER|SERVER|MEMBER|MY|INSTANCE|WORKER|SHARD)[_.]?ID", re.IGNORECASE)
+_PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft, members, replset, replica set")
+
+
+class ServiceRole(NamedTuple):
+    role: Role
+    reason: str
+    declared: bool = False
+    probable: bool = False  # the evidence suggests `stateless`, but is too weak to write changes
+    group: tuple[str, ...] = ()  # of a member: the full names of all services of its cluster
+    store: str = ""  # "database" or "cache", if its program is known to keep data
+
+    @property
+    def may_run_twice(self) -> bool:
+        return self.role is Role.STATELESS and not self.probable
+
+    @property
+    def title(self) -> str:
+        return f"probably {self.role}" if self.probable else str(self.role)
+
+
+_known: WeakKeyDictionary[Stack, dict[str, ServiceRole]] = WeakKeyDictionary()
+
+
+def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
+    """By the full name of the service."""
+    if scenario.stack not in _known:
+        services = [_Evidence(scenario, name) for name in scenario.services]
+        clusters = {one.name: (members, reason) for members, reason in _clusters(services) for one in members}
+        _known[scenario.stack] = {one.name: one.role(*clusters.get(one.name, ((), ""))) for one in services}
+    return _known[scenario.stack]
+
+
+class _Evidence(Facts):
+    """Each rule returns its reason, or "" if it does not apply."""
+
+    def __init__(self, scenario: Scenario, name: str) -> None:
+        super().__init__(scenario, name)
+        self.stack = scenario.stack.of(name)
+        self.short = self.stack.short(name)
+        self.declared = origin.declared_role(self.stack, name)
+        self.repository = repository(self.container.image)
+        self.image = self.repository.rpartition("/")[2]
+        self.command = " ".join((*self.container.command, *self.container.args))
+        self.env = {key: value for key, _, value in (text.partition("=") for text in self.container.env)}
+        self.labels = {**self.container.labels, **self.spec.labels}
+
+    def role(self, members: Sequence[_Evidence], why_member: str) -> ServiceRole:
+        found = ServiceRole(Role.UNKNOWN, "too little evidence", store=self.store)
+        if members:
+            return found._replace(
+                role=Role.MEMBER, reason=why_member, declared=bool(self.declared), group=tuple(m.name for m in members)
+            )
+        if self.declared:
+            return found._replace(role=self.declared, reason="declared", declared=True)
+        rules = (
+            (Role.JOB, self.job),
+            (Role.STATEFUL, self.store and f"a {self.store}"),
+            (Role.SINGLETON, self.scheduler),
+            (Role.STATEFUL, self.data),
+            (Role.SINGLETON, self.fixed_id if self.replicas == 1 else ""),
+            (Role.STATELESS, self.runs_twice),
+            (Role.SINGLETON, self.only_one),
+            (Role.STATELESS, self.known_server),
+        )
+        for role, reason in rules:
+            if reason:
+                return found._replace(role=role, reason=reason)
+        return found._replace(role=Role.STATELESS, reason=self.server, probable=True) if self.server else found
+
+    def _word(self, words: re.Pattern[str]) -> str:
+        """Of a script, only the beginning says what it is for."""
+        for place, text in (("name", self.short), ("image", self.image), ("command", self.command[:120])):
+            if found := words.search(text):
+                return f"`{found[0]}` in its {place}"
+        return ""
+
+    @cached_property
+    def _named(self) -> set[str]:
+        """The words of its environment and command that could be host names."""
+        return set(re.findall(r"[\w-]+", " ".join((*self.env.values(), self.command))))
+
+    def names(self, other: _Evidence) -> bool:
+        aliases = (alias for network in other.spec.task.networks for alias in network.aliases)
+        return other is not self and not self._named.isdisjoint(
+            {other.short, other.name, other.container.hostname.partition(".")[0], *aliases}
+        )
+
+    @cached_property
+    def store(self) -> str:
+        runs_a_tool = any(_CLIENT.search(text) for text in (self.short, self.command[:120]))
+        if runs_a_tool and not re.search(r"-server\b|entrypoint", self.command):
+            return ""
+        names = (self.image, "/".join(self.repository.split("/")[-2:]))
+        if found := next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None):
+            if not _CLIENT.search(self.image):
+                return "cache" if _IS_CACHE.fullmatch(found[1]) else "database"
+        is_client = any(re.search("HOST|SERVER|UR[LI]", key) for key in self.env)
+        has_password = any(map(_STORE_VARIABLE.fullmatch, self.env))
+        return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short) else ""
+
+    @property
+    def job(self) -> str:
+        if self.is_job:
+            return "its mode"
+        if self.labels.get("swarm.cronjob.enable") == "true":
+            return "started by swarm-cronjob"
+        if self.restart.condition is RestartCondition.ANY or self.spec.endpoint and self.spec.endpoint.ports:
+            return ""
+        if self.container.behaviour.run is not None:
+            return "it exits by itself"
+        if self.store and not _ONE_OFF.search(self.short) or re.search(r"&&|;", self.command) and not self._is_named_job:
+            return ""  # `migrate && serve`
+        return self._word(_ONE_OFF) and f"{self._word(_ONE_OFF)}, and not restarted when it ends"
+
+    @property
+    def _is_named_job(self) -> bool:
+        return bool(_ONE_OFF.search(self.short))
+
+    @property
+    def scheduler(self) -> str:
+        if self.replicas not in (0, 1):
+            return ""
+        if (self.restart.delay or 0) >= LONG_DELAY:
+            return "its long restart delay may be a schedule"
+        if "celery" in self.command and re.search(r"\s(-B|--beat)\b", self.command):
+            return "`beat` in its command"
+        return self._word(_SCHEDULER)
+
+    @property
+    def data(self) -> str:
+        """Replicas that all mount the same shared storage are written for that."""
+        written = [*self.data_sources, *self.anonymous_volumes]
+        if self.replicas == 1 or "{{" in "".join(shared_data(self.container)):
+            written += shared_data(self.container)
+        return "writes to a volume" if written else ""
+
+    @cached_property
+    def fixed_id(self) -> str:
+        keys = (key for key, value in self.env.items() if _ID_VARIABLE.fullmatch(key) and value and "{{" not in value)
+        return next((f"a fixed {key}" for key in keys), "")
+
+    @property
+    def runs_twice(self) -> str:
+        """The file itself lets two containers run at once."""
+        if _IS_CLUSTERED.search(self.image) or "{{.Task.Slot}}" in self.container.hostname and self.has_peers:
+            return ""
+        if self.replicas is None:
+            return "runs on every node" if len(self.eligible) > 1 else ""
+        if self.replicas > 1:
+            return "several replicas"
+        return "already uses start-first" if self.update.order is UpdateOrder.START_FIRST else ""
+
+    @property
+    def only_one(self) -> str:
+        if self.replicas != 1:
+            return ""
+        if re.search("acme|letsencrypt", " ".join((self.command, *self.env)), re.IGNORECASE):
+            return "requests its own certificates"
+        written = origin.service_keys(self.stack, self.name).get("deploy") or {}
+        if "replicas" in written and (written.get("update_config") or {}).get("order") == "stop-first":
+            return "asks for one replica and stop-first"
+        if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not self._is_server_image:
+            return "uses the Docker socket"
+        return ""
+
+    @property
+    def _is_server_image(self) -> bool:
+        return bool(_SERVER_IMAGE.search(self.image))
+
+    @property
+    def known_server(self) -> str:
+        """An image that is only named after a server may contain anything, and these two may manage certificates."""
+        is_exact = _SERVER_IMAGE.fullmatch(self.image) or self.image.endswith("exporter")
+        return f"{self.image} keeps no data" if is_exact and self.image not in ("traefik", "caddy") else ""
+
+    @cached_property
+    def server(self) -> str:
+        if self.container.hostname and "{{" not in self.container.hostname or _IS_CLUSTERED.search(self.image):
+            return ""
+        if self._is_server_image:
+            return "a web server or proxy without data"
+        if found := _SERVER_COMMAND.search(f"{self.short} {self.command}"):
+            return f"`{found[0]}` and no data"
+        is_routed = any(key.startswith(("traefik.", "caddy")) for key in self.labels)
+        has_backend = any(_DATABASE.search(key) for key in self.env)
+        if has_backend and (is_routed or (self.spec.endpoint and self.spec.endpoint.ports)):
+            return "serves requests from a database"
+        return ""
+
+    @property
+    def has_peers(self) -> bool:
+        return bool(_PEERS.search(" ".join((*self.env, self.command))))
+
+    @property
+    def is_clustered(self) -> bool:
+        """Is its program one that replicates to a majority?"""
+        is_replica_set = "mongo" in self.image and self.has_peers
+        return bool(_IS_CLUSTERED.search(self.image)) or is_replica_set
+
+    @property
+    def cluster_of_replicas(self) -> str:
+        if (self.replicas or len(self.eligible)) < 3 or not (self.store or self.data or self.is_clustered):
+            return ""
+        if re.search(rf"tasks\.({re.escape(self.short)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
+            return "its replicas look each other up" if self.has_peers or self.is_clustered else ""
+        has_identity = "{{" in self.container.hostname or self.has_peers or re.search("galera|sentinel", self.image)
+        return f"replicas of {self.image}" if self.is_clustered and has_identity else ""
+
+
+def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], str]]:
+    """The groups that need a quorum, each with the reason. Two members tolerate no failure, so they are no group."""
+    alike: dict[tuple[str, ...], list[_Evidence]] = {}
+    for one in services:
+        if one.declared not in (None, Role.MEMBER) or one.job or one.replicas == 0:
+            continue
+        if one.replicas == 1:
+            stem = re.sub(r"\d+|[-_.][a-z]$", "", one.short) if not one.declared else ""
+            alike.setdefault((one.stack.name, one.repository, stem), []).append(one)
+        elif reason := "declared" if one.declared else one.cluster_of_replicas:
+            yield [one], reason
+    for members in alike.values():
+        if reason := _why_one_cluster(members):
+            yield members, reason
+
+
+def _why_one_cluster(members: Sequence[_Evidence]) -> str:
+    """Not for a primary with replicas that name only it, nor for shards or tenants that do not know each other."""
+    if members[0].declared:
+        return "declared"
+    if len(members) < 3:
+        return ""
+    knowing = [one for one in members if any(map(one.names, members))]
+    all_named = all(any(other.names(one) for other in members) for one in members)
+    if len(knowing) == len(members) and all_named and all(one.has_peers or one.is_clustered for one in members):
+        return "they name each other"
+    if not all(one.is_clustered for one in members):
+        return ""
+    if len(knowing) >= len(members) - 1 or all(one.has_peers for one in members):
+        return "they are configured as one cluster"
+    if len({tuple(v for k, v in one.env.items() if _ID_VARIABLE.fullmatch(k)) for one in members}) == len(members):
+        return f"one image, each with {members[0].fixed_id or 'its own ID'}"
+    return f"{members[0].image} is always a cluster" if re.search("patroni|spilo|galera", members[0].image) else ""
