@@ -55,8 +55,8 @@ from ..api.specs import (
 )
 from ..api.values import format_duration
 from . import env_file, images, units
-from .findings import READERS
 from .decode import Body, Config
+from .findings import READERS
 from .source import KeyPath
 
 NAMESPACE = "com.docker.stack.namespace"
@@ -271,7 +271,7 @@ class _Service:
         labelled: dict[str, Any] = {}
         for path, owner in ((["deploy"], self.deploy), ([], self.words)):
             try:
-                labelled |= of_labels(owner.get("labels") or {}, **READERS)
+                labelled |= of_labels(owner.get("labels") or {})
             except ValueError as error:
                 self.wrong(str(error), *path, "labels")
         return {**(self.words.get("x-sim") or {}), **labelled}

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from ..api.behaviour import of_labels
 from . import schema
-from .findings import READERS, Role
+from .findings import Role
 from .loader import Stack
 from .reader import STANDARD_INPUT
 from .source import KeyPath
@@ -73,7 +73,7 @@ def _simulated(stack: Stack, service: str) -> dict[str, Any]:
     """`x-sim`, and over it the labels that stand for it."""
     body = service_keys(stack, service)
     labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
-    return {**(body.get("x-sim") or {}), **of_labels(labels, **READERS)}
+    return {**(body.get("x-sim") or {}), **of_labels(labels)}
 
 
 def accepted(stack: Stack, service: str) -> tuple[str, ...]:

@@ -32,7 +32,7 @@ _CONFIG_FILES = (
 #: Folders in a container whose content is deployed with the stack, or can be lost.
 _NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
 _NETWORK_PATH = re.compile(
-    r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moosefs|seaweed|juicefs)(fs)?(?![a-z])",
+    r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
     re.IGNORECASE,
 )
 

@@ -29,11 +29,11 @@ def report_as_json(report: Report) -> dict[str, Any]:
     survey, after = report.survey, report.repair.after
     data = as_json(survey.scenario, report.seeds, survey.rows)
     data |= {"state": "FAIL" if report.exit_code else "PASS", "comes_up": survey.ready_after is not None}
-    data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey)}
+    data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey, False)}
     data["accepted"] = [_finding(report, finding, False) for finding in survey.accepted]
     data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
     if after is not None:
-        data["fixed"] = {"file": report.override, **_findings(report, after)}
+        data["fixed"] = {"file": report.override, **_findings(report, after, True)}
     return data
 
 
@@ -43,10 +43,10 @@ def _role(report: Report, service: str) -> dict[str, Any]:
     return {"role": str(role.role), "reason": role.reason, "probable": role.probable, "group": group}
 
 
-def _findings(report: Report, survey: Survey) -> dict[str, Any]:
+def _findings(report: Report, survey: Survey, is_after: bool) -> dict[str, Any]:
     return {
         "counts": {str(category): count for category, count in survey.counts.items()},
-        "findings": [_finding(report, finding, survey is not report.survey) for finding in survey.findings],
+        "findings": [_finding(report, finding, is_after) for finding in survey.findings],
     }
 
 

@@ -14,7 +14,6 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from ..api.behaviour import reachable
 from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
@@ -144,7 +143,7 @@ class _Search:
         services = self.before.scenario.services
         needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
         keys = [(Cause.PINNED, name) for name in pinned]
-        keys += [(Cause.DEPENDENCY, name) for name in needs if set(reachable(needs, name)) & set(pinned)]
+        keys += [(Cause.DEPENDENCY, name) for name in needs if set(needs[name]) & set(pinned)]
         for key, hit in self.latest.hits.items():
             was = self.known.get(key)
             is_price = was is None and key[0] not in _LATENT

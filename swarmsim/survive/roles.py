@@ -167,17 +167,13 @@ class _Evidence(Facts):
             return "its mode"
         if self.labels.get("swarm.cronjob.enable") == "true":
             return "started by swarm-cronjob"
-        if self.restart.condition is RestartCondition.ANY or self.spec.endpoint and self.spec.endpoint.ports:
+        if self.restart.condition is RestartCondition.ANY or (self.spec.endpoint and self.spec.endpoint.ports):
             return ""
         if self.container.behaviour.run is not None:
             return "it exits by itself"
-        if self.store and not _ONE_OFF.search(self.short) or re.search(r"&&|;", self.command) and not self._is_named_job:
+        if not _ONE_OFF.search(self.short) and (self.store or re.search(r"&&|;", self.command)):
             return ""  # `migrate && serve`
         return self._word(_ONE_OFF) and f"{self._word(_ONE_OFF)}, and not restarted when it ends"
-
-    @property
-    def _is_named_job(self) -> bool:
-        return bool(_ONE_OFF.search(self.short))
 
     @property
     def scheduler(self) -> str:
@@ -205,7 +201,7 @@ class _Evidence(Facts):
     @property
     def runs_twice(self) -> str:
         """The file itself lets two containers run at once."""
-        if _IS_CLUSTERED.search(self.image) or "{{.Task.Slot}}" in self.container.hostname and self.has_peers:
+        if _IS_CLUSTERED.search(self.image) or ("{{.Task.Slot}}" in self.container.hostname and self.has_peers):
             return ""
         if self.replicas is None:
             return "runs on every node" if len(self.eligible) > 1 else ""
@@ -238,7 +234,7 @@ class _Evidence(Facts):
 
     @cached_property
     def server(self) -> str:
-        if self.container.hostname and "{{" not in self.container.hostname or _IS_CLUSTERED.search(self.image):
+        if (self.container.hostname and "{{" not in self.container.hostname) or _IS_CLUSTERED.search(self.image):
             return ""
         if self._is_server_image:
             return "a web server or proxy without data"
@@ -302,4 +298,5 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
         return "they are configured as one cluster"
     if len({tuple(v for k, v in one.env.items() if _ID_VARIABLE.fullmatch(k)) for one in members}) == len(members):
         return f"one image, each with {members[0].fixed_id or 'its own ID'}"
-    return f"{members[0].image} is always a cluster" if re.search("patroni|spilo|galera", members[0].image) else ""
+    image = members[0].image
+    return f"{image} is always a cluster" if re.search("patroni|spilo|galera", image) else ""

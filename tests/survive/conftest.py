@@ -13,6 +13,7 @@ import pytest
 from swarmsim import cli
 
 NFS = {"driver_opts": {"type": "nfs", "device": ":/export", "o": "addr=10.0.0.9"}}
+STATELESS = {"x-sim": {"role": "stateless"}}
 
 
 @dataclass

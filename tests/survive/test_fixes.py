@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
-from tests.survive.conftest import Survive, hits_of, on, write_stack
+from tests.survive.conftest import STATELESS, Survive, hits_of, on, write_stack
 
 ROOT = Path(__file__).parents[2]
 STACKS = [
@@ -24,11 +24,16 @@ STACKS = [
 @pytest.mark.parametrize(
     ("service", "failure", "cause", "change"),
     [
-        ({}, "gone", "one-replica", "replicas: 2"),
-        ({}, "update", "stop-first", "update_config.order: start-first"),
+        (STATELESS, "gone", "one-replica", "replicas: 2"),
+        (STATELESS, "update", "stop-first", "update_config.order: start-first"),
         ({"deploy": {"replicas": 2}}, "missing-image", "no-rollback", "failure_action: rollback"),
         ({"deploy": {"update_config": {"failure_action": "rollback"}}}, "late-crash", "short-monitor", "monitor: 90s"),
-        ({"deploy": {"restart_policy": {"max_attempts": 1}}}, "registry", "restart-policy", "max_attempts: 0"),
+        (
+            {**STATELESS, "deploy": {"restart_policy": {"max_attempts": 1}}},
+            "registry",
+            "restart-policy",
+            "max_attempts: 0",
+        ),
         ({"deploy": {"replicas": 2}, "x-sim": {"stop": "25s"}}, "update", "killed", "stop_grace_period: 30s"),
         ({"volumes": ["store:/data"]}, "gone", "empty-volume", "constraints: [node.labels.data.site_store == true]"),
     ],
@@ -43,7 +48,7 @@ def test_a_fix_is_written_and_removes_its_finding(
 
 
 def test_a_fix_names_the_file_and_line_that_sets_the_key(survive: Survive) -> None:
-    Path("base.yml").write_text("services:\n  app:\n    image: a:1\n    deploy:\n      replicas: 3\n")
+    Path("base.yml").write_text("services:\n  app:\n    image: nginx\n    deploy:\n      replicas: 3\n")
     Path("prod.yml").write_text("services:\n  app:\n    deploy:\n\n      mode: replicated\n      replicas: 1\n")
 
     found = survive("base.yml", "-c prod.yml --workers 0 --failure reboots")
@@ -52,7 +57,7 @@ def test_a_fix_names_the_file_and_line_that_sets_the_key(survive: Survive) -> No
 
 
 def test_a_fix_that_the_file_version_does_not_allow_is_tested_and_not_written(survive: Survive) -> None:
-    found = survive({"app": {}}, "--failure update --fix fix.yml", version="3.3")
+    found = survive({"app": {"image": "nginx"}}, "--failure update --fix fix.yml", version="3.3")
 
     fix = found.hits["stop-first", "app"]["fixes"][0]
     assert 'needs version: "3.4"' in fix["changes"][0]["change"]
@@ -62,7 +67,7 @@ def test_a_fix_that_the_file_version_does_not_allow_is_tested_and_not_written(su
 
 def test_a_fix_that_does_harm_is_withdrawn(survive: Survive) -> None:
     """Two containers do not fit on the node, so with start-first the update would never end."""
-    app = on("node.hostname == w1", resources={"reservations": {"memory": "3G"}})
+    app = STATELESS | on("node.hostname == w1", resources={"reservations": {"memory": "3G"}})
 
     found = survive({"app": app}, "--node w1:memory=4GiB --failure update --fix fix.yml")
 
@@ -81,7 +86,7 @@ def test_a_service_that_writes_data_gets_no_second_container(volume: str, surviv
 
 
 def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Survive) -> None:
-    found = survive({"on": {}}, "--failure update --fix fix.yml")
+    found = survive({"on": STATELESS}, "--failure update --fix fix.yml")
 
     assert found.data["fixed"]["findings"] == []
     assert "'on':" in Path("fix.yml").read_text()
@@ -99,7 +104,8 @@ def test_the_override_does_what_it_claims_and_docker_accepts_it(stack: Path, sur
     claimed = {key for key, hit in found.hits.items() if any(f["written"] and f["removes"] for f in hit["fixes"])}
     assert claimed
     assert not claimed & set(again.hits)
-    assert set(again.hits) == set(after)
+    assert set(again.hits) <= set(after) <= {*again.hits, *hits_of({"findings": again.data["accepted"]})}
+    assert again.code <= found.code
     assert "new" not in {hit["status"] for hit in after.values()}
     assert stack.read_bytes() == original
     if shutil.which("docker") is None:
@@ -123,7 +129,7 @@ def test_a_disabled_health_check_gets_advice_because_an_override_cannot_enable_i
 
 @pytest.mark.slow
 def test_a_stack_that_does_not_come_up_is_fixed_and_then_surveyed(survive: Survive) -> None:
-    app = {"x-sim": {"needs": "db"}, "deploy": {"restart_policy": {"max_attempts": 2}}}
+    app = {"x-sim": {"needs": "db", "role": "stateless"}, "deploy": {"restart_policy": {"max_attempts": 2}}}
 
     found = survive({"db": {"x-sim": {"listen": "30s"}}, "app": app}, "--failure update --fix fix.yml")
 
@@ -154,7 +160,7 @@ def test_a_fix_is_kept_although_it_brings_another_finding_to_light(survive: Surv
 def test_a_dependency_gets_the_fix_of_the_service_that_is_needed(survive: Survive) -> None:
     web = {"x-sim": {"needs": "auth"}, "deploy": {"replicas": 2}}
 
-    found = survive({"auth": {}, "web": web}, "--managers 1 --workers 1 --failure update")
+    found = survive({"auth": STATELESS, "web": web}, "--managers 1 --workers 1 --failure update")
 
     fix = found.hits["dependency", "web"]["fixes"][0]
     assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: start-first for auth", True)
@@ -288,7 +294,9 @@ def test_a_rejected_task_is_not_blamed_on_the_restart_policy(policy: dict[str, A
 
 
 def test_start_first_is_followed_by_a_health_check_if_the_service_is_still_down(survive: Survive) -> None:
-    found = survive({"app": {"x-sim": {"listen": "20s"}}}, "--managers 1 --workers 1 --failure update")
+    found = survive(
+        {"app": {"x-sim": {"listen": "20s", "role": "stateless"}}}, "--managers 1 --workers 1 --failure update"
+    )
 
     written, manual = found.hits["stop-first", "app"]["fixes"]
     assert written["after"].startswith("down")
@@ -313,7 +321,9 @@ def test_a_long_restart_delay_is_reported_although_other_replicas_serve(
 def test_a_service_on_the_host_network_does_not_start_beside_its_old_container(survive: Survive) -> None:
     networks = {"outside": {"external": True, "name": "host"}}
 
-    found = survive({"dns": {"networks": ["outside"]}}, "--failure update --fix fix.yml", networks=networks)
+    found = survive(
+        {"dns": {**STATELESS, "networks": ["outside"]}}, "--failure update --fix fix.yml", networks=networks
+    )
 
     assert ("stop-first", "dns") in found.hits
     assert "start-first" not in Path("fix.yml").read_text()

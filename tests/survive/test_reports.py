@@ -152,7 +152,7 @@ def test_a_job_that_never_completes_fails_and_the_last_line_says_why(survive: Su
 def test_the_run_that_is_offered_is_one_that_fails(survive: Survive) -> None:
     found = survive({"app": {}}, "--managers 1 --workers 0 --failure update --failure missing-image")
 
-    assert found.lines[2].startswith("warn ")
+    assert [line[:4] for line in found.lines if line.startswith(("FAIL ", "warn "))] == ["FAIL", "warn"]
     assert "--failure missing-image" in found.lines[-2]
 
 

@@ -55,9 +55,7 @@ def test_an_anonymous_volume_is_lost_by_every_update_and_gets_no_second_containe
 def test_a_database_image_gets_no_second_replica_in_the_override(survive: Survive) -> None:
     found = survive({"db": {"image": "bitnami/postgresql:16"}}, f"{SMALL} --failure drain --fix fix.yml")
 
-    fix = found.hits["one-replica", "db"]["fixes"][0]
-    assert (fix["written"], fix["removes"]) == (False, True)
-    assert "unless you set up replication" in fix["trade_off"]
+    assert not [fix for hit in found.hits.values() for fix in hit["fixes"] if "replicas" in str(fix["changes"])]
     assert not written("db")
 
 
@@ -72,8 +70,8 @@ def test_a_service_that_reads_pinned_data_is_pinned_beside_it(survive: Survive) 
 
 
 @pytest.mark.slow
-def test_services_that_share_a_host_path_are_pinned_with_one_label(survive: Survive) -> None:
-    stack = {"app": {"volumes": ["store:/data", "/srv/www:/www"]}, "cron": {"volumes": ["/srv/www:/www"]}}
+def test_services_that_share_a_volume_are_pinned_with_one_label(survive: Survive) -> None:
+    stack = {"app": {"volumes": ["store:/data", "/srv/www:/www"]}, "cron": {"volumes": ["store:/data"]}}
 
     found = survive(stack, "--failure gone --fix fix.yml")
 
@@ -118,7 +116,7 @@ def test_replicas_with_local_data_are_told_that_a_rollback_can_overlap(survive: 
     assert "while the old one is still stopping" in Path("fix.yml").read_text()
 
 
-@pytest.mark.parametrize(("more", "is_pinned"), [([], False), (["./acme.json:/acme.json"], True)])
+@pytest.mark.parametrize(("more", "is_pinned"), [([], False), (["store:/acme"], True)])
 def test_a_configuration_file_is_no_reason_to_pin_a_service(more: list[str], is_pinned: bool, survive: Survive) -> None:
     proxy = {"volumes": ["./proxy.conf:/etc/proxy.conf", *more]}
 

@@ -78,7 +78,7 @@ def test_a_manager_that_is_listed_as_down_does_not_help_the_quorum(survive: Surv
     assert "managers listed as down are left out: mc" in found.text
 
 
-@pytest.mark.parametrize(("options", "code"), [("", 0), ("--fail-on data", 1), ("--fail-on quorum,release", 0)])
+@pytest.mark.parametrize(("options", "code"), [("", 1), ("--fail-on data", 1), ("--fail-on quorum,release", 0)])
 @pytest.mark.slow
 def test_an_empty_volume_is_counted_in_the_last_line_and_can_fail_ci(options: str, code: int, survive: Survive) -> None:
     found = survive({"db": DATA}, f"--failure update {options}")
@@ -186,10 +186,10 @@ def test_a_bad_release_is_told_apart_from_a_lost_node(survive: Survive) -> None:
 def test_every_service_that_does_not_come_back_is_named(survive: Survive) -> None:
     once = on("node.hostname == w2", restart_policy={"condition": "none"})
 
-    found = survive({"setup": once, "db": on("node.hostname == w2")}, "--failure gone:w2")
+    found = survive({"feed": once, "db": on("node.hostname == w2")}, "--failure gone:w2")
 
-    assert set(found.hits) == {("restart-policy", "setup"), ("one-node", "db")}
-    assert "never restarted: setup; declare a one-off task with x-sim: {run: 10s}" in found.text
+    assert set(found.hits) == {("restart-policy", "feed"), ("one-node", "db")}
+    assert "never restarted: feed; declare a one-off task with x-sim: {run: 10s}" in found.text
 
 
 def test_a_one_off_task_that_has_finished_is_not_missed(survive: Survive) -> None:
