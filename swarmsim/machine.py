@@ -185,6 +185,9 @@ class Outbox:
         """Send and forget. Nothing tells the sender that it was lost."""
         raise NotImplementedError
 
+    def acknowledge(self, dst: Address, message: Any) -> None:
+        """Send a reply on the connection that `dst` opened. A Raft group by itself has no connections, so none."""
+
     def tell(self, machine: str, message: Any) -> None:
         """Send to a machine of this host if it runs; else nothing happens."""
         raise NotImplementedError
@@ -237,6 +240,10 @@ class Outbox:
         be so no longer. Always False in a run with `probes: exact`.
         """
         raise NotImplementedError
+
+    def can_send(self, node: str) -> bool:
+        """False while the connection of this manager to the one on `node` is down, and a message has failed."""
+        return True
 
     def unwell(self) -> Collection[str] | None:
         """The hosts that `quiet` does not vouch for, of all that there are; None when it vouches for none."""

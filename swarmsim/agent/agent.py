@@ -131,7 +131,7 @@ class Agent(Machine):
             else:
                 out.set_timer("heartbeat", pulse.at + pulse.period)
             return None
-        out.start(self._connect(out))
+        out.start(self._connect(out, first=True))
         return None
 
     def _attached(self, task: Task) -> bool:
@@ -142,12 +142,17 @@ class Agent(Machine):
         return all(not a.addresses or a.network_id in have for a in task.networks)
 
     # -- sessions --
-    def _connect(self, out: Outbox) -> Generator[Any, Any, None]:
-        """Try managers until one gives a session, then open the assignments stream."""
+    def _connect(self, out: Outbox, first: bool = False) -> Generator[Any, Any, None]:
+        """Try managers until one gives a session, then open the assignments stream.
+
+        An agent starts before its own manager's socket is connected, so its `first` attempt goes to any manager that
+        it knows (node.go `runAgent`). A manager can therefore be READY although its Raft member hears no leader.
+        """
         self._epoch += 1
         epoch = self._epoch
         while True:
-            local = self.local_manager()
+            local = self.local_manager() and not (first and self.remotes.weights)
+            first = False
             manager = self.host if local else self.remotes.pick(out.rng)
             if self._backoff:
                 yield out.sleep(int(out.rng.random() * self._backoff))

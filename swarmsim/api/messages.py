@@ -100,6 +100,10 @@ class AskToRead(NamedTuple):
     """Of experiments: a linearizable read. Answered with the index as of which the member may read."""
 
 
+class Received(NamedTuple):
+    """The transport's answer to a Raft message. It is sent only where Raft itself will not answer."""
+
+
 class MemberRemoved(NamedTuple):
     """Answer to a Raft message of a member that was removed: `raft: member was removed from the cluster`."""
 

@@ -78,11 +78,20 @@ class Guard:
         for other in self.nodes:
             if other != name:
                 self.reconnect(name, other, cause)
+                self.network.peers.started(name, other)
 
     def reconnect(self, src: str, dst: str, cause: int) -> None:
         """The way between two hosts is open again."""
         if self._is_peer(src) and self._is_peer(dst):
             self._connect(src, dst, cause)
+
+    def peer(self, src: str, dst: str) -> object:
+        """The Raft node on `src` and the ID of its peer on `dst`. Only SwarmKit's rules have SwarmKit's transport."""
+        raft = self.nodes[src].raft
+        if raft is None or raft.spec.raft.rules != "swarmkit":
+            return None
+        id = raft.group.find(dst)
+        return (raft, id) if id else None
 
     def _is_peer(self, name: str) -> bool:
         shown: Credentials | None = self.network.hosts[name].credentials

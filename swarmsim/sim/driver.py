@@ -22,6 +22,7 @@ import simpy
 from ..api.values import Micros
 from ..errors import ApiError, LeadershipLost, Panic
 from ..machine import (
+    REPLY,
     STREAM,
     Address,
     Call,
@@ -194,6 +195,9 @@ class Driver:
         self.host.network.carry(packet, STREAM)
         return event
 
+    def awaits(self, id: int) -> bool:
+        return id in self._calls
+
     def answered(self, id: int, value: Any, cause: int) -> None:
         pending = self._calls.pop(id, None)
         if pending is None:
@@ -325,6 +329,10 @@ class DriverOutbox(Outbox):
     def send(self, dst: Address, message: Any, transport: Transport = STREAM) -> None:
         self.network.carry(Packet(self.address, dst, MESSAGE, message, self.cause), transport)
 
+    def acknowledge(self, dst: Address, message: Any) -> None:
+        if self.network.acknowledged:
+            self.send(dst, message, REPLY)
+
     def tell(self, machine: str, message: Any) -> None:
         if machine in self.host.drivers:
             self.send(Address(self.address.node, machine), message)
@@ -366,6 +374,9 @@ class DriverOutbox(Outbox):
 
     def quiet(self, *nodes: str) -> bool:
         return self.network.quiet(self.host.name, *nodes)
+
+    def can_send(self, node: str) -> bool:
+        return not self.network.peers.has_failed(self.host.name, node)
 
     def unwell(self) -> Collection[str] | None:
         return self.network.unwell_in_gossip(self.host.name)

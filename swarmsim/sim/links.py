@@ -15,12 +15,18 @@ PORT_CONTROL, PORT_GOSSIP, PORT_DATA = 2377, 7946, 4789
 # A lost segment is sent again after the retransmission timeout, which doubles (RFC 6298; Linux's minimum).
 RETRANSMIT: Micros = 200_000
 RETRANSMITS = 6
+#: TCP gives a connection up when it has retransmitted for this long (tcp_retries2).
+GIVE_UP: Micros = 924_600_000
+#: When a segment that is never acknowledged is sent again, counted from the first time.
+RESEND_TIMES = tuple(RETRANSMIT * 2**doublings for doublings in range(10))
+#: When a SYN is sent: at first every second (tcp_syn_linear_timeouts), then with a doubling timeout.
+SYN_TIMES = tuple(seconds * 1_000_000 for seconds in (0, 1, 2, 3, 4, 5, 7, 11, 19))
 
 # A stream's message that could not pass for this long is given up: the stall watchdog of a Raft stream
-# (transport/peer.go, 2 s); other callers' deadlines are of the same order.
+# (transport/peer.go, 2 s). A call to a manager waits until its own deadline.
 STALL_LIMIT: Micros = 2_000_000
-# But nobody awaits what a manager pushes down a session to an agent: TCP sends it again for this long (tcp_retries2).
-PUSH_LIMIT: Micros = 924_600_000
+# But nobody awaits what a manager pushes down a session to an agent, so that waits until TCP gives up.
+PUSH_LIMIT: Micros = GIVE_UP
 
 
 class Normal(NamedTuple):

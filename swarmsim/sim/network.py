@@ -6,6 +6,7 @@ Datagrams (gossip, UDP 7946) are just lost. Service traffic (VXLAN, UDP 4789) is
 
 A stream is a TCP connection. It needs packets in both directions, because nothing is sent on without acknowledgements.
 It also has a direction: a rule for a port blocks the connections that are opened *to* that port, with their replies.
+The connections between managers outlast a fault, and may stay down after it: see `peers`.
 
 *Rules* (installed by faults) are asked in the order of their installation. The first that drops a packet has the last
 word on it; of those that let it pass, delays add up and losses combine, for faults overlap freely.
@@ -13,7 +14,7 @@ word on it; of those that let it pass, delays add up and losses combine, for fau
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
@@ -26,7 +27,8 @@ from ..trace.events import MessageDropped
 from ..trace.recorder import Trace
 from . import rng
 from .clock import Clock, Happening
-from .links import PORT_CONTROL, PORT_GOSSIP, Latency, Link, Normal, Way
+from .links import PORT_CONTROL, PORT_GOSSIP, RESEND_TIMES, SYN_TIMES, Latency, Link, Normal, Way
+from .peers import Peers
 
 if TYPE_CHECKING:
     from .host import Host
@@ -75,6 +77,9 @@ class Guard(Protocol):
 
     def parted(self, src: str, dst: str, cause: int) -> Any:
         """Why two managers cannot connect now; None: they can."""
+
+    def peer(self, src: str, dst: str) -> object:
+        """Identifies the member on `dst` to which the manager on `src` keeps a connection; None if it keeps none."""
 
     def forget(self, name: str) -> None:
         """The manager of that host has ended."""
@@ -131,6 +136,13 @@ def port_of(machine: str) -> int:
     return PORT_GOSSIP if machine == "gossip" else PORT_CONTROL
 
 
+def _is_for_peer(packet: Packet) -> bool:
+    """Does it use the connection that its manager keeps to another: from Raft to Raft, or a forwarded request?"""
+    if packet.src.machine == PEERS:
+        return packet.dst.machine == PEERS and packet.kind in (MESSAGE, CALL)
+    return packet.src.machine == "api" and packet.kind == CALL
+
+
 def _concerns(rule: Rule, port: int, stream: bool = True) -> bool:
     return not rule.port or (rule.port == port and rule.protocol in ("", "tcp" if stream else "udp"))
 
@@ -163,6 +175,7 @@ class Network:
         self.rules: list[Rule] = []
         self._arrival: list[Callable[[Any], None]] = [self._arrive]  # the callbacks of all packets
         self.guard: Guard | None = None
+        self.peers = Peers(self)
         self.observer: Observer | None = None
         self.ciphers: Ciphers | None = None  # only while some cannot read others' gossip
         self.apart: dict[tuple[str, str], Any] = {}  # managers that cannot connect -> the error
@@ -217,6 +230,9 @@ class Network:
         link = self._links.get((src, dst, port)) or self.link(src, dst, port)
         delay = link.low + int(link.rng.random() * link.high) if link.normal is None else link.draw()
         stream = transport is STREAM or transport is REPLY
+        if transport is STREAM and self.guard is not None and _is_for_peer(packet) and self.peers.holds(packet):
+            self._count_held(link, packet, delay)
+            return
         if (self.rules or self.lossy) and transport is not ASIDE:
             if packet.kind == CALL and not connected and self._waits_for_handshake(link, packet):
                 return
@@ -229,6 +245,22 @@ class Network:
         if stream and not gossip:  # there each exchange is a connection of its own
             delay = link.in_order(self.env.now, delay)
         self._bring(packet, delay)
+
+    def _count_held(self, link: Link, packet: Packet, delay: Micros) -> None:
+        """A packet waits for a connection between managers. If a rule blocks that, the rule has hit it."""
+        for rule in self.peers.blocking(link.src, link.dst)[:1]:
+            rule.hits += self.has_power(link.dst)
+            self._close(link, rule, rule.entry)
+        if self.observer is not None:
+            self.observer.sent(packet, delay, arrives=False)
+
+    def refuse(self, packet: Packet) -> None:
+        """There is no connection for it: a call fails at once, and a message is lost."""
+        if packet.kind == CALL:
+            cause = self.silenced(packet.dst.node, packet.src.node, self.env.now) or packet.cause
+            refusal = Packet(packet.dst, packet.src, REFUSED, packet.body.id, cause)
+            refusal.callbacks = self._arrival
+            self.env.post(refusal, 0)
 
     def _gossip_dice(self, src: str) -> Random:
         """One stream for each sender, for gossip goes from all to all; and it moves no other packet."""
@@ -300,7 +332,7 @@ class Network:
                     losing.append(rule)
         return extra + _resends(link, loss, losing) if loss else extra
 
-    def _blocks(self, rule: Rule, src: str, dst: str, port: int, transport: Transport) -> bool:
+    def blocks(self, rule: Rule, src: str, dst: str, port: int = PORT_CONTROL, transport: Transport = STREAM) -> bool:
         """Does this rule block the connection that a stream's message from `src` to `dst` uses?"""
         if not _concerns(rule, port):
             return False
@@ -309,7 +341,7 @@ class Network:
         return rule.blocks(src, dst) or (self.acknowledged and rule.blocks(dst, src))
 
     def _blocked(self, link: Link, transport: Transport) -> bool:
-        return any(self._blocks(rule, link.src, link.dst, link.port, transport) for rule in self.rules)
+        return any(self.blocks(rule, link.src, link.dst, link.port, transport) for rule in self.rules)
 
     def _judge(self, link: Link, packet: Packet, transport: Transport, delay: Micros) -> Micros | None:
         """Extra delay by rules and loss, or None when the packet does not arrive (now)."""
@@ -328,18 +360,23 @@ class Network:
                 continue
             what, value = verdict
             if what == "drop":
-                rule.hits += self._is_heard(link.dst)
-                self._swallow(link, packet, transport, rule, value)
+                rule.hits += self.has_power(link.dst)
+                self._close(link, rule, value)
+                if self._is_call_to_manager(link, packet):
+                    self.env.process(self._call_again(link, packet))
+                elif stream:
+                    pushed = packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS
+                    link.stall(self.env.now, (packet, transport), pushed)
                 return None
             if what == "delay":
                 extra += value
-                rule.hits += bool(value) and self._is_heard(link.dst)
+                rule.hits += bool(value) and self.has_power(link.dst)
             elif what == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
-                if value and self._is_heard(link.dst):
+                if value and self.has_power(link.dst):
                     losing.append(rule)
             elif what == "duplicate" and not stream:
-                rule.hits += self._is_heard(link.dst)
+                rule.hits += self.has_power(link.dst)
                 copies.append(value)
         link.blocked = link.blocked and self._closed(link)  # for another protocol, or for other connections
         if loss and stream:
@@ -354,21 +391,35 @@ class Network:
             return None
         return extra
 
-    def _is_heard(self, node: str) -> bool:
+    def _is_call_to_manager(self, link: Link, packet: Packet) -> bool:
+        is_call = packet.kind == CALL and link.port == PORT_CONTROL
+        return is_call and self.guard is not None and not _is_for_peer(packet)
+
+    def _call_again(self, link: Link, packet: Packet) -> Generator[simpy.Event, Any, None]:
+        """A blocked call passes with the first retransmission that finds the way open, if its caller still waits."""
+        assert self.guard is not None, "a call to a manager without a swarm"
+        began = self.env.now
+        for after in SYN_TIMES[1:] if self.guard.dials(packet) else RESEND_TIMES:
+            yield simpy.Timeout(self.env, began + after - self.env.now)
+            caller = self.hosts[link.src].drivers.get(packet.src.machine)
+            if caller is None or not caller.awaits(packet.body.id) or self.env.now >= packet.body.deadline:
+                return
+            if not self._blocked(link, STREAM):
+                self.carry(packet, STREAM)
+                return
+
+    def has_power(self, node: str) -> bool:
         """A packet for a host without power is lost with or without a rule."""
         host = self.hosts[node]
         return host.up or host.refuses
 
-    def _swallow(self, link: Link, packet: Packet, transport: Transport, rule: Rule, why: str) -> None:
-        now = self.env.now
+    def _close(self, link: Link, rule: Rule, why: str) -> None:
         if not link.blocked:
             link.blocked = True
             seq = rule.cause
             if link.port != PORT_GOSSIP:
-                seq = self.trace.record(MessageDropped(link.src, link.dst, why), now, rule.cause)
+                seq = self.trace.record(MessageDropped(link.src, link.dst, why), self.env.now, rule.cause)
             self.silence(link.src, seq, link.dst, link.port)
-        if transport is STREAM or transport is REPLY:
-            link.stall(now, (packet, transport), pushed=packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS)
 
     def _arrive(self, packet: Packet) -> None:
         host = self.hosts[packet.dst.node]
@@ -383,11 +434,13 @@ class Network:
     # -- rules, and who must know that something changed --
     def install(self, rule: Rule) -> None:
         self.rules.append(rule)
+        self.peers.installed[rule] = self.env.now
         self.disturb("", rule.cause)
 
     def remove(self, rule: Rule, cause: int = 0) -> None:
         """`cause`: the seq of the event that ended it."""
         self.rules.remove(rule)
+        del self.peers.installed[rule]
         unaware, self._unaware = self._unaware, {}
         for (name, node), reset in unaware.items():
             if self.hosts[name].up and (self.hosts[node].up or self.hosts[node].refuses):
@@ -444,6 +497,8 @@ class Network:
         """Must every healthy exchange among `nodes` succeed? (The dice of rules are not asked.)"""
         if self.apart or self.env.now < self._late_until or self._disturbed(nodes, PORT_CONTROL):
             return False
+        if self.peers.down and self.peers.waits_among(nodes):
+            return False
         unwell = self.unwell
         return not unwell or all(node not in unwell for node in nodes)
 
@@ -498,6 +553,8 @@ class Network:
         """A host went off: what its streams would have sent again, and what was on its way to it, is gone."""
         if self.guard is not None:
             self.guard.forget(node)
+        if not self.has_power(node):
+            self.peers.power_lost[node] = self.env.now
         for link in self._links.values():
             if node in (link.src, link.dst):
                 link.hang_up()
@@ -524,6 +581,7 @@ class Network:
                 self._unaware[name, node] = cause
                 return
             extra += value if what == "delay" else 0
+        self.peers.closed.add((name, node))
         delay = link.in_order(self.env.now, link.draw() + extra)
         timeout = simpy.Timeout(self.env, delay, (self.hosts[name], node, cause))
         timeout.callbacks.append(_lost)

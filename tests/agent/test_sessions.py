@@ -173,16 +173,17 @@ def test_a_failed_manager_is_avoided() -> None:
     assert all(ways in (["m2"], ["m1", "m2"]) for ways in asked)
 
 
-def test_a_managers_agent_uses_its_own_socket() -> None:
+def test_a_managers_agent_uses_its_own_socket_after_its_first_attempt() -> None:
     """Whatever the weights; and the socket has none."""
-    world = World(managers=("m1", "w1"))
+    world = World(managers=("m1",))
     world.local = True
     world.on_session = lambda manager, request: REFUSED
     world.start()
     world.run(SECOND)
 
-    assert {m for _, m, _ in world.requests(SessionRequest)} == {"w1"}
-    assert world.agent.remotes.weights == {"m1": 5, "w1": 5}
+    first, *later = (m for _, m, _ in world.requests(SessionRequest))
+    assert (first, set(later)) == ("m1", {"w1"})
+    assert world.agent.remotes.weights == {"m1": -2}
 
 
 def test_messages_of_another_way_are_ignored() -> None:
@@ -475,5 +476,5 @@ def test_the_local_socket_is_tried_again_whatever_happened() -> None:
     world.start()
     world.run(30 * SECOND)
 
-    assert {manager for _, manager, _ in world.requests(SessionRequest)} == {"w1"}
+    assert {manager for _, manager, _ in world.requests(SessionRequest)[1:]} == {"w1"}
     assert world.agent.remotes.weights["w1"] >= 0

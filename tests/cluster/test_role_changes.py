@@ -87,7 +87,7 @@ def test_a_node_that_was_demoted_never_votes_or_leads_again(seed: int) -> None:
     """A manager's loop ends with its role, also for one that was cut off while it was demoted (node.go)."""
     result = run(
         {"at": "1s", "demote": "m5"},
-        {"at": "1030ms", "partition": "m5", "for": "60s"},
+        {"at": "1030ms", "partition": "m5", "for": "20s"},  # after 32 s it would be `demoted-manager-rejoins`
         {"at": "120s", "crash": "m1"},
         {"at": "160s", "crash": "m2"},
         seed=seed,

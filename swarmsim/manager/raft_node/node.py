@@ -14,6 +14,7 @@ from ...api.messages import (
     LeaveRequest,
     MemberRemoved,
     RaftEnvelope,
+    Received,
     ResolveAddress,
     RotateLogKey,
     TransferLeadership,
@@ -121,6 +122,9 @@ class RaftNode(ReadyLoop):
         if type(message) is MemberRemoved:
             self._was_removed(out)
             return None
+        if type(message) is Received:
+            self._hear(self.group.find(src.node), out)
+            return None
         rpc = message.message
         if rpc.src in self.group.removed:  # whomever it has meant (raft.go `ProcessRaftMessage`)
             out.send(src, MemberRemoved(), REPLY)
@@ -128,10 +132,9 @@ class RaftNode(ReadyLoop):
         if rpc.dst != self.id:  # meant for a member that this host was, before it lost its disk
             out.count("raft message for another member")
             return None
-        self.now = out.now
-        self._heard[rpc.src] = out.now
-        if self._lost:
-            self._lost.pop(rpc.src, None)
+        self._hear(rpc.src, out)
+        if self.asks_candidates and rpc.src not in self.group.members:
+            out.acknowledge(src, Received())  # it may be unable to answer, and is `Reachable` all the same
         kind = type(rpc)
         if kind is RequestVote and self.asks_candidates:
             if rpc.src in self.group.members:
@@ -140,6 +143,11 @@ class RaftNode(ReadyLoop):
         if kind is not Propose:  # SwarmKit drops proposals that a follower forwards
             self._step(rpc, out)
         return None
+
+    def _hear(self, id: int, out: Outbox) -> None:
+        self.now = self._heard[id] = out.now
+        if self._lost:
+            self._lost.pop(id, None)
 
     def _step(self, rpc: Any, out: Outbox) -> None:
         try:

@@ -137,7 +137,7 @@ class MemberState(Machine):
 
     def is_active(self, id: int) -> bool:
         """Could the transport reach that peer lately? While all is quiet it could; one never heard is inactive."""
-        if id in self._lost:
+        if id in self._lost or not self._out.can_send(self.group.host(id)):
             return False
         if self._dozing_since is not None:
             return True

@@ -1,0 +1,249 @@
+"""The connections between managers while they are down: what TCP and gRPC do until they carry messages again.
+
+Each manager keeps one gRPC connection to each other member, for Raft messages, health checks and forwarded requests
+(SwarmKit manager/state/raft/transport). It has no gRPC keep-alive, and a send that times out does not close it. So when
+the peer falls silent, nothing passes until Linux retransmits, which may be long after the peer is back. A connection
+that was closed or reset is dialled again with gRPC's backoff. A connection that works costs nothing here.
+
+Leaves out: a message that has timed out is never delivered, and a new connection takes no time.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Collection, Generator
+from random import Random
+from typing import TYPE_CHECKING
+
+import simpy
+
+from ..machine import SECOND, STREAM, Call, Micros
+from . import rng
+from .links import GIVE_UP, RETRANSMIT, STALL_LIMIT, SYN_TIMES
+
+if TYPE_CHECKING:
+    from .network import Network, Packet, Rule
+
+# Linux with HZ=250: TCP_RTO_MAX, and the timer wheel, whose resolution is 8 times coarser for each level of 63 slots.
+JIFFY: Micros = 4_000
+MAX_RETRANSMIT: Micros = 120 * SECOND
+WHEEL_SLOTS, WHEEL_STEP = 63, 8
+# ARP trusts an address for 15 to 45 s, waits 5 s, and then asks three times, a second apart (net.ipv4.neigh).
+ARP_REACHABLE = (15 * SECOND, 45 * SECOND)
+ARP_DELAY: Micros = 5 * SECOND
+ARP_TIMES = (0, SECOND, 2 * SECOND)
+ARP_LIMIT: Micros = 3 * SECOND
+# Go probes an idle connection after 15 s and every 15 s from then on, and closes it after 9 probes.
+KEEP_ALIVE: Micros = 15 * SECOND
+IDLE_LIMIT: Micros = 10 * KEEP_ALIVE
+#: A gRPC server sets TCP_USER_TIMEOUT. It resets the connection when its data, or a probe, stays unanswered so long.
+SERVER_TIMEOUT: Micros = 20 * SECOND
+# gRPC's `minConnectTimeout` and default backoff, with SwarmKit's maximum (transport.go `dial`).
+DIAL_LIMIT: Micros = 20 * SECOND
+BACKOFF, MAX_BACKOFF, BACKOFF_FACTOR, BACKOFF_JITTER = SECOND, 8 * SECOND, 1.6, 0.2
+#: transport/peer.go `msgc`.
+QUEUE_LIMIT = 4096
+
+Steps = Generator[simpy.Event, None, None]
+
+
+class Peers:
+    """All connections between managers."""
+
+    def __init__(self, network: Network) -> None:
+        self.network = network
+        self.down: dict[tuple[str, str], Outage] = {}
+        self.closed: set[tuple[str, str]] = set()  # the next message dials
+        self.installed: dict[Rule, Micros] = {}  # when each rule was
+        self.power_lost: dict[str, Micros] = {}  # when each host last lost it
+        self._dice: dict[tuple[str, str], Random] = {}
+
+    def holds(self, packet: Packet) -> bool:
+        """Take the packet if its connection is down. It is then sent later, or fails."""
+        pair = packet.src.node, packet.dst.node
+        outage = self._outage(pair) if self.down else None
+        if outage is None:
+            if self.connects(*pair):
+                self.closed.discard(pair)
+                return False
+            peer = self.peer(*pair)
+            if peer is None:
+                return False
+            if pair not in self._dice:
+                self._dice[pair] = rng.stream(self.network.seed, "connection", *pair)
+            outage = self.down[pair] = Outage(self, *pair, peer, self._dice[pair])
+        outage.add(packet)
+        return True
+
+    def peer(self, src: str, dst: str) -> object:
+        guard = self.network.guard
+        return None if guard is None else guard.peer(src, dst)
+
+    def _outage(self, pair: tuple[str, str]) -> Outage | None:
+        """A manager that restarts, or a member that joins again, gets a new connection."""
+        outage = self.down.get(pair)
+        if outage is not None and outage.peer != self.peer(*pair):
+            del self.down[pair]
+            self.closed.add(pair)
+            return None
+        return outage
+
+    def is_current(self, outage: Outage) -> bool:
+        return self._outage((outage.src, outage.dst)) is outage
+
+    def listens(self, node: str) -> bool:
+        host = self.network.hosts[node]
+        return host.up and host.proxy is not None
+
+    def blocking(self, src: str, dst: str) -> list[Rule]:
+        return [rule for rule in self.network.rules if self.network.blocks(rule, src, dst)]
+
+    def connects(self, src: str, dst: str) -> bool:
+        return self.listens(dst) and not (self.network.rules and self.blocking(src, dst))
+
+    def has_failed(self, src: str, dst: str) -> bool:
+        """Did the last message fail? Then the transport counts the peer as inactive."""
+        outage = self._outage((src, dst)) if self.down else None
+        return outage is not None and self.network.env.now >= outage.fails_at
+
+    def waits_among(self, nodes: Collection[str]) -> bool:
+        """Is a connection between two of them still down, although its peer listens?"""
+        pairs = [(src, dst) for src, dst in self.down if src in nodes and dst in nodes and self.listens(dst)]
+        return any(self._outage(pair) is not None for pair in pairs)
+
+    def started(self, node: str, other: str) -> None:
+        """A manager dials its peers when it starts, and they dial it."""
+        for pair in ((node, other), (other, node)):
+            if self.connects(*pair):
+                self.closed.discard(pair)
+            elif pair[0] == node:
+                self.closed.add(pair)
+
+
+class Outage:
+    """The connection from `src` to `dst`, from the first message that does not pass until it works again."""
+
+    def __init__(self, peers: Peers, src: str, dst: str, peer: object, dice: Random) -> None:
+        self.peers = peers
+        self.network = peers.network
+        self.env = peers.network.env
+        self.src, self.dst, self.peer, self.dice = src, dst, peer, dice
+        self.fails_at: Micros = self.env.now + STALL_LIMIT
+        self._fails_fast = False  # gRPC's TRANSIENT_FAILURE: a dial has failed
+        self._waiting: deque[tuple[Micros, Packet]] = deque()  # with the time at which each is given up
+        self._queue_free_at: Micros = 0
+        self.env.process(self._run())
+
+    def add(self, packet: Packet) -> None:
+        """Raft messages are sent one at a time, and each waits for 2 s. So a leader's queue grows, and arrives late."""
+        now = self.env.now
+        if self._fails_fast:
+            self.network.refuse(packet)
+            return
+        while self._waiting and self._waiting[0][0] <= now:
+            self._waiting.popleft()
+        if type(packet.body) is Call:
+            self._waiting.append((packet.body.deadline, packet))
+        elif self._queue_free_at - now < QUEUE_LIMIT * STALL_LIMIT:
+            self._queue_free_at = max(self._queue_free_at, now) + STALL_LIMIT
+            self._waiting.append((self._queue_free_at, packet))
+
+    def _run(self) -> Steps:
+        pair = self.src, self.dst
+        if pair not in self.peers.closed:
+            yield from self._retransmit()
+        yield from self._dial()
+        if self.peers.is_current(self):
+            del self.peers.down[pair]
+            self.peers.closed.discard(pair)
+            for limit, packet in self._waiting:
+                if limit > self.env.now:
+                    self.network.carry(packet, STREAM)
+
+    def _is_over(self) -> bool:
+        """Does the peer's kernel answer, with an acknowledgement or a reset? Or does nobody care any more?"""
+        answers = self.network.has_power(self.dst) and not self.peers.blocking(self.src, self.dst)
+        return answers or not self.peers.is_current(self)
+
+    def _hears_peer(self) -> bool:
+        """Do the peer's packets arrive? A rule for one port lets ARP and replies pass."""
+        cut = any(not rule.port and rule.blocks(self.dst, self.src) for rule in self.network.rules)
+        return self.network.has_power(self.dst) and not cut
+
+    def _sleep_until(self, when: Micros) -> simpy.Event:
+        return simpy.Timeout(self.env, max(when - self.env.now, 0))
+
+    # -- TCP --
+    def _retransmit(self) -> Steps:
+        """Until a retransmission is answered or the connection ends (net/ipv4/tcp_timer.c).
+
+        The timeout doubles each time. Once ARP fails, the resulting ICMP error undoes the doubling (RFC 6069).
+        """
+        if self._is_over():
+            return
+        began, silent_since = self.env.now, self._silent_since()
+        if began - silent_since >= IDLE_LIMIT:
+            return
+        arp_fails_at = silent_since + self.dice.randint(*ARP_REACHABLE) + ARP_DELAY + ARP_LIMIT
+        reset_at = self._server_gives_up_at(silent_since)
+        round_trip = self.network.link(self.src, self.dst).low + self.network.link(self.dst, self.src).low
+        timeout = RETRANSMIT + (round_trip // JIFFY + 1) * JIFFY
+        due = began + timeout  # the tail loss probe, which does not count for the backoff
+        while due - began < GIVE_UP:
+            if reset_at is not None and reset_at < due:
+                yield self._sleep_until(reset_at)
+                if self._hears_peer() and self.peers.power_lost.get(self.dst, -1) < silent_since:
+                    return
+                reset_at = None
+            yield self._sleep_until(due)
+            if self._is_over():
+                return
+            if due >= arp_fails_at and not self._hears_peer():
+                timeout = max(timeout // 2, RETRANSMIT)
+            due += timeout + self._timer_slack(timeout)
+            timeout = min(2 * timeout, MAX_RETRANSMIT)
+
+    def _silent_since(self) -> Micros:
+        times = [self.peers.installed[rule] for rule in self.peers.blocking(self.src, self.dst)]
+        if not self.network.has_power(self.dst):
+            times.append(self.peers.power_lost.get(self.dst, self.env.now))
+        return min(times)
+
+    def _server_gives_up_at(self, silent_since: Micros) -> Micros | None:
+        """A server that still receives has a response unacknowledged. Otherwise its second probe finds the timeout."""
+        if not self.network.has_power(self.dst):
+            return None
+        receives = not any(rule.blocks(self.src, self.dst) for rule in self.peers.blocking(self.src, self.dst))
+        last_segment = silent_since - JIFFY
+        return self.env.now + SERVER_TIMEOUT if receives else last_segment + 2 * KEEP_ALIVE
+
+    def _timer_slack(self, timeout: Micros) -> Micros:
+        resolution = JIFFY
+        while timeout >= WHEEL_SLOTS * resolution:
+            resolution *= WHEEL_STEP
+        return self.dice.randrange(resolution)
+
+    # -- gRPC --
+    def _dial(self) -> Steps:
+        """Until the peer accepts a connection (grpc-go clientconn.go `resetTransportAndUnlock`)."""
+        backoff, jitter = float(BACKOFF), 0.0
+        while True:
+            began = self.env.now
+            times, limit = (SYN_TIMES, DIAL_LIMIT) if self._hears_peer() else (ARP_TIMES, ARP_LIMIT)
+            for after in (*times, limit):
+                if after:
+                    yield self._sleep_until(began + after)
+                if self._is_over():
+                    break
+            if not self.peers.is_current(self) or self.peers.connects(self.src, self.dst):
+                return
+            self._fail()
+            yield self._sleep_until(self.env.now + int(backoff * (1 + jitter)))
+            backoff = min(backoff * BACKOFF_FACTOR, MAX_BACKOFF)
+            jitter = self.dice.uniform(-BACKOFF_JITTER, BACKOFF_JITTER)
+
+    def _fail(self) -> None:
+        self._fails_fast = True
+        self.fails_at = min(self.fails_at, self.env.now)
+        while self._waiting:
+            self.network.refuse(self._waiting.popleft()[1])
