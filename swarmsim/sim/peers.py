@@ -184,7 +184,10 @@ class Outage:
         began, silent_since = self.env.now, self._silent_since()
         if began - silent_since >= IDLE_LIMIT:
             return
-        arp_fails_at = silent_since + self.dice.randint(*ARP_REACHABLE) + ARP_DELAY + ARP_LIMIT
+        # The first packet on a connection after an acknowledgement confirms the address. The last such packet is the
+        # keep-alive probe on the idle connection that the peer opened.
+        reachable = self.dice.randint(*ARP_REACHABLE)
+        arp_fails_at = silent_since + KEEP_ALIVE + reachable + self._timer_slack(reachable) + ARP_DELAY + ARP_LIMIT
         reset_at = self._server_gives_up_at(silent_since)
         round_trip = self.network.link(self.src, self.dst).low + self.network.link(self.dst, self.src).low
         timeout = RETRANSMIT + (round_trip // JIFFY + 1) * JIFFY
