@@ -62,6 +62,9 @@ from .trace.recorder import Trace
 
 #: An fsync on the disks of the recorded cluster: fitted to its proposals, which take 5 to 7 ms.
 FSYNC: tuple[Micros, Micros] = (1_000, 3_000)
+#: From the launch of dockerd until it starts its node: containerd, storage, old containers, networks and firewall
+#: rules. Engine 28.2.2 took about 1 s on an idle machine and up to 6 s on an overloaded one.
+ENGINE_START: tuple[Micros, Micros] = (1 * SECOND, 6 * SECOND)
 POLL: Micros = 10_000  # how often `await_ready` looks
 LEAVING: Micros = 20_000  # until agent and manager of a node that leaves have ended, as recorded
 FORMED_AT = 1  # the Raft index at which the objects of a cluster that is handed over were written
@@ -120,6 +123,7 @@ class ClusterDescription:
     images: Images = field(default_factory=dict)
     private_images: tuple[str, ...] = ()  # images, repositories or registries that need credentials
     digests: bool = True  # does the registry say them? Where an image can neither change nor fail, they say nothing
+    engine_start: tuple[Micros, Micros] = (0, 0)  # scenarios default to ENGINE_START
 
     @property
     def differences(self) -> tuple[Difference, ...]:
@@ -202,6 +206,7 @@ class Cluster:
             self.common,
             self.keyrings,
         )
+        node.host.start_time = self.spec.engine_start
         node.engine.registry = self.image_registry
         node.engine.dependencies = self.dependencies
         node.engine.memory.total = h.memory
@@ -294,11 +299,25 @@ class Cluster:
         assert swarm is not None, "no manager has written the cluster object yet"
         return swarm.join_token_manager if role == "manager" else swarm.join_token_worker
 
-    def join(self, name: str, role: str = "worker", via: str | None = None, cause: int = 0, token: str = "") -> None:
-        """`docker swarm join` on a host that is in no swarm, with the token for that role unless another is given."""
+    def join(
+        self,
+        name: str,
+        role: str = "worker",
+        via: str | None = None,
+        cause: int = 0,
+        token: str = "",
+        availability: Availability | None = None,
+    ) -> None:
+        """`docker swarm join` on a host that is in no swarm, with the token for that role unless another is given.
+
+        Availability belongs to the node object and not to the host, so a host that joins again is active by default.
+        """
         token = token or self.token_for(role)
         remote = via or self.leader() or self.first_manager()
-        self.nodes[name].join(Join(token, remote, self._host(name).availability), cause)
+        node = self.nodes[name]
+        if availability is None:
+            availability = Availability.ACTIVE if node.was_member else self._host(name).availability
+        node.join(Join(token, remote, availability), cause)
 
     def take_out(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
         """The engine of `name` leaves the swarm: a SimPy generator, over when it has (daemon/cluster/swarm.go `Leave`).
@@ -315,8 +334,14 @@ class Cluster:
 
     def await_engine(self, name: str) -> Generator[simpy.Event, Any, None]:
         """While one command ends its node, the next one waits (daemon/cluster `controlMutex`)."""
+        yield from self.await_start(name)
         while name in self._endings and not self._endings[name].processed:
             yield self._endings[name]
+
+    def await_start(self, name: str) -> Generator[simpy.Event, Any, None]:
+        """An engine opens its socket before anything else, so a command waits while the engine starts."""
+        if name and (starting := self.hosts[name].starting) is not None:
+            yield starting
 
     def _hang_up(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
         """Its node ends, and all that others see of it is that their connections are reset."""
@@ -418,10 +443,11 @@ class Cluster:
     def first_manager(self) -> str:
         """The manager that a client asks by default: the first in order whose engine is up and has a node.
 
-        Before there is a swarm, it is the first host.
+        Failing that, it is the first whose engine is starting. Before there is a swarm, it is the first host.
         """
         among = self.managers if self.founder else self.names
-        return next((name for name in among if self.hosts[name].up and self.hosts[name].serves), "")
+        serving = next((name for name in among if self.hosts[name].up and self.hosts[name].serves), "")
+        return serving or next((name for name in among if self.hosts[name].starting is not None), "")
 
     def refusal(self, name: str) -> str:
         """Why its engine does not pass a command on to the managers; "" where it does."""
@@ -448,6 +474,7 @@ class Cluster:
         who is asked there, if not the control API.
         """
         via = via or self.first_manager()
+        yield from self.await_start(via)
         if not via or not self.hosts[via].up:
             raise ClientError(NO_DAEMON)
         refusal = self.refusal(via) if machine == "control" else ""

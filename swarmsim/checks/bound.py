@@ -14,6 +14,7 @@ from ..trace.events import (
     ClusterChanged,
     ContainerBoots,
     ContainerFailing,
+    EngineStarting,
     FaultEnded,
     FaultStarted,
     HeartbeatExpired,
@@ -54,6 +55,7 @@ class Bound:
         self.disturbed = False  # by an entry, not only by what is created at 0s
         self.manager = self.node = self.stopping = self.fault = self.roles = False
         self._longest: Micros = 0  # of the faults that ended
+        self._engine_start: Micros = 0  # the longest so far
         self.updated: dict[str, None] = {}
         self.services: dict[str, ServiceChanged] = {}
         self.nodes = 0
@@ -72,6 +74,7 @@ class Bound:
             FaultStarted: self._fault_started,
             FaultEnded: self._disturbance,
             HostCrashed: self._host_crashed,
+            EngineStarting: self._engine_starting,
             StepSent: self._step_sent,
             NewClusterForced: self._forced,
             NodeLeft: self._node_left,
@@ -149,6 +152,9 @@ class Bound:
         """Containers that outlive their engine are stopped before it takes part again."""
         self.stopping = self.stopping or recorded.event.how != "power"
 
+    def _engine_starting(self, recorded: Recorded) -> None:
+        self._engine_start = max(self._engine_start, recorded.event.takes)
+
     def _step_sent(self, recorded: Recorded) -> None:
         self._disturbance(recorded)
         e: StepSent = recorded.event
@@ -187,6 +193,8 @@ class Bound:
         """(name, microseconds) of every part that counts, in the order in which docs/checks.md has them."""
         services = self.services.values()
         out: list[tuple[str, Micros]] = []
+        if self._engine_start:
+            out.append(("engine start", self._engine_start))
         if self.manager:
             out.append(("leader", 12 * self.election_tick * SECOND))
         if self.node and (self._has_agents or self.services):

@@ -16,6 +16,7 @@ from ..faults import BY_VERB as FAULTS_BY_VERB
 from ..manager.orchestrator.task import restart_delay
 from ..trace.events import (
     ClusterChanged,
+    EngineStarting,
     FaultEnded,
     FaultStarted,
     HeartbeatExpired,
@@ -113,6 +114,7 @@ class Conduct(Monitor):
             LeadershipGained: self._led,
             FaultStarted: self._fault,
             FaultEnded: self._fault_ended,
+            EngineStarting: lambda recorded: self._touch(recorded.at + recorded.event.takes, (recorded.event.node,)),
             StepSent: self._step,
         }
 

@@ -19,6 +19,7 @@ from ..trace.events import (
     EntriesApplied,
     FaultEnded,
     FaultStarted,
+    HostStarted,
     LeadershipGained,
     NewClusterForced,
     NodeRegistered,
@@ -37,8 +38,8 @@ from .snapshot import Snapshot
 PROBE = "probe"
 #: Everything must be in order this long after the last disturbance.
 REST: Micros = 60_000_000
-#: Events that show that packets were delayed for longer than a fault lasted.
-LATE = (BecameCandidate, LeadershipGained, NodeRegistered)
+#: Events that show that the effects of a fault lasted longer than the fault.
+LATE = (BecameCandidate, HostStarted, LeadershipGained, NodeRegistered)
 #: A follower learns what is committed with the next heartbeat, so a write of this age must have reached everyone.
 SPREAD: Micros = 5_000_000
 

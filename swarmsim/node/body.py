@@ -94,6 +94,7 @@ class SwarmNode:
         self.engine.follows = lambda task: self.swarm_number == 1 or chronicle.told(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None
+        self.was_member = False  # of any swarm, at any time
         self.error: ApiError | None = None  # that the node ended with: what `docker info` says under `Swarm: error`
         self.remotes = Remotes(())  # the managers that it knows, for its agent, its certificate and its Raft member
         self.raft: RaftNode | None = None
@@ -143,6 +144,7 @@ class SwarmNode:
     @identity.setter
     def identity(self, identity: Identity | None) -> None:
         self._identity = identity
+        self.was_member = self.was_member or identity is not None
         self.host.credentials = identity.credentials if identity is not None else None
 
     @property

@@ -22,6 +22,7 @@ from .pipeline import task_table
 #: Events that make a node what it is, a task, and a service.
 OF_NODES = (
     ev.HostCrashed,
+    ev.EngineStarting,
     ev.HostStarted,
     ev.NodeLeft,
     ev.NodeChanged,

@@ -23,6 +23,7 @@ from ..trace.events import (
     ContainerHealthChanged,
     ContainerRecovered,
     ContainerStarted,
+    EngineStarting,
     FaultEnded,
     HeartbeatExpired,
     HostStarted,
@@ -122,7 +123,8 @@ def parts(history: History, outage: Outage) -> list[tuple[str, Micros]]:
         if recorded.at <= outage.since:
             continue
         step = recorded.at - at + waiting
-        name = _part(recorded, history)
+        starting = i > 0 and type(chain[i - 1].event) is EngineStarting and type(recorded.event) is HostStarted
+        name = "engine start" if starting else _part(recorded, history)
         at = recorded.at
         if name is None or (step < MIN_PART and i + 1 < len(chain)):
             waiting = step
@@ -163,6 +165,7 @@ _NAMES: dict[type, str] = {
     BecameFollower: "election",
     VoteGranted: "election",
     LeadershipGained: "election",
+    EngineStarting: "off",
     HostStarted: "off",
     NodeRegistered: "registration",
     TaskPlaced: "pending",

@@ -35,6 +35,7 @@ SENTENCES: dict[type, str] = {
     ev.PortBlocked: "only packets to port {port} are dropped",
     ev.FaultEnded: "the fault ends: {kind} {nodes}",
     ev.HostCrashed: "{node} goes down ({how})",
+    ev.EngineStarting: "{node}'s engine is launched and takes {takes:s} to start",
     ev.HostStarted: "{node} restarts",
     ev.WriteTorn: "{node} loses power during a disk write, which is left incomplete",
     ev.DiskWiped: "the disk of {node} is wiped ({machines})",

@@ -1,5 +1,5 @@
-"""What a run without `duration` waits for although the managers see nothing wrong: programs that are still starting,
-and the first crash of a new version whose containers are known to fail later.
+"""What a run without `duration` waits for although the managers see nothing wrong: engines and programs that
+are still starting, and the first crash of a new version whose containers are known to fail later.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from ..api.values import Micros
-from ..trace.events import ContainerBoots, ContainerStarted, ServiceChanged
+from ..trace.events import ContainerBoots, ContainerStarted, EngineStarting, ServiceChanged
 from ..trace.recorder import Recorded
 
 if TYPE_CHECKING:
@@ -33,6 +33,7 @@ class Awaited:
             ServiceChanged: self._service,
             ContainerBoots: self._boots,
             ContainerStarted: self._started,
+            EngineStarting: self._engine,
         }
 
     @property
@@ -51,6 +52,9 @@ class Awaited:
         listens = recorded.at + recorded.event.takes
         if listens > self.listening and recorded.at <= self._bound.last + self._bound.total:
             self.listening = listens
+
+    def _engine(self, recorded: Recorded) -> None:
+        self._other = max(self._other, recorded.at + recorded.event.takes + self._bound.quiet - AFTERWARDS)
 
     def _started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event

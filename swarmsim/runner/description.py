@@ -7,7 +7,7 @@ from dataclasses import replace
 from ..api.objects import NodeCsiInfo
 from ..api.specs import ClusterSpec
 from ..api.states import Availability
-from ..cluster import FSYNC, ClusterDescription, HostSpec
+from ..cluster import ENGINE_START, FSYNC, ClusterDescription, HostSpec
 from ..faults import Fault
 from ..scenario.loader import Scenario
 from ..scenario.physics import numbers
@@ -58,6 +58,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
     like = HostWords("", "worker").under(words.defaults)
     newcomer = replace(_host(replace(like, labels={})), availability=Availability.ACTIVE)
     network = words.network
+    runs_docker = not words.only and words.raft.rules == "swarmkit"
     return ClusterDescription(
         tuple(map(_host, scenario.hosts)),
         network.latency,
@@ -76,6 +77,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         or bool(words.images or words.private_images)
         or any(one.verb in USE_DIGESTS for one in scenario.timeline),
         bare=not words.swarm.ready,
+        engine_start=words.engine_start or (ENGINE_START if runs_docker else (0, 0)),
     )
 
 

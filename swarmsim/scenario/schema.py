@@ -325,6 +325,7 @@ class ClusterWords(Words):
     nodes: dict[str, NodeWords] = Field(default_factory=dict)
     network: NetworkWord = NETWORKS["lan"]
     swarm: Annotated[SwarmWords, BeforeValidator(_no_swarm)] = SwarmWords()
+    engine_start: Times | None = None  # how long an engine takes to start; the default is cluster.ENGINE_START
     raft: RaftWords = RaftWords()
     only: Literal["raft"] | None = None  # the managers are a Raft group and nothing else
     images: ImagesWord = Field(default_factory=dict)  # what the registry has, where that is not all

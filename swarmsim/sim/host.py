@@ -19,7 +19,7 @@ from ..machine import (
     Call,
     Machine,
 )
-from ..trace.events import HostCrashed, HostStarted, ProcessPanicked, WriteTorn
+from ..trace.events import EngineStarting, HostCrashed, HostStarted, ProcessPanicked, WriteTorn
 from ..trace.recorder import Trace, Unheard
 from . import rng
 from .clock import Clock, trigger
@@ -55,6 +55,8 @@ class Host:
         self.credentials: Any = None  # what its software shows to others; None: nothing
         self._panicking = False
         self._starts: deque[Micros] = deque(maxlen=START_LIMIT_BURST)  # when its engine was started, the last of all
+        self.start_time: tuple[Micros, Micros] = (0, 0)  # from the launch of its engine until that is initialised
+        self.starting: simpy.Event | None = None  # while its engine starts; fires when it is up, or is killed
         self._life = 0  # how often it has gone off or on
         self.performers: dict[type, Performer] = dict(EFFECTS)
         self.boot: Callable[[int], None] = lambda cause: None
@@ -199,25 +201,49 @@ class Host:
         return self.crash("stopped", cause)
 
     def start(self, cause: int) -> int:
-        """The engine starts: first it puts its containers in order, then begins what was there before."""
+        """Launch the engine. It initialises itself, stops the containers that it finds, and then starts its node.
+
+        The kernel answers from the first moment (moby cmd/dockerd/daemon.go `start`).
+        """
         assert not self.up, f"{self.name} is on already"
         self._starts.append(self.env.now)
-        seq = self.trace.record(HostStarted(self.name), self.env.now, cause)
         self._life += 1
-        restored, life = self.restore(seq), self._life
-        if restored is None:
-            self._boot(seq)
+        takes = self.stream("engine start").randint(*self.start_time)
+        event = EngineStarting(self.name, takes) if takes else HostStarted(self.name)
+        seq = self.trace.record(event, self.env.now, cause)
+        if not self.refuses:  # after a loss of power, of which no connection told anybody
+            self.refuses = True
+            self.network.reset_connections(self.name, seq)
+        if takes:
+            self._after(simpy.Timeout(self.env, takes), self._initialised, seq)
         else:
-            restored.callbacks.append(lambda _: self._boot(seq) if life == self._life else None)
+            self._after(self.restore(seq), self._boot, seq)
         return seq
+
+    def _after(self, event: simpy.Event | None, step: Callable[[int], None], seq: int) -> None:
+        """Take the next step of the engine's start, unless the engine is killed before."""
+        if event is None:
+            step(seq)
+            return
+        life = self._life
+        self.starting = self.starting or simpy.Event(self.env)
+        event.callbacks.append(lambda _: step(seq) if life == self._life else None)
+
+    def _initialised(self, cause: int) -> None:
+        seq = self.trace.record(HostStarted(self.name), self.env.now, cause)
+        self._after(self.restore(seq), self._boot, seq)
 
     def _boot(self, seq: int) -> None:
         self.up = True
-        if not self.refuses:  # after a loss of power, of which no connection told anybody
-            self.network.reset_connections(self.name, seq)
         self.refuses = False
         self.boot(seq)
         self.network.disturb(self.name, seq)
+        self._end_starting()
+
+    def _end_starting(self) -> None:
+        starting, self.starting = self.starting, None
+        if starting is not None:
+            starting.succeed()
 
     # -- the software ends itself --
     def panic(self, panic: Panic, cause: int) -> None:
@@ -260,6 +286,7 @@ class Host:
         Without power the containers that have outlived the engine end as well.
         """
         self._life += 1
+        self._end_starting()
         if how == "power":
             self.refuses = False
             self._starts.clear()

@@ -242,6 +242,13 @@ class HostCrashed(NamedTuple):
     how: str
 
 
+class EngineStarting(NamedTuple):
+    """A host is on and its engine was launched. It refuses connections from other nodes until `HostStarted`."""
+
+    node: str
+    takes: Micros
+
+
 class HostStarted(NamedTuple):
     """A host's engine restarted after a crash."""
 

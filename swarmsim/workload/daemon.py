@@ -235,6 +235,7 @@ class Daemon:
         return A_MANAGER + ONLY_WAY
 
     def unlock(self, key: str) -> Asking:
+        yield from self.cluster.await_start(self.name)
         self.check_up()
         self.node.unlock(key, self.cause)
         yield from awaited(self.cluster, (self.name,), self.cause, clears=False)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import ConfigDict, Field
@@ -18,7 +17,8 @@ if TYPE_CHECKING:
 class Join(Step):
     """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
 
-    A host of the cluster that is not in a swarm can join too, and keeps its settings. Several hosts join at once.
+    A host of the cluster that is not in a swarm can join too, and keeps its settings, but its `availability` applies
+    only the first time. Several hosts join at once.
     `token` overrides the current join token: use one that a `join_token` entry has shown, or a literal token.
     """
 
@@ -40,17 +40,20 @@ class Join(Step):
         """The client waits until the engine says that the node is in, or for 20 s."""
         from .daemon import Daemon, awaited
 
+        for name in order.targets:
+            if name in cluster.hosts:
+                yield from cluster.await_start(name)
         remote = order.via or first_up(cluster)
         if not remote:
             raise EngineError("rpc error: code = Unavailable desc = connection error: no manager is up")
         if cluster.chronicle.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
-        availability = Availability[self.availability.upper()]
+        availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
         token = order.book.printed.get(self.token or "", self.token or "")
         for name in order.targets:
             if name in cluster.hosts:
                 Daemon(cluster, name).check_free()
             else:
-                cluster.add_host(name, replace(cluster.spec.newcomer, availability=availability))
-            cluster.join(name, self.role, remote, order.cause, token)
+                cluster.add_host(name, cluster.spec.newcomer)
+            cluster.join(name, self.role, remote, order.cause, token, availability)
         yield from awaited(cluster, order.targets, order.cause)

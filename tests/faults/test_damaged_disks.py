@@ -13,6 +13,7 @@ from swarmsim.node import Identity
 from swarmsim.trace.events import (
     BecameLeader,
     DiskWiped,
+    EngineStarting,
     EntryNotFired,
     HostCrashed,
     HostStarted,
@@ -203,7 +204,7 @@ def test_the_engine_that_panicked_is_started_again_after_two_seconds_three_times
     result = swarmsim.run(story(wipe, crash, duration="120s"), seed=1)
 
     died = [r.at for r in result.trace.of(HostCrashed) if r.event.how == "process"]
-    started = [r.at for r in result.trace.of(HostStarted)]
+    started = [r.at for r in result.trace.of(EngineStarting)]
     assert [up - down for down, up in zip(died, started[1:], strict=False)] == [2_000_000] * 2
     assert (len(died), len(started)) == (3, 3)
 

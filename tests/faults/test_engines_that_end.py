@@ -30,7 +30,7 @@ def service(condition: str = "any", **behaviour: Any) -> dict[str, Any]:
 
 def run(*timeline: dict[str, Any], managers: int = 1, duration: str = "60s", **services: Any) -> swarmsim.Result:
     """Three nodes, each with one task of every service."""
-    cluster = {"managers": managers, "workers": 3 - managers}
+    cluster = {"managers": managers, "workers": 3 - managers, "engine_start": "0s"}
     return swarmsim.run(
         swarmsim.Scenario(
             cluster=cluster, services=services or {"web": service()}, timeline=list(timeline), duration=duration

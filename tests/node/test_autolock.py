@@ -118,12 +118,12 @@ def test_keys_change_also_where_a_snapshot_has_just_been_taken() -> None:
 @pytest.mark.parametrize("after", [1, 4, 8, 15, 40])
 def test_a_crash_while_the_key_changes_loses_nothing(after: int) -> None:
     """With a pending key both are good, until one has written all (SwarmKit TestRaftEncryptionKeyRotationWait)."""
-    swarm = swarmsim.Cluster(3, 0)
+    swarm = swarmsim.Cluster(3, 0, engine_start="1s")
     swarm.create("web", image="nginx", replicas=3)
     swarm.update_swarm("default", autolock=True)
     swarm.run_for(f"{after}ms")
     swarm.crash("m2", for_="2s")
-    swarm.run_for("3s")
+    swarm.run_for("4s")
     if swarm.nodes["m2"].is_locked:
         swarm.unlock_swarm("m2")
     swarm.run_for("20s")
@@ -146,7 +146,7 @@ def test_keys_change_again_and_again_under_load_and_restarts(how: str) -> None:
         made.append(f"s{i}")
         name = f"m{1 + i % 3}"
         swarm.crash(name, how=how, for_="1s")
-        swarm.run_for("2s")
+        swarm.run_for("8s")
         if swarm.nodes[name].is_locked:
             swarm.unlock_swarm(name)
         swarm.run_for("30s")

@@ -112,6 +112,30 @@ def test_a_host_that_left_joins_again_as_another_node() -> None:
     assert sorted(result.cluster.store().nodes) == ["m1", "w1", "w1~2"]
 
 
+@pytest.mark.parametrize(
+    ("first", "again", "expected"),
+    [
+        ({}, {}, ["PAUSE", "ACTIVE"]),
+        ({"availability": "drain"}, {}, ["DRAIN", "ACTIVE"]),
+        ({"availability": "active"}, {"availability": "drain"}, ["ACTIVE", "DRAIN"]),
+    ],
+)
+@pytest.mark.parametrize("host", ["w1", "new"])
+def test_a_host_that_joins_again_does_not_keep_its_availability(
+    host: str, first: dict[str, str], again: dict[str, str], expected: list[str]
+) -> None:
+    result = run(
+        {"at": "1s", "init_swarm": "m1"},
+        {"at": "3s", "join": host, "name": "first", **(first or ({"availability": "pause"} if host == "new" else {}))},
+        {"at": "5s", "leave": host},
+        {"at": "6s", "join": host, "name": "again", **again},
+        cluster={**BARE, "nodes": {"w1": {"availability": "pause"}}},
+    )
+
+    nodes = result.cluster.store().nodes
+    assert [nodes[id].spec.availability.name for id in (host, f"{host}~2")] == expected
+
+
 def test_a_run_follows_one_swarm() -> None:
     told = answers(run({"at": "1s", "init_swarm": "m1", "name": "a"}, {"at": "3s", "init_swarm": "m2", "name": "b"}))
 

@@ -5,6 +5,7 @@ duration: 47.6s
 cluster:
   managers: 3
   workers: 3
+  engine_start: 0s  # SwarmKit ran without an engine
 services:
   web:
     image: nginx:1.27

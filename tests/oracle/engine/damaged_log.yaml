@@ -4,7 +4,7 @@
 # Note:     When the node's missing heartbeats are noticed is chance, and whether the worker's session went through m3: then it
 #           registers again.
 duration: 21.5s
-cluster: {managers: 3, workers: 1}
+cluster: {managers: 3, workers: 1, engine_start: 0s}  # `for` includes the recorded start
 services:
   web:
     image: web:1

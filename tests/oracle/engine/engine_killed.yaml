@@ -4,7 +4,7 @@
 # Note:     That the engine stops what it finds running is imitated there, read in the engine's source; what the
 #           swarm makes of it is recorded.
 duration: 13.85s
-cluster: {managers: 1, workers: 2}
+cluster: {managers: 1, workers: 2, engine_start: 0s}  # `for` includes the recorded start
 services:
   web:
     image: web:1

@@ -4,7 +4,7 @@
 # Note:     That the agent has the time to remove what it stopped is imitated there; what the swarm makes of it is
 #           recorded.
 duration: 13.6s
-cluster: {managers: 1, workers: 2}
+cluster: {managers: 1, workers: 2, engine_start: 0s}  # `for` includes the recorded start
 services:
   web:
     image: web:1

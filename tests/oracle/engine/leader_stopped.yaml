@@ -4,7 +4,7 @@
 # Note:     That the agent has the time to remove what it stopped is imitated there. How long the election takes, and
 #           until the old leader's agent finds the new one, is chance.
 duration: 41s
-cluster: {managers: 3, workers: 1}
+cluster: {managers: 3, workers: 1, engine_start: 0s}  # `for` includes the recorded start
 services:
   web:
     image: web:1
