@@ -48,7 +48,8 @@ _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again"},
     "test json": {"disabled", "unused"},
     "explore json": {"disabled", "situations", "unused"},
-    "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"},
+    "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"}
+    | {"roles", "dependencies", "entry_points", "assumptions"},
     "sweep json": {"runs"},
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.

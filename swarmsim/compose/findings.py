@@ -38,6 +38,7 @@ class Cause(StrEnum):
 
     NO_ADDRESS = "no-address", Category.OUTAGE, "the network runs out of addresses"
     START_PERIOD = "start-period", Category.OUTAGE, "killed as unhealthy while still starting"
+    PEERS = "peers", Category.OUTAGE, "peers wait for each other to become healthy"
     NO_START = "no-start", Category.OUTAGE, "does not start"
     NO_RECOVERY = "no-recovery", Category.OUTAGE, "does not recover"
     NO_MANAGER = "no-manager", Category.OUTAGE, "no manager can replace lost tasks"
@@ -55,6 +56,9 @@ class Cause(StrEnum):
     STOP_FIRST = "stop-first", Category.OUTAGE, "updates stop the old task first"
     SLOW_RECOVERY = "slow-recovery", Category.OUTAGE, "degraded for longer than --within"
     KILLED = "killed", Category.OUTAGE, "killed before it has shut down"
+    PORT_MOVES = "port-moves", Category.OUTAGE, "a host-mode port changes its address"
+    SHARED_STORAGE = "shared-storage", Category.OUTAGE, "down while its shared storage is away"
+    CLEAN_EXIT = "clean-exit", Category.OUTAGE, "on-failure does not restart after exit code 0"
     NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check"
     EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
     TWO_WRITERS = "two-writers", Category.DATA, "two writers on one volume"

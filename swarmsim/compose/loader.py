@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from ..api.behaviour import of_labels
 from ..api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from ..errors import Problem, ScenarioError
 from . import schema
@@ -116,6 +117,13 @@ class Stack:
             if "needs" not in (body.get("x-sim") or {})
             for needed in body.get("depends_on") or ()
         ]
+
+    def declares_needs(self, service: str) -> bool:
+        """Does the service have `x-sim: {needs: ...}`, even an empty one, as a key or as a label?"""
+        part = self.of(service)
+        body = part._loaded.config.services.get(part.short(service), {})
+        labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
+        return "needs" in (body.get("x-sim") or {}) or "needs" in of_labels(labels)
 
     def problem_with_needs(self, service: str, text: str) -> Problem:
         """A problem at the line that says what the service needs."""

@@ -16,8 +16,8 @@ from enum import StrEnum
 from typing import Any, NamedTuple
 
 from ..api.health import first_verdict, health_check
-from ..api.mounts import local_data, shared_data
-from ..api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob
+from ..api.mounts import local_data, remote_mounts, shared_data
+from ..api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
 from ..api.values import Micros, format_duration
 from ..errors import SwarmsimError
 from ..sim.registry import repository
@@ -200,6 +200,13 @@ def _memory(scenario: Scenario) -> Iterator[Failure]:
         yield Failure(f"memory:{node}", f"{node} out of memory for {FOR_SAID}", (entry,))
 
 
+def _storage(scenario: Scenario) -> Iterator[Failure]:
+    """For longer than Docker's default health check takes to give up."""
+    if any(remote_mounts(spec.task.container) for spec in scenario.services.values()):
+        entry = {"at": start(scenario), "storage": "nodes", "for": "2m"}
+        yield Failure("storage", "shared storage away for 2 min", (entry,))
+
+
 def _power(scenario: Scenario) -> Iterator[Failure]:
     yield Failure("power", f"all nodes off for {FOR_SAID}", ({"at": start(scenario), "crash": "nodes", "for": FOR},))
 
@@ -213,6 +220,11 @@ def _unhealthy(scenario: Scenario) -> Iterator[Failure]:
 
 def _oom(scenario: Scenario) -> Iterator[Failure]:
     yield from _one_container_each(scenario, "oom", "a container of each service out of memory")
+
+
+def _clean_exit(scenario: Scenario) -> Iterator[Failure]:
+    for failure in _one_container_each(scenario, "exit", "a container of each service exits with 0"):
+        yield failure._replace(name="clean-exit")
 
 
 def _one_container_each(scenario: Scenario, fault: str, said: str) -> Iterator[Failure]:
@@ -312,6 +324,8 @@ KINDS: tuple[Kind, ...] = (
     Kind("memory", "a node runs out of memory for a while", _memory, decides=False),
     Kind("oom", "one container of every service runs out of memory", _oom, decides=False),
     Kind("unhealthy", "one container of every service hangs", _unhealthy, decides=False),
+    Kind("clean-exit", "one container of every service exits with 0", _clean_exit, decides=False),
+    Kind("storage", "all nodes lose their shared storage for a while", _storage, decides=False),
     Kind("power", "all nodes lose power for a while", _power, decides=False),
 )
 #: The kinds that have one failure for each node: those that are tried on any node, those that need tasks on it, and
@@ -332,6 +346,9 @@ def failures(scenario: Scenario, placement: Placement | None = None) -> list[Fai
         _ONE_NODE: set([*essential, *busy][:1]),
     }
     sample = {word: nodes for words, nodes in samples.items() for word in words}
+    policies = (spec.task.restart for spec in scenario.services.values())
+    if not any(policy and policy.condition is RestartCondition.ON_FAILURE for policy in policies):
+        sample["clean-exit"] = set()  # it would only repeat `oom`
     named = ((failure, *failure.name.partition(":")) for failure in _all(scenario))
     return [failure for failure, word, _, node in named if word not in sample or node in sample[word]]
 

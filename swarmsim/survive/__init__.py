@@ -13,5 +13,6 @@ The failure cases are in `scenario/failure_cases.py`. From there:
     experiment.py the fixes that an override cannot express
     repair.py     applies the fixes, runs the failures again, and withdraws fixes that do harm
     override.py   writes the fixes as a Compose file
+    entry_points.py  what each port and route depends on; `dependencies.py` infers that, `assumptions.py` says so
     report.py     all that is reported; `text.py`, `markdown.py`, `html.py` and `json_report.py` format it
 """

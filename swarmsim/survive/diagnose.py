@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 
-from ..api.specs import FailureAction, UpdateOrder
+from ..api.mounts import remote_mounts
+from ..api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
 from ..checks.verdict import seconds
 from ..compose.findings import Cause, Role
 from ..compose.origin import accepted
 from ..history.data import LeftBehind
+from ..history.starts import FOREVER
 from ..history.traffic import service_of
 from ..history.writers import two_writers
 from ..report.outages import killed_while_starting, lacks_address, main_part
@@ -19,6 +21,7 @@ from ..report.phrases import both
 from ..report.summary import writers_said
 from ..runner.run import Result
 from ..scenario.failure_cases import LATE_CRASH, Group, kind_of
+from ..scenario.stacks import deadlocked
 from ..sim.engine import KILLED, STOP_GRACE
 from ..trace.events import ContainerExited, ContainerFailing, RestartRefused
 from .facts import Facts
@@ -42,7 +45,7 @@ def diagnose(
     """All problems of a run with the failure of this name; "" is the deployment by itself."""
     doctor = _Diagnosis(result, failure, impacts, within)
     found = [*doctor.services(), *doctor.clusters(), *doctor.zone_risks(), *doctor.data(), *doctor.killed()]
-    found += [*doctor.second_instances(), *doctor.quorum()]
+    found += [*doctor.second_instances(), *doctor.moved_ports(), *doctor.quorum()]
     stack = result.scenario.stack
     return [
         one._replace(
@@ -112,7 +115,9 @@ class _Diagnosis:
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             impact = self._of_cluster(group)
             severe = impact.ends_down or self._is_too_long(impact)
-            hangs = self.kind.word in ("unhealthy", "oom") and len(group) > 1  # these hit every service at once
+            hangs = (
+                self.kind.word in ("unhealthy", "oom", "clean-exit") and len(group) > 1
+            )  # these hit every service at once
             if impact and not hangs and (severe or (self.within is None and self.kind.word not in _UNAVOIDABLE)):
                 names = both([self.scenario.stack.short(name) for name in group])
                 by_update = self.kind.group is Group.UPDATE
@@ -171,6 +176,10 @@ class _Diagnosis:
             if unnoticed:
                 return Cause.SHORT_MONITOR if not facts.update.max_failure_ratio else Cause.NO_ROLLBACK
             return Cause.ROLLBACK_FAILS
+        if not self.failure and any(facts.name in peers for peers in deadlocked(list(self.scenario.services.values()))):
+            return Cause.PEERS
+        if self.kind.word == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
+            return Cause.CLEAN_EXIT
         if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
             return Cause.START_PERIOD
         if not self.failure and rejection(history, service):  # more attempts would not help
@@ -192,6 +201,10 @@ class _Diagnosis:
         """Why the service was down for a while, or degraded for too long; None if nothing could have avoided it."""
         if self.kind.group is Group.RELEASE:
             return Cause.SLOW_ROLLBACK
+        if self.kind.word == "storage":
+            return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
+        if self.kind.word == "clean-exit" and not too_long:
+            return None  # the same as after any other exit
         if self._waits_for_delay(facts, impact):
             return Cause.RESTART_DELAY
         if self.kind.word in _UNAVOIDABLE and not too_long:
@@ -242,6 +255,22 @@ class _Diagnosis:
             if inside >= (facts.replicas or 0) and f"node.labels.{self.zone_label}" not in facts.placement.preferences:
                 effect = f"can be placed entirely in {self.zone_label}={self.zone}"
                 yield ServiceProblem(Cause.NOT_SPREAD, name, effect, (), subject=self.zone_label)
+
+    def moved_ports(self) -> Iterator[ServiceProblem]:
+        """A service ends up on a new node, and no longer on one whose address its clients may use."""
+        acts = self.history.entries.acts
+        for name, spec in self.scenario.services.items() if acts and self.kind.group is not Group.RELEASE else ():
+            facts, service = Facts(self.scenario, name), self.history.services.by_name.get(name)
+            if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
+                continue
+            served = [one for task in service.tasks for one in self.history.services.served.get(task, ())]
+            before = {one.node for one in served if one.since <= acts[0].at <= (one.until or FOREVER)}
+            after = {e.node for e in wanted_tasks(self.history, service) if e.now is TaskState.RUNNING}
+            if before - after and after - before:
+                port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
+                effect = f"port {port.published_port} moves from {min(before - after)} to {min(after - before)}"
+                detail = "clients of the old address are not served until somebody changes DNS or a floating address"
+                yield ServiceProblem(Cause.PORT_MOVES, name, effect, (self.kind.group is Group.UPDATE,), detail=detail)
 
     def killed(self) -> Iterator[ServiceProblem]:
         """Containers that need longer to stop than their grace period allows."""

@@ -126,6 +126,11 @@ class _Service:
         return rarely or self.behaviour.run is not None or self.role.role is Role.JOB
 
     @property
+    def _is_server(self) -> bool:
+        has_ports = self.now.spec.endpoint and self.now.spec.endpoint.ports
+        return self.role.may_run_twice or bool(self.role.store or self.role.group or has_ports)
+
+    @property
     def _use_configs(self) -> str:
         return f"move {both(self.now.local_data, 2)} to configs (or add :ro if every node has a copy)"
 
@@ -328,7 +333,6 @@ class _Service:
 
     def restart_policy(self) -> Iterator[Fix]:
         policy = self.now.restart
-        is_server = self.role.may_run_twice or bool(self.role.store or self.role.group)
         fixes = []
         if policy.condition is RestartCondition.NONE:
             fixes.append(self._restart_policy("condition", "on-failure", "it is retried when it fails", _UNCOVERED))
@@ -336,11 +340,29 @@ class _Service:
             fixes.append(self._restart_policy("max_attempts", 0, "it is retried without limit", _UNCOVERED))
         if policy.condition is RestartCondition.ON_FAILURE and not self._may_be_one_off:
             fixes.append(self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED))
-        is_server = is_server or bool(self.now.spec.endpoint and self.now.spec.endpoint.ports)
-        yield from (fix if is_server else _manual(fix, "it is not a one-off task") for fix in fixes)
+        yield from (fix if self._is_server else _manual(fix, "it is not a one-off task") for fix in fixes)
         yield self._advice(
             "use condition: any, or declare a one-off task with x-sim: {run: 10s}", "deploy.restart_policy"
         )
+
+    def clean_exit(self) -> Iterator[Fix]:
+        """Several replicas alone are no evidence, because batch workers exit when they are done."""
+        fix = self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED)
+        listens = (
+            self.role.store or self.now.has_healthcheck or (self.now.spec.endpoint and self.now.spec.endpoint.ports)
+        )
+        yield fix if listens and not self._may_be_one_off else _manual(fix, "it is not meant to finish")
+
+    def port_moves(self) -> Iterator[Fix]:
+        text = "clients of the old address stay unserved: let DNS or a floating address follow it, or use mode: ingress"
+        yield self._advice(text, "ports")
+
+    def shared_storage(self) -> Iterator[Fix]:
+        yield self._advice("replicas do not help; make the storage redundant, or accept shared-storage", "volumes")
+
+    def peers(self) -> Iterator[Fix]:
+        text = "let the health check pass without peers; a name resolves only once its task is healthy"
+        yield self._advice(text, "healthcheck")
 
     def restart_delay(self) -> Iterator[Fix]:
         """Not written: a long delay is often what schedules a periodic task."""
@@ -361,7 +383,7 @@ class _Service:
     def pinned(self) -> Iterator[Fix]:
         change = "use shared storage, remove the constraint"
         experiment = Experiment(unconstrained=(self.name,), shared=(self.name,))
-        trade_off = "the storage must keep a partitioned node from writing"
+        trade_off = "the storage must be redundant, and keep a partitioned node from writing"
         yield Fix(change, self._at("deploy.placement.constraints"), (), experiment, trade_off)
 
     def one_node(self) -> Iterator[Fix]:
@@ -586,6 +608,10 @@ _OF_THE_CLUSTER: dict[Cause, Callable[[ServiceProblem, Scenario], Iterator[Fix]]
 _OF_A_SERVICE: dict[Cause, Callable[[_Service], Iterator[Fix]]] = {
     Cause.NO_ADDRESS: _Service.no_address,
     Cause.START_PERIOD: _Service.start_period,
+    Cause.PEERS: _Service.peers,
+    Cause.CLEAN_EXIT: _Service.clean_exit,
+    Cause.PORT_MOVES: _Service.port_moves,
+    Cause.SHARED_STORAGE: _Service.shared_storage,
     Cause.NO_START: _Service.no_start,
     Cause.NO_RECOVERY: _Service.see_the_run,
     Cause.CLUSTER_DOWN: _Service.cluster_down,

@@ -7,7 +7,10 @@ from itertools import pairwise
 
 from ..history import History
 from ..history.downtime import Period
+from ..runner.run import Result
+from .facts import Facts
 from .impact import Impact
+from .roles import roles
 
 
 def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
@@ -22,7 +25,19 @@ def without_quorum(history: History, group: Sequence[str], size: int, impacts: M
         return Impact()
     stays_down = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovered for name in group)
     longest = max(period.length for period in lost)
-    return Impact(down=longest, longest=longest, recovered=not stays_down, ends_down=stays_down)
+    return Impact(
+        down=longest, longest=longest, recovered=not stays_down, ends_down=stays_down, down_periods=tuple(lost)
+    )
+
+
+def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
+    """For each affected service whose replicas form a cluster, when it had no quorum."""
+    members = (Facts(result.scenario, name) for name, role in roles(result.scenario).items() if role.group == (name,))
+    return {
+        one.name: without_quorum(result.history, [one.name], one.replicas or len(one.eligible), impacts)
+        for one in members
+        if one.name in impacts
+    }
 
 
 def _missing(history: History, service: str, size: int) -> Iterator[Period]:

@@ -77,6 +77,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
         yield from _finding(report, finding, pages)
     if survey.rows:
         yield from _matrix(report, pages)
+        yield from _entry_points(report.entry_table())
         yield from (f'<p class="soft">{_text(note)}</p>' for note in report.notes())
         yield "<h2>Failure cases</h2>"
         for i, row in enumerate(survey.rows):
@@ -98,6 +99,14 @@ def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[s
             yield f"<li>{verb(remedy)}: <code>{_text(change(remedy))}</code>: {_text(effect(remedy))}{cost}</li>"
         yield "</ul></li>"
     yield "</ul></details>"
+
+
+def _entry_points(table: list[list[str]]) -> Iterator[str]:
+    if table:
+        yield "<h2>Entry points</h2><table>"
+        for tag, row in zip(["th", *["td"] * (len(table) - 1)], table, strict=True):
+            yield f"<tr>{''.join(f'<{tag}>{_text(cell)}</{tag}>' for cell in row)}</tr>"
+        yield "</table>"
 
 
 def _matrix(report: Report, pages: Pages) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 
 from ..api.states import TaskState, UpdateState
@@ -37,6 +37,7 @@ class Impact:
     paused: bool = False  # its update is paused
     stuck: str = ""  # what its update waits for without end
     why: str = ""  # it has not recovered
+    down_periods: tuple[tuple[Micros, Micros], ...] = field(default=(), compare=False)
 
     @property
     def rank(self) -> tuple[bool, bool, bool, bool, Micros, bool, Micros]:
@@ -107,6 +108,7 @@ def impacts(history: History) -> dict[str, Impact]:
             paused=service.update.now in PAUSED,
             stuck=watch().update_waits(name) if service.update.now in UNDER_WAY else "",
             why="" if recovered else why_not_recovered(history, service),
+            down_periods=downtime.down_periods,
         )
         if impact:
             found[name] = impact

@@ -6,6 +6,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from ..scenario.loader import Scenario
+from .assumptions import assumptions
+from .entry_points import EntryPoint, path_impact
 from .findings import Hit, Survey, SurveyFinding
 from .impact import Impact
 from .repair import Remedy
@@ -32,9 +34,29 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey, False)}
     data["accepted"] = [_finding(report, finding, False) for finding in survey.accepted]
     data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
+    data["dependencies"] = [
+        {
+            "service": report.short_name(name),
+            "needs": [*map(report.short_name, one.services)],
+            "assumed_from": one.evidence or None,
+        }
+        for name, found in report.paths.dependencies.items()
+        for one in found
+    ]
+    data["entry_points"] = [_entry_point(report, entry) for entry in report.paths.entry_points]
+    data["assumptions"] = assumptions(report.paths, 99)
     if after is not None:
         data["fixed"] = {"file": report.override, **_findings(report, after, True)}
     return data
+
+
+def _entry_point(report: Report, entry: EntryPoint) -> dict[str, Any]:
+    down = {}
+    for row in report.survey.rows:
+        found = (path_impact(entry.path, trial.impacts | trial.quorums) for trial in row.trials if trial.is_judged)
+        if (worst := max(found, key=lambda impact: impact.rank, default=None)) is not None:
+            down[row.failure.name] = _impact(worst)["down"]
+    return {"name": entry.name, "through": report.through(entry), "down": down}
 
 
 def _role(report: Report, service: str) -> dict[str, Any]:

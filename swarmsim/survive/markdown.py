@@ -41,6 +41,8 @@ def _lines(report: Report) -> Iterator[str]:
     if table := report.service_table():
         yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "")
         yield from (_row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
+    if table := report.entry_table():
+        yield from ("### Entry points", "", _row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
     yield from (f"- {_text(note)}" for note in report.notes())
     if report.repair.after is not None:
         yield from ("", f"With {_code(report.override)}: {counts(report.repair.after)}")

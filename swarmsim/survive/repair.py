@@ -36,7 +36,7 @@ LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
 #: Causes that lie in a service's own settings. A fix can bring them to light by moving tasks, but cannot create them.
 _LATENT = (
     Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.NO_HEALTHCHECK, Cause.EMPTY_VOLUME,
-    Cause.NO_ROLLBACK, Cause.SHORT_MONITOR,
+    Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT, Cause.PORT_MOVES, Cause.SHARED_STORAGE,
 )  # fmt: skip
 
 _OF_THE_START = (Cause.NO_ADDRESS, Cause.START_PERIOD)
@@ -225,6 +225,8 @@ class _Search:
 
         def choose(scenario: Scenario, placement: Placement) -> list[Failure]:
             chosen = self.surveyor.choose(scenario, placement)
+            if all(one.name != "clean-exit" for one in chosen):  # the fix for it removes it from the default cases
+                chosen += [row.failure for row in self.unfixed.rows if row.failure.name == "clean-exit"]
             if kinds is None:
                 return chosen
             # Even if the user has named a node, a fix may have moved the service to another.
@@ -243,13 +245,14 @@ class _Search:
         fixes = [self._named(fix, hit) for root in self._roots(hit) for fix in self._applied_for(root)]
         return [_measured(tuple(fixes), hit, self.latest)] if fixes else []
 
-    def _roots(self, hit: Hit) -> list[Hit]:
+    def _roots(self, hit: Hit, seen: tuple[Key, ...] = ()) -> list[Hit]:
         """For a dependency, the findings that take the needed service down in the same failure; otherwise itself."""
         if hit.problem.cause is not Cause.DEPENDENCY:
             return [hit]
         needed = (other for (_, service), other in self.before.hits.items() if service == hit.problem.subject)
         outages = (other for other in needed if other.problem.cause.category is Category.OUTAGE)
-        return [root for other in outages if hit.trial.failure in other.failures for root in self._roots(other)]
+        causes = (other for other in outages if hit.trial.failure in other.failures and other.key not in seen)
+        return [root for other in causes for root in self._roots(other, (*seen, hit.key))]
 
     def _named(self, fix: Fix, hit: Hit) -> Fix:
         """A fix for another service than that of the finding says so."""

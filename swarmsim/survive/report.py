@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from ..api.specs import RestartCondition
 from ..batch.record import exit_code
@@ -14,6 +15,8 @@ from ..compose.findings import Cause, Role
 from ..report.phrases import both, comma
 from ..scenario.failure_cases import Group, kind_of
 from ..scenario.words import count_of
+from .assumptions import assumptions
+from .entry_points import EntryPoint, Paths, Step, path_impact
 from .facts import Facts
 from .findings import Hit, Survey, SurveyFinding
 from .impact import Impact
@@ -21,6 +24,9 @@ from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
 from .roles import ServiceRole, roles
 from .trial import Policy, Trial
+
+#: The other groups hit all services at once, so a dependency adds nothing.
+_ON_PATHS = (Group.NODE, Group.MAINTENANCE, Group.UPDATE)
 
 
 @dataclass
@@ -151,14 +157,57 @@ class Report:
             return "not judged"
         if Facts(self.survey.scenario, service).replicas == 0:
             return "no replicas"
+        own = Impact() if worst is None else worst[0]
+        assumed = self.worst_on(self.paths.behind(service), group) if group in _ON_PATHS else Impact()
+        misleads = not own.ends_down if assumed.ends_down else own.recovered and not (own.down or own.stuck)
+        if assumed and misleads and any(one.evidence for one in self.paths.dependencies[service]):
+            return f"{assumed}*"
+        if own.down and own.recovered and self._moves(service, group):
+            return f"{own}, moves"
         if worst is None or not worst[0]:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             return next((risk for row in rows for risk in row.data_risks(service)), "ok")
         return f"{worst[0]} ({kind_of(worst[1].failure).word})" if name_kind and group is Group.OTHER else str(worst[0])
 
-    def notes(self) -> list[str]:
-        """What the table of services leaves out."""
+    # -- entry points --
+    @cached_property
+    def paths(self) -> Paths:
+        return Paths(self.survey.scenario)
+
+    def _trials_of(self, group: Group) -> list[Trial]:
+        return [trial for trial in self.survey.trials if trial.failure and kind_of(trial.failure).group is group]
+
+    def worst_on(self, path: Sequence[Step], group: Group) -> Impact:
+        found = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
+        return max(found, key=lambda impact: impact.rank, default=Impact())
+
+    def _moves(self, service: str, group: Group) -> bool:
+        hit = self.survey.hits.get((Cause.PORT_MOVES, service))
+        return hit is not None and any(kind_of(failure).group is group for failure in hit.failures)
+
+    def through(self, entry: EntryPoint) -> list[str]:
+        steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
+        return [*["(proxy)"] * entry.has_outside_proxy, *steps]
+
+    def entry_table(self) -> list[list[str]]:
+        """The head, and the entry points that depend on more than one service, worst first."""
+        groups = [group for group in _ON_PATHS if self._trials_of(group)]
+        rows = []
+        for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
+            worst = {group: self.worst_on(entry.path, group) for group in groups}
+            cells = [
+                (str(one) if one else "ok")
+                + ", moves" * (one.recovered and self._moves(entry.path[0].services[0], group))
+                for group, one in worst.items()
+            ]
+            rows.append(([one.rank for one in worst.values()], [entry.name, *cells, " > ".join(self.through(entry))]))
+        rows.sort(key=lambda row: row[0], reverse=True)
+        return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
+
+    def notes(self, most: int = 99) -> list[str]:
+        """What the table of services leaves out, and what it assumes; each note lists at most `most` names."""
         notes = [f"the fixes could not be tested: {self.repair.error}"] * bool(self.repair.error)
+        notes += assumptions(self.paths, most) if self.survey.rows else []
         for row in self.survey.rows:
             back = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(back) and all(impact.recovered for impact in back):
@@ -236,9 +285,12 @@ class Report:
 def _is_inevitable(impact: Impact, trial: Trial) -> bool:
     """Outcomes that would hide all others in the table of services, and that a note or a finding reports.
 
-    Every service is down during a power cut, and every container without a health check can hang forever.
+    Every service is down without power or its storage. Every container without a health check can hang forever, and
+    none is replaced after a clean exit under `on-failure`.
     """
-    return impact.recovered if trial.failure == "power" else trial.failure == "unhealthy" and not impact.recovered
+    if trial.failure in ("power", "storage"):
+        return impact.recovered
+    return trial.failure in ("unhealthy", "clean-exit") and not impact.recovered
 
 
 def deploy_command(files: Sequence[str], override: str, stack: str) -> str:

@@ -16,6 +16,7 @@ from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from .branch import Deployment
 from .diagnose import diagnose
+from .groups import quorums
 from .impact import Impact, impacts
 from .patience import Patience
 from .roles import roles
@@ -39,6 +40,7 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     trial.misdirected = sum(client.misdirected for client in history.clients)
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
     trial.impacts = impacts(history)
+    trial.quorums = quorums(result, trial.impacts)
     trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
     _note_worst(trial, short_name, policy.within)

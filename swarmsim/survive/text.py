@@ -21,6 +21,7 @@ from .trial import FailureTrials
 BUDGET = 30
 MAX_WARNINGS = 1
 MAX_NAMES = 16
+MAX_ENTRIES = MAX_ASSUMED = 3
 #: How much is said about a finding: everything; the worst service's fixes; its first fix; only the finding itself.
 EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 
@@ -28,7 +29,7 @@ EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 def lines(report: Report, took: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """`everything`: every service of every finding, and the table of failures. `table`: only the latter."""
     head = _head(report, everything)
-    tail = [*_roles(report, everything), *_services(report), *_not_judged(report)]
+    tail = [*_roles(report, everything), *_services(report, everything), *_not_judged(report)]
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.hits[0].trial
     again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
@@ -149,16 +150,26 @@ def _roles(report: Report, everything: bool) -> list[str]:
     return ["", head, *(part for line in lines for part in wrap(line, WIDTH, "  ", "    "))]
 
 
-def _services(report: Report) -> list[str]:
+def _services(report: Report, everything: bool) -> list[str]:
     table = aligned(report.service_table())
     if any(len(line) > WIDTH for line in table):
         table = aligned(report.service_table(name_kinds=False))
-    notes = [line for note in report.notes() for line in wrap(note, WIDTH, then="  ")]
+    table += _entry_points(report, everything)
+    notes = [line for note in report.notes(99 if everything else MAX_ASSUMED) for line in wrap(note, WIDTH, then="  ")]
     return (
         ["", *["longest time down or degraded, over all seeds:"] * bool(table), *table, *notes]
         if table or notes
         else []
     )
+
+
+def _entry_points(report: Report, everything: bool) -> list[str]:
+    table = report.entry_table()
+    if everything:
+        return aligned(table)
+    lines = [line if len(line) <= WIDTH else f"{line[: WIDTH - 1]}…" for line in aligned(table[: MAX_ENTRIES + 1])]
+    more = len(table) - len(lines)
+    return lines + [f"and {more} more; --all shows them"] * bool(more)
 
 
 def _failures(report: Report) -> list[str]:

@@ -62,6 +62,7 @@ class Trial(RunRecord):
     lost: int = 0
     misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost
     impacts: dict[str, Impact] = field(default_factory=dict)  # by full name, of the services that were affected
+    quorums: dict[str, Impact] = field(default_factory=dict)  # of those whose replicas form a cluster
     problems: list[ServiceProblem] = field(default_factory=list)
     failing: list[ServiceProblem] = field(default_factory=list)  # those that make it fail
 
