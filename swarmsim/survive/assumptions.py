@@ -28,15 +28,15 @@ def assumptions(paths: Paths, most: int) -> list[str]:
 
 def _dependencies(paths: Paths, most: int) -> Iterator[str]:
     short = paths.scenario.stack.short
+    assumed = {name: [one for one in found if one.evidence] for name, found in paths.dependencies.items()}
+    is_short = sum(map(len, assumed.values())) <= most
     users: dict[str, list[str]] = {}
-    first = ""
-    for name, found in paths.dependencies.items():
-        if assumed := [one for one in found if one.evidence]:
-            needed = [f"{'|'.join(map(short, one.services))} ({one.evidence})" for one in assumed]
-            users.setdefault(comma(needed, most), []).append(short(name))
-            first = first or short(assumed[0].services[0])
-    texts = [f"{comma(names, most)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
+    for name, found in assumed.items():
+        if needed := ["|".join(map(short, one.services)) + f" ({one.evidence})" * is_short for one in found]:
+            users.setdefault(both(needed, most + 1), []).append(short(name))
+    texts = [f"{both(names, most)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
     if texts:
+        first = next(short(one.services[0]) for found in assumed.values() for one in found)
         listed = "; ".join(texts[:most] + [f"{len(texts) - most} more"] * (len(texts) > most))
         yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {first}}}, or deny with needs: []"
 
@@ -50,8 +50,7 @@ def _unnamed_stores(paths: Paths, most: int) -> Iterator[str]:
     unused = [scenario.stack.short(name) for name in scenario.services if role[name].store and name not in known]
     clients = (name for name in scenario.services if not role[name].store and role[name].role is not Role.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
-        how = f"x-sim: {{needs: {unused[0]}}}"
-        yield f"assumed: no service needs {comma(unused, most)}, as none names it; if one does, give it {how}"
+        yield f"assumed: no service needs {comma(unused, most)}; if one does, give it x-sim: {{needs: {unused[0]}}}"
 
 
 def _host_paths(paths: Paths, most: int) -> Iterator[str]:
@@ -61,10 +60,7 @@ def _host_paths(paths: Paths, most: int) -> Iterator[str]:
         if len(facts.eligible) > 1:
             found |= dict.fromkeys(mount.source for mount in facts.container.mounts if _may_be_missing(facts, mount))
     if found:
-        yield (
-            f"assumed to exist on every node: {both(list(found), most)}; a node without the path rejects the task. "
-            "Use configs, or say where it is with x-sim: {paths: {NODE: PATH}}"
-        )
+        yield f"assumed to exist on every node: {both(list(found), most)}; a node without it rejects the task"
 
 
 def _may_be_missing(facts: Facts, mount: Mount) -> bool:

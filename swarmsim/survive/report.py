@@ -200,7 +200,7 @@ class Report:
                 + ", moves" * (one.recovered and self._moves(entry.path[0].services[0], group))
                 for group, one in worst.items()
             ]
-            rows.append(([one.rank for one in worst.values()], [entry.name, *cells, " > ".join(self.through(entry))]))
+            rows.append(([one.rank for one in worst.values()], [entry.name, *cells, ", ".join(self.through(entry))]))
         rows.sort(key=lambda row: row[0], reverse=True)
         return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
 

@@ -127,7 +127,7 @@ def test_an_entry_point_is_down_with_its_proxy(survive: Survive) -> None:
     found = survive({"proxy": proxy, "app": app}, f"{SMALL} --failure gone:w1 --failure gone:w2")
 
     assert found.data["entry_points"][0]["down"] == {"gone:w1": None, "gone:w2": 0}
-    assert "a.example down forever" in found.text and "proxy > app" in found.text
+    assert "a.example down forever" in found.text and "proxy, app" in found.text
 
 
 PERIODS = (

@@ -52,7 +52,8 @@ def test_each_kind_of_failure_is_tried_on_a_cluster_with_zones(file: str) -> Non
     nodes = {"w1": {"labels": {"zone": "a"}}, "w2..w3": {"labels": {"zone": "b"}}}
     names = [failure.name for failure in failures(load_stack_file(file, nodes=nodes))]
 
-    assert list(dict.fromkeys(name.partition(":")[0] for name in names)) == [kind.word for kind in KINDS]
+    kinds = [kind.word for kind in KINDS if kind.word not in ("clean-exit", "storage")]  # these depend on the stack
+    assert list(dict.fromkeys(name.partition(":")[0] for name in names)) == kinds
     assert {"off:m1", "gone:w3", "zone:zone=a", "zone:zone=b"} <= {*names}
 
 
