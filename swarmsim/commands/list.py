@@ -78,7 +78,7 @@ def _limitation(name: str) -> list[tuple[str, str]]:
         (name, found.summary),
         ("condition", found.condition),
         ("what to do", found.advice),
-        ("evidence", found.evidence),
+        ("evidence", f"{found.observed} {found.evidence}"),
         ("see it", f"swarmsim run {name}"),
     ]
 

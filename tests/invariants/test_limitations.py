@@ -146,7 +146,12 @@ def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture
     assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == [one.name for one in LIMITATIONS]
 
     assert main(["list", "limitations", "no-quorum"]) == 0
-    assert "--force-new-cluster" in capsys.readouterr().out
+    shown = capsys.readouterr().out
+    assert "--force-new-cluster" in shown
+    assert "Observed on Docker Engine 28.2.2 and 20.10.24." in shown
+
+    assert main(["list", "limitations", "volume-never-published"]) == 0
+    assert "Not yet observed on a real swarm." in capsys.readouterr().out
 
     assert main(["list", "limitations", "no-quorom"]) == 2
     assert "did you mean `no-quorum`?" in capsys.readouterr().err
@@ -157,7 +162,8 @@ def test_the_page_shows_the_catalogue(request: pytest.FixtureRequest) -> None:
     page = ROOT / "docs/limitations.md"
     introduction = page.read_text(encoding="utf-8").partition("\n## ")[0]
     sections = [
-        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. [Scenario](../{one.scenario})\n\n{one.advice}\n"
+        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. {one.observed} [Scenario](../{one.scenario})\n"
+        f"\n{one.advice}\n"
         for one in LIMITATIONS
     ]
     if request.config.getoption("--rewrite"):

@@ -21,6 +21,13 @@ class Limitation:
     advice: str  # what an operator should do
     evidence: str
     applies: Condition
+    observed_on: tuple[str, ...] = ()  # the versions of Docker Engine on which a real swarm showed it
+
+    @property
+    def observed(self) -> str:
+        if not self.observed_on:
+            return "Not yet observed on a real swarm."
+        return f"Observed on Docker Engine {' and '.join(self.observed_on)}."
 
     @property
     def scenario(self) -> str:
@@ -29,5 +36,5 @@ class Limitation:
 
 
 def derived(source: str) -> str:
-    """Evidence for a limitation that follows from SwarmKit's rules and has not been recorded on a real swarm."""
+    """Evidence from the source code: the rule that causes a limitation."""
     return f"Derived from SwarmKit's rules: {source}."

@@ -263,6 +263,7 @@ LIMITATIONS = (
         "Do not restart a node during its promotion, especially if it is to become the second manager.",
         derived("`Join` in manager/state/raft/raft.go adds the member before it answers, and needs a leader"),
         _promotion_was_interrupted,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "no-quorum",
@@ -271,6 +272,7 @@ LIMITATIONS = (
         f"Bring managers back. If that is impossible, {_RECOVER}. Demote a manager before it leaves.",
         derived("a Raft election needs a majority of all members; Docker documents the recovery"),
         _quorum_is_lost,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "manager-without-log",
@@ -279,6 +281,7 @@ LIMITATIONS = (
         f"{_REJOIN} If there is no leader, first {_RECOVER}.",
         derived("`JoinAndStart` in manager/state/raft/raft.go does not join again once a log exists"),
         _manager_has_no_log,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "members-disagree",
@@ -287,6 +290,7 @@ LIMITATIONS = (
         f"Bring the missing managers back, or {_RECOVER}.",
         derived("manager/state/raft/transport can only answer members that it knows"),
         _members_disagree,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "manager-locked",
@@ -321,6 +325,7 @@ LIMITATIONS = (
         _REJOIN,
         derived("`sendUnknownMessage` in manager/state/raft/transport/transport.go"),
         _cuts_off(_does_not_know_the_leader),
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "demoted-before-joining",
@@ -329,6 +334,7 @@ LIMITATIONS = (
         _REJOIN,
         derived("a server that is not a voter asks for no votes, so no member tells it that it was removed"),
         _cuts_off(_was_demoted_too_early),
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "known-managers-gone",
@@ -337,6 +343,7 @@ LIMITATIONS = (
         f"{_REJOIN} Replace managers only while all nodes are up.",
         derived("node/node.go learns of managers only through an open session"),
         _cuts_off(_knows_no_manager),
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "gossip-split",
@@ -346,6 +353,7 @@ LIMITATIONS = (
         "Restart the engines of the nodes that used to be managers, one at a time.",
         derived("`rejoinClusterBootStrap` in libnetwork's networkdb rejoins only if no bootstrap node is active"),
         _gossip_is_split,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "join-left-unfinished",
@@ -354,6 +362,7 @@ LIMITATIONS = (
         "Remove the node with `docker node demote` and `docker node rm`, and join the host again.",
         derived("`IssueNodeCertificate` in ca/server.go creates the node before the host has its certificate"),
         _join_failed,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "certificate-not-yet-valid",
@@ -371,6 +380,7 @@ LIMITATIONS = (
         _REJOIN,
         derived("`UpdateTaskStatus` in manager/dispatcher/dispatcher.go refuses the whole report"),
         _is_disowned,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "demoted-manager-rejoins",
@@ -380,6 +390,7 @@ LIMITATIONS = (
         f"{_REJOIN} Do not promote it: it would come back without its log. If there is no quorum, {_RECOVER}.",
         derived("`superviseManager` in node/node.go starts the manager again after 32 s"),
         _demoted_manager_rejoined,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "demotion-blocked",
@@ -388,5 +399,6 @@ LIMITATIONS = (
         "Bring the other managers back, or demote and remove them first.",
         derived("`CanRemoveMember` in manager/state/raft/raft.go"),
         _demotion_is_blocked,
+        observed_on=("28.2.2",),
     ),
 )

@@ -157,6 +157,7 @@ LIMITATIONS = (
         "Run `docker service update --force`. A change of leader also makes the scheduler try again.",
         derived("`noSuitableNode` in manager/scheduler/scheduler.go does not queue a task of an older spec again"),
         _is_not_retried,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "job-waits-for-node",
@@ -165,6 +166,7 @@ LIMITATIONS = (
         "Bring the node back, or start the job again with `docker service update --force`.",
         derived("`handleEvent` in manager/orchestrator/jobs/orchestrator.go ignores node events"),
         _job_waits,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "global-task-waits-for-node",
@@ -173,6 +175,7 @@ LIMITATIONS = (
         "Make the node available again, or run `docker service update --force`.",
         derived("manager/orchestrator/update/updater.go keeps the slots that the update began with"),
         _global_task_waits,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "attempts-used-up",
@@ -181,6 +184,7 @@ LIMITATIONS = (
         "Run `docker service update --force`. Set a `window`, or leave `max_attempts` out.",
         derived("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
         _attempts_are_used,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "task-reaped-before-restart",
@@ -189,6 +193,7 @@ LIMITATIONS = (
         "Run `docker service update --force`, and keep `--task-history-limit` above 1.",
         derived("manager/orchestrator/global/global.go does not notice that the task reaper deleted the task"),
         _was_reaped,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "allocation-not-retried",
@@ -197,6 +202,7 @@ LIMITATIONS = (
         "Wait five minutes and change anything in the swarm; the allocator only retries on a commit.",
         derived("`retryInterval` in manager/allocator/network.go"),
         _waits_for_allocation,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "network-removed-after-lookup",
@@ -205,6 +211,7 @@ LIMITATIONS = (
         "Create the network again and update the service, or remove the network from the service.",
         derived("the engine looks networks up before manager/controlapi/service.go stores the service"),
         _lacks_network,
+        observed_on=("28.2.2",),
     ),
     Limitation(
         "volume-never-published",
@@ -221,5 +228,6 @@ LIMITATIONS = (
         "Restart the engine of the leader, then start the job again with `docker service update --force`.",
         "Reported on a real swarm (moby#53632); `becomeFollower` in manager/manager.go does not stop the orchestrator.",
         _job_runs_twice,
+        observed_on=("28.2.2",),
     ),
 )

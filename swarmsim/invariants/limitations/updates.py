@@ -80,6 +80,7 @@ LIMITATIONS = (
         "With `failure_action: rollback` the swarm rolls back by itself.",
         derived("`Run` in manager/orchestrator/update/updater.go returns at once for a paused update"),
         _is_paused,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "update-waits-forever",
@@ -89,6 +90,7 @@ LIMITATIONS = (
         "Make room for the task, bring its node back, or run `docker service rollback`.",
         derived("`updateTask` in manager/orchestrator/update/updater.go has no timeout"),
         _waits,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "start-first-retries-forever",
@@ -97,6 +99,7 @@ LIMITATIONS = (
         "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
         derived("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
         _is_retried,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "update-misses-failure",
@@ -119,6 +122,7 @@ LIMITATIONS = (
         "Run `docker service update --force`.",
         derived("`completeUpdate` in manager/orchestrator/update/updater.go writes nothing once the status is gone"),
         _was_repeated,
+        observed_on=("28.2.2", "20.10.24"),
     ),
     Limitation(
         "ports-not-updated",
@@ -127,5 +131,6 @@ LIMITATIONS = (
         "Run `docker service update --force`.",
         derived("`IsTaskDirty` in manager/orchestrator/task.go returns before it compares the endpoints"),
         _keeps_old_ports,
+        observed_on=("28.2.2", "20.10.24"),
     ),
 )
