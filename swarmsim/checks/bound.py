@@ -12,6 +12,7 @@ from ..trace.events import (
     HARMLESS,
     ClientSaid,
     ClusterChanged,
+    ConnectionDelayed,
     ContainerBoots,
     ContainerFailing,
     EngineStarting,
@@ -56,6 +57,7 @@ class Bound:
         self.manager = self.node = self.stopping = self.fault = self.roles = False
         self._longest: Micros = 0  # of the faults that ended
         self._engine_start: Micros = 0  # the longest so far
+        self._reconnected: Micros = 0  # when the last connection between managers that backs off is tried again
         self.updated: dict[str, None] = {}
         self.services: dict[str, ServiceChanged] = {}
         self.nodes = 0
@@ -75,6 +77,7 @@ class Bound:
             FaultEnded: self._disturbance,
             HostCrashed: self._host_crashed,
             EngineStarting: self._engine_starting,
+            ConnectionDelayed: self._connection_delayed,
             StepSent: self._step_sent,
             NewClusterForced: self._forced,
             NodeLeft: self._node_left,
@@ -155,6 +158,9 @@ class Bound:
     def _engine_starting(self, recorded: Recorded) -> None:
         self._engine_start = max(self._engine_start, recorded.event.takes)
 
+    def _connection_delayed(self, recorded: Recorded) -> None:
+        self._reconnected = max(self._reconnected, recorded.at + recorded.event.wait)
+
     def _step_sent(self, recorded: Recorded) -> None:
         self._disturbance(recorded)
         e: StepSent = recorded.event
@@ -195,6 +201,9 @@ class Bound:
         out: list[tuple[str, Micros]] = []
         if self._engine_start:
             out.append(("engine start", self._engine_start))
+        backoff = self._reconnected - self.last - self._engine_start
+        if backoff > 0:
+            out.append(("reconnection", backoff))
         if self.manager:
             out.append(("leader", 12 * self.election_tick * SECOND))
         if self.node and (self._has_agents or self.services):

@@ -16,6 +16,7 @@ from ..faults import BY_VERB as FAULTS_BY_VERB
 from ..manager.orchestrator.task import restart_delay
 from ..trace.events import (
     ClusterChanged,
+    ConnectionDelayed,
     EngineStarting,
     FaultEnded,
     FaultStarted,
@@ -115,6 +116,7 @@ class Conduct(Monitor):
             FaultStarted: self._fault,
             FaultEnded: self._fault_ended,
             EngineStarting: lambda recorded: self._touch(recorded.at + recorded.event.takes, (recorded.event.node,)),
+            ConnectionDelayed: lambda r: self._touch(r.at + r.event.wait, (r.event.node, r.event.peer)),
             StepSent: self._step,
         }
 

@@ -79,6 +79,7 @@ class Guard:
             if other != name:
                 self.reconnect(name, other, cause)
                 self.network.peers.started(name, other)
+        self.network.peers.record_delays(cause)
 
     def reconnect(self, src: str, dst: str, cause: int) -> None:
         """The way between two hosts is open again."""

@@ -106,7 +106,7 @@ class Supervisor(Machine):
         identity = self.identity
         assert identity is not None, "a node without identity runs nothing"
         self._expected = identity.role
-        self.body.remotes = Remotes(identity.managers)
+        self.body.remotes = Remotes(() if self.body.forced else identity.managers)  # node.go `run`
         if identity.role is NodeRole.MANAGER:
             self._owes_manager = True
             self._start_manager(out)

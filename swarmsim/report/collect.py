@@ -20,6 +20,7 @@ from ..trace.events import (
     BecameCandidate,
     BecameLeader,
     ClientStarted,
+    ConnectionDelayed,
     ConnectionRefused,
     ContainerExited,
     DrawMade,
@@ -69,6 +70,8 @@ Handler = Callable[[Recorded], None]
 ONE_BY_ONE = 4
 #: An answer that takes longer has a line of its own.
 LATE: Micros = 2_000_000
+#: A connection that stays down for an election timeout has a line, too.
+LONG_BACKOFF: Micros = 10_000_000
 FIRST = "create at 0 s"  # the key of what is created before all entries
 
 
@@ -132,6 +135,7 @@ class Collector:
             ManagerStopped: self._ended,
             NodeStopped: self._stopped,
             NewClusterForced: self._as_it_is,
+            ConnectionDelayed: self._delayed,
             ConnectionRefused: self._apart,
             GossipKeysOutdated: self._as_it_is,
             GossipKeysRenewed: self._as_it_is,
@@ -237,6 +241,10 @@ class Collector:
     def _ended(self, recorded: Recorded) -> None:
         """What fails in the same way each time that it is started is told once."""
         self._note(recorded, recorded.event, f"{recorded.event.node} {recorded.event.why}", root=0)
+
+    def _delayed(self, recorded: Recorded) -> None:
+        if recorded.event.wait >= LONG_BACKOFF:
+            self._as_it_is(recorded)
 
     def _apart(self, recorded: Recorded) -> None:
         """One line tells of all who do not take that certificate."""

@@ -42,6 +42,7 @@ SENTENCES: dict[type, str] = {
     ev.ProcessPanicked: "{node}'s engine panics: {why}",
     ev.MessageDropped: "messages from {src} to {dst} are dropped by `{why}`",
     ev.NewClusterForced: "{node} forces a new cluster[, without {former}]",
+    ev.ConnectionDelayed: "{node} cannot send to {peer} until it {how} in {wait:s}",
     ev.ConnectionRefused: "{peer} refuses a connection from {node}: {why}",
     ev.BecameCandidate: "{node} asks for votes in term {term}",
     ev.BecamePreCandidate: "{node} starts a pre-vote in term {term}",

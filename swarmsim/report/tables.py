@@ -19,7 +19,7 @@ from ..history import History
 from ..history.nodes import Node, Role
 from ..history.services import Service
 from ..history.tasks import Task
-from ..trace.events import NodeChanged, TaskChanged
+from ..trace.events import ConnectionDelayed, NodeChanged, TaskChanged
 from ..trace.recorder import Trace
 from .columns import aligned
 
@@ -117,7 +117,10 @@ def manager_status(history: History, name: str) -> str:
 
 
 def cut_off(history: History, leader: str, member: str) -> bool:
-    """Have partitions blocked the leader's connection to the member for longer than a stream is kept?"""
+    """Is the leader's connection to the member still backing off, or blocked for longer than a stream is kept?"""
+    delays = history.trace.of(ConnectionDelayed)
+    if any((r.event.node, r.event.peer) == (leader, member) and r.at + r.event.wait > history.end for r in delays):
+        return True
     reachability, since = history.reachability, history.end - STALL
     times = [since, *(at for at in reachability.blocks.times if at > since)]
     return since >= 0 and all(reachability.is_blocked(leader, member, at) for at in times)

@@ -74,6 +74,7 @@ WORDS: dict[type, Callable[[Group[Any], History], list[str]]] = {
     ev.NodeStopped: words_cluster.node_stopped,
     ev.ManagerStopped: words_cluster.manager_stopped,
     ev.NewClusterForced: words_cluster.forced,
+    ev.ConnectionDelayed: words_cluster.delayed,
     ev.ConnectionRefused: words_cluster.refused,
     ev.GossipKeysOutdated: words_cluster.keys_outdated,
     ev.GossipKeysRenewed: words_cluster.keys_renewed,

@@ -15,6 +15,7 @@ from ..history.nodes import Role
 from ..trace.events import (
     BecameCandidate,
     BecameLeader,
+    ConnectionDelayed,
     ConnectionRefused,
     EntriesApplied,
     GossipKeysOutdated,
@@ -304,6 +305,15 @@ def forced(group: Group[NewClusterForced], history: History) -> list[str]:
     if type(command) is StepSent and command.verb == "init_swarm" and not command.detail:
         return [f"{e.node} starts another swarm; the checks no longer follow the earlier one"]
     return [f"{e.node} forces a new cluster from its own copy of the state{without}"]
+
+
+def delayed(group: Group[ConnectionDelayed], history: History) -> list[str]:
+    """Why the managers do not recover as soon as the fault is over."""
+    names = {name for note in group.notes for name in (note.what.node, note.what.peer)}
+    longest = seconds(max(note.what.wait for note in group.notes))
+    if len(group.notes) == 1:
+        return [f"{group.first.node} cannot send to {group.first.peer} for another {longest}: connection backoff"]
+    return [f"connections between {both(sorted(names, key=natural))} back off for up to {longest}"]
 
 
 def refused(group: Group[ConnectionRefused], history: History) -> list[str]:

@@ -1,5 +1,6 @@
 """What a run without `duration` waits for although the managers see nothing wrong: engines and programs that
-are still starting, and the first crash of a new version whose containers are known to fail later.
+are still starting, connections between managers that back off, and the first crash of a new version whose containers
+are known to fail later.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from ..api.values import Micros
-from ..trace.events import ContainerBoots, ContainerStarted, EngineStarting, ServiceChanged
+from ..trace.events import ConnectionDelayed, ContainerBoots, ContainerStarted, EngineStarting, ServiceChanged
 from ..trace.recorder import Recorded
 
 if TYPE_CHECKING:
@@ -34,6 +35,7 @@ class Awaited:
             ContainerBoots: self._boots,
             ContainerStarted: self._started,
             EngineStarting: self._engine,
+            ConnectionDelayed: self._connection,
         }
 
     @property
@@ -55,6 +57,10 @@ class Awaited:
 
     def _engine(self, recorded: Recorded) -> None:
         self._other = max(self._other, recorded.at + recorded.event.takes + self._bound.quiet - AFTERWARDS)
+
+    def _connection(self, recorded: Recorded) -> None:
+        """Its first messages may depose the leader."""
+        self._other = max(self._other, recorded.at + recorded.event.wait)
 
     def _started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event

@@ -446,6 +446,7 @@ class Network:
             if self.hosts[name].up and (self.hosts[node].up or self.hosts[node].refuses):
                 self._reset(name, node, reset)
         self._release(cause or rule.cause)
+        self.peers.record_delays(cause or rule.cause)
         self.held_up(max((link.stream_free_at for link in self._links.values()), default=0))
         self.disturb("", cause or rule.cause)
 

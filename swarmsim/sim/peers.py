@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 import simpy
 
 from ..machine import SECOND, STREAM, Call, Micros
+from ..trace.events import ConnectionDelayed
 from . import rng
 from .links import GIVE_UP, RETRANSMIT, STALL_LIMIT, SYN_TIMES
 
@@ -111,6 +112,11 @@ class Peers:
         pairs = [(src, dst) for src, dst in self.down if src in nodes and dst in nodes and self.listens(dst)]
         return any(self._outage(pair) is not None for pair in pairs)
 
+    def record_delays(self, cause: int) -> None:
+        """A rule has ended, or a manager listens again."""
+        for outage in list(self.down.values()):
+            outage.record_delay(cause)
+
     def started(self, node: str, other: str) -> None:
         """A manager dials its peers when it starts, and they dial it."""
         for pair in ((node, other), (other, node)):
@@ -132,6 +138,10 @@ class Outage:
         self._fails_fast = False  # gRPC's TRANSIENT_FAILURE: a dial has failed
         self._waiting: deque[tuple[Micros, Packet]] = deque()  # with the time at which each is given up
         self._queue_free_at: Micros = 0
+        self._next_try: Micros = 0
+        self._recorded: Micros = 0  # the last such time that is in the trace
+        self._how = "retransmits"
+        self._cause = 0
         self.env.process(self._run())
 
     def add(self, packet: Packet) -> None:
@@ -152,6 +162,7 @@ class Outage:
         pair = self.src, self.dst
         if pair not in self.peers.closed:
             yield from self._retransmit()
+        self._how = "dials again"
         yield from self._dial()
         if self.peers.is_current(self):
             del self.peers.down[pair]
@@ -171,7 +182,18 @@ class Outage:
         return self.network.has_power(self.dst) and not cut
 
     def _sleep_until(self, when: Micros) -> simpy.Event:
+        self._next_try = when
+        self.record_delay(self._cause)
         return simpy.Timeout(self.env, max(when - self.env.now, 0))
+
+    def record_delay(self, cause: int) -> None:
+        """Record the wait if nothing else keeps the connection down."""
+        now = self.env.now
+        is_new = self._next_try > now and self._next_try != self._recorded
+        if is_new and self.peers.connects(self.src, self.dst) and self.peers.is_current(self):
+            self._recorded, self._cause = self._next_try, cause
+            delay = ConnectionDelayed(self.src, self.dst, self._next_try - now, self._how)
+            self.network.trace.record(delay, now, cause)
 
     # -- TCP --
     def _retransmit(self) -> Steps:

@@ -298,6 +298,18 @@ class NewClusterForced(NamedTuple):
     former: tuple[str, ...]
 
 
+class ConnectionDelayed(NamedTuple):
+    """The manager `peer` can be reached again, but the connection from `node` is not tried for another `wait`.
+
+    `how` is `retransmits` (TCP) or `dials again` (gRPC). Emitted by sim/peers.
+    """
+
+    node: str
+    peer: str
+    wait: Micros
+    how: str
+
+
 class ConnectionRefused(NamedTuple):
     """A certificate was rejected: `node` cannot connect to `peer`, or its call is refused. `why` is the error.
 

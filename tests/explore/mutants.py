@@ -56,6 +56,7 @@ from swarmsim.runner.run import collecting_seldom
 from swarmsim.scenario import entries
 from swarmsim.sim.disk import Disk
 from swarmsim.sim.links import Link
+from swarmsim.sim.peers import Peers
 from swarmsim.workload import base as steps
 from tests.slips import Slip
 
@@ -82,6 +83,7 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if life != self._manager_life:", "if False:"),),
     "unheard-manager-counts-as-reachable": (
         Slip(MemberState, "is_active", _HEARD, "self.now - self._heard.get(id, self.now)"),
+        Slip(Peers, "has_failed", "outage is not None and", "False and"),
     ),
     "closed-session-registers": (Slip(Agent, "_connect", "return  # this session", "pass  # this session"),),
     "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),

@@ -11,6 +11,7 @@ from swarmsim.explore.search import observed
 from swarmsim.manager.raft_node.state import MemberState
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
+from swarmsim.sim.peers import Peers
 from tests.slips import Slip
 
 
@@ -30,6 +31,7 @@ def test_no_manager_is_removed_without_whom_the_others_have_no_majority(monkeypa
 
     heard = "id in self._heard and self.now - self._heard[id]"
     Slip(MemberState, "is_active", heard, "self.now - self._heard.get(id, self.now)").plant(monkeypatch)
+    Slip(Peers, "has_failed", "outage is not None and", "False and").plant(monkeypatch)
 
     assert (
         "was taken out of the Raft group, though only 1 of the other 2 managers can be reached" in _seen(*timeline)[0]
