@@ -90,11 +90,15 @@ def lacks_address(history: History, tasks: Sequence[TaskChanged]) -> str:
 
 
 def killed_while_starting(history: History, service: str) -> list[str]:
-    """The tasks of the service that were found unhealthy before they had ever been healthy."""
+    """The tasks of the service that were found unhealthy before they had ever been healthy.
+
+    One that hung or missed another service does not count, because more time to start would not have helped.
+    """
     verdicts: dict[str, str] = {}
     for recorded in history.trace.of(ContainerHealthChanged):
         if recorded.event.service == service and recorded.event.health != "starting":
-            verdicts.setdefault(recorded.event.task, recorded.event.health)
+            is_failing = type(history.trace[recorded.cause].event) is ContainerFailing
+            verdicts.setdefault(recorded.event.task, "failing" if is_failing else recorded.event.health)
     return [task for task, health in verdicts.items() if health == "unhealthy"]
 
 

@@ -36,7 +36,9 @@ def _dependencies(paths: Paths, most: int) -> Iterator[str]:
             users.setdefault(both(needed, most + 1), []).append(short(name))
     texts = [f"{both(names, most)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
     if texts:
-        first = next(short(one.services[0]) for found in assumed.values() for one in found)
+        singles = ([short(one.services[0]) for one in found if len(one.services) == 1] for found in assumed.values())
+        names = next(filter(None, singles), ["SERVICE"])
+        first = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
         listed = "; ".join(texts[:most] + [f"{len(texts) - most} more"] * (len(texts) > most))
         yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {first}}}, or deny with needs: []"
 
@@ -50,7 +52,7 @@ def _unnamed_stores(paths: Paths, most: int) -> Iterator[str]:
     unused = [scenario.stack.short(name) for name in scenario.services if role[name].store and name not in known]
     clients = (name for name in scenario.services if not role[name].store and role[name].role is not Role.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
-        yield f"assumed: no service needs {comma(unused, most)}; if one does, give it x-sim: {{needs: {unused[0]}}}"
+        yield f"no service names {comma(unused, most)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
 
 
 def _host_paths(paths: Paths, most: int) -> Iterator[str]:

@@ -239,6 +239,7 @@ def test_peers_start_unless_their_health_checks_need_each_other(
         assert sum(serving(result, name) for name in services) == 2 * starts
         assert result.passed == starts
         assert ("so they never start" in page(result)) != starts
+        assert "start_period" not in page(result)
 
 
 @pytest.mark.parametrize(

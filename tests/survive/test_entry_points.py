@@ -171,7 +171,7 @@ def test_a_host_path_is_said_to_be_assumed_on_every_node(keys: dict[str, Any], i
 
 
 def test_a_database_that_nobody_names_is_pointed_out() -> None:
-    assert "no service needs db" in assumptions(paths({"app": {}, "db": DB}), 3)[0]
+    assert "no service names db" in assumptions(paths({"app": {}, "db": DB}), 3)[0]
     assert assumptions(paths({"app": {"x-sim": {"needs": []}}, "db": DB}), 3) == []
 
 
