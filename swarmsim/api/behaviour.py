@@ -67,13 +67,17 @@ def is_near(key: str) -> bool:
     return bool(difflib.get_close_matches(key.lower().partition(".")[0], ["x-sim"], cutoff=0.8))
 
 
-def of_labels(labels: Mapping[str, str]) -> dict[str, Any]:
-    """The settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`."""
+def of_labels(labels: Mapping[str, str], **more: Callable[[Any], Any]) -> dict[str, Any]:
+    """The settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`.
+
+    The keys that only `survive` reads are left out, unless `more` has their readers.
+    """
     found: dict[str, Any] = {}
+    unread = {key: str for key in ("accept", "role") if key not in more}
     for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
         value, key = _label_value(label, labels[label]), label.partition(".")[2]
-        found |= settings({key: value} if key else value, (), _refuse)
-    return found
+        found |= settings({key: value} if key else value, (), _refuse, **more, **unread)
+    return {key: value for key, value in found.items() if key not in unread}
 
 
 def of_image(image: str, images: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:

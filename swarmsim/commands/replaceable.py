@@ -21,6 +21,7 @@ NAMES = {
     "csv": "a CSV file of sweep",
     "markdown": "a Markdown report of survive",
     "survive html": "an HTML report of survive",
+    "sarif": "a SARIF report of survive",
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
 }
@@ -41,6 +42,7 @@ _JSON_KEYS = {
     "test json": {"outcomes", "expected", "reasons", "runs"},
     "explore json": {"outcomes", "expected", "reasons", "failures"},
     "survive json": {"file", "seeds", "assumed", "failures"},
+    "sarif": {"version", "$schema", "runs"},
     "sweep json": {"name", "runs_per_variant", "variants"},
 }
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
@@ -49,7 +51,8 @@ _OTHER_JSON_KEYS = {
     "test json": {"disabled", "unused"},
     "explore json": {"disabled", "situations", "unused"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"}
-    | {"roles", "dependencies", "entry_points", "assumptions"},
+    | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives"},
+    "sarif": set(),
     "sweep json": {"runs"},
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
@@ -64,6 +67,7 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
 
     `measures` are those that a CSV file is about to get, which may include functions of the user's.
     """
+    kind = "survive json" if kind == "survive baseline" else kind
     with open(path, "rb") as stream:
         data = stream.read(_MAX_BYTES)
     text, is_whole = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
@@ -122,7 +126,8 @@ def _kind_of(text: str, is_whole: bool) -> str | None:
     keys = set() if is_whole else set(re.findall(r'"(\w+)" ?:', text))
     with suppress(ValueError, RecursionError):
         keys = set(json.loads(text))
-    return next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
+    found = next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
+    return None if found == "sarif" and '"swarmsim survive"' not in text else found
 
 
 __all__ = ["reason_to_keep"]

@@ -67,6 +67,10 @@ def run(
     with run_progress(scenario.duration) as hear:
         result = run_scenario(scenario, seed, hear=hear)
     result.strict = strict
+    if overrides.failure:
+        from ..survive.runs import verdicts_of_survive
+
+        result.verdicts.extend(verdicts_of_survive(result, overrides.failure[0]))
     if trace is not None:
         from ..report.saved import trace_lines
 

@@ -7,13 +7,14 @@ import json
 import os
 import re
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from ..errors import SwarmsimError
+from ..files import note_input
 from ..scenario.overrides import Overrides
 from .option_groups import FILE_OPTIONS, with_overrides
 from .outcomes import Json, Junit
@@ -48,13 +49,28 @@ def survive(
         typer.Option(
             metavar="CATEGORIES",
             help="Exit with 1 for findings of these categories: outage, data, quorum, release, all or none. "
-            "Default: only if a service does not recover, an update never ends, or --within is exceeded.",
+            "Default: only if data is lost, a service stays down, an update never ends, or --within is exceeded.",
         ),
     ] = None,
     fix: Annotated[
         str | None,
         output_option(help="Write the fixes as a new Compose override, and run all failures with it."),
     ] = None,
+    role: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="SERVICE=ROLE", help="Say what a service is: stateless, singleton, stateful, member or job."
+        ),
+    ] = None,
+    baseline: Annotated[
+        str | None,
+        typer.Option(
+            metavar="FILE", help="Fail only for findings that are new or worse than in this file; created if missing."
+        ),
+    ] = None,
+    update_baseline: Annotated[
+        bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
+    ] = False,
     all_: Annotated[bool, typer.Option("--all", help="Show every fix, and a table of all failures.")] = False,
     seeds: Annotated[
         str | None,
@@ -71,6 +87,7 @@ def survive(
     junit: Junit = None,
     json_: Json = None,
     markdown: Annotated[str | None, output_option(help="Write a Markdown summary for CI.")] = None,
+    sarif: Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")] = None,
     html: Annotated[
         str | None, output_option(help="Write a matrix of services and failures, with the worst runs.")
     ] = None,
@@ -85,14 +102,19 @@ def survive(
     from ..scenario.run_spec import RunSpec
     from ..scenario.shipped import found
     from ..survive import text
+    from ..survive.baseline import compare, read_baseline
     from ..survive.findings import Surveyor
     from ..survive.json_report import report_as_json
     from ..survive.markdown import markdown as as_markdown
     from ..survive.repair import repair
     from ..survive.report import Report
+    from ..survive.sarif import sarif as as_sarif
+    from ..survive.sensitivity import alternatives
     from ..survive.trial import Policy
 
     started = time.perf_counter()
+    if role:
+        overrides = overrides.adding(set=_role_settings(role, RunSpec(found(file, stack=True), overrides).load()))
     named, spec = RunSpec(file, overrides), RunSpec(found(file, stack=True), overrides)
     wanted = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
@@ -103,7 +125,13 @@ def survive(
         check_starting_state(scenario)
     chosen(scenario, failure or [])
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
-    outputs = Outputs(paths, force)
+    if update_baseline and baseline is None:
+        raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
+    known = None if baseline is None else read_baseline(baseline)
+    records = baseline is not None and (known is None or update_baseline)
+    if baseline is not None and not records:
+        note_input(baseline)
+    outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if records else None}, force)
     if html is not None and is_file_name(html):
         _check_runs_folder(_runs_folder(html), failure or [], wanted, force)
 
@@ -118,19 +146,46 @@ def survive(
             survey = surveyor.survey(spec.load, spec_of, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
         repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
-    report = Report(survey, wanted, policy, repaired, fix or "")
+    report = Report(survey, wanted, policy, repaired, fix or "", alternatives(survey))
+    if records:
+        outputs.write("survive baseline", [_as_text(report_as_json(report))])
+        say(f"{baseline} written; from now on, only findings that are new or worse fail")
+    elif known is not None:
+        compare(report, known)
     if fix is not None and repaired.after is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
         outputs.write("junit", [as_junit(survey.trials)])
     if json_ is not None:
-        outputs.write("survive json", [json.dumps(report_as_json(report), indent=2, ensure_ascii=False) + "\n"])
+        outputs.write("survive json", [_as_text(report_as_json(report))])
+    if sarif is not None:
+        outputs.write("sarif", [_as_text(as_sarif(report))])
     if markdown is not None:
         outputs.write("markdown", [as_markdown(report)])
     if html is not None:
         _write_html(report, outputs, spec_of)
     return report.exit_code
+
+
+def _as_text(data: object) -> str:
+    return json.dumps(data, indent=2, ensure_ascii=False) + "\n"
+
+
+def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
+    """As values of `--set`, so that the commands which repeat a run have them too."""
+    from ..compose.findings import read_role
+
+    stack = scenario.stack
+    names = [stack.short(name) for name in scenario.services if stack.of(name).name == stack.name]
+    for text in texts:
+        name, _, role = text.partition("=")
+        if name not in names or not role:
+            raise SwarmsimError(f"--role: `{text}` is not SERVICE=ROLE; the services are {', '.join(names)}")
+        try:
+            yield f"services.{name}.x-sim.role={read_role(role)}"
+        except ValueError as error:
+            raise SwarmsimError(f"--role: {error}") from None
 
 
 def _categories(texts: list[str] | None) -> frozenset[Category] | None:

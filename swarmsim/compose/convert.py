@@ -271,7 +271,7 @@ class _Service:
         labelled: dict[str, Any] = {}
         for path, owner in ((["deploy"], self.deploy), ([], self.words)):
             try:
-                labelled |= of_labels(owner.get("labels") or {})
+                labelled |= of_labels(owner.get("labels") or {}, **READERS)
             except ValueError as error:
                 self.wrong(str(error), *path, "labels")
         return {**(self.words.get("x-sim") or {}), **labelled}

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from ..api.behaviour import of_labels
 from . import schema
-from .findings import Role
+from .findings import READERS, Role
 from .loader import Stack
 from .reader import STANDARD_INPUT
 from .source import KeyPath
@@ -69,20 +69,20 @@ def service_keys(stack: Stack, service: str) -> Mapping[str, Any]:
     return stack._loaded.config.services.get(stack.short(service), {})
 
 
-def _simulated(stack: Stack, service: str) -> dict[str, Any]:
+def simulated(stack: Stack, service: str) -> dict[str, Any]:
     """`x-sim`, and over it the labels that stand for it."""
     body = service_keys(stack, service)
     labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
-    return {**(body.get("x-sim") or {}), **of_labels(labels)}
+    return {**(body.get("x-sim") or {}), **of_labels(labels, **READERS)}
 
 
 def accepted(stack: Stack, service: str) -> tuple[str, ...]:
     """The findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
-    return tuple(_simulated(stack, service).get("accept", ()))
+    return tuple(simulated(stack, service).get("accept", ()))
 
 
 def declared_role(stack: Stack, service: str) -> Role | None:
-    return _simulated(stack, service).get("role")
+    return simulated(stack, service).get("role")
 
 
 def external_volumes(stack: Stack) -> set[str]:

@@ -14,5 +14,7 @@ The failure cases are in `scenario/failure_cases.py`. From there:
     repair.py     applies the fixes, runs the failures again, and withdraws fixes that do harm
     override.py   writes the fixes as a Compose file
     entry_points.py  what each port and route depends on; `dependencies.py` infers that, `assumptions.py` says so
-    report.py     all that is reported; `text.py`, `markdown.py`, `html.py` and `json_report.py` format it
+    sensitivity.py   what an update does if containers stop or start more slowly than assumed
+    groups.py     judges the members of a cluster as a whole; `baseline.py` compares findings with earlier ones
+    report.py     all that is reported; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
 """

@@ -11,6 +11,7 @@ from ..api.mounts import local_data, shared_data
 from ..api.specs import (
     DEFAULT_MONITOR,
     GlobalJob,
+    Mount,
     Placement,
     Replicated,
     ReplicatedJob,
@@ -31,10 +32,17 @@ _CONFIG_FILES = (
 )  # fmt: skip
 #: Folders in a container whose content is deployed with the stack, or can be lost.
 _NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
+_DEPLOYED = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
 _NETWORK_PATH = re.compile(
     r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
     re.IGNORECASE,
 )
+
+
+def _holds_data(mount: Mount) -> bool:
+    if mount.type == "bind" and (mount.source.endswith(_CONFIG_FILES) or _DEPLOYED.search(mount.target)):
+        return False
+    return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
 
 
 class Facts:
@@ -63,12 +71,7 @@ class Facts:
     @cached_property
     def data_sources(self) -> list[str]:
         """Its local data without configuration files, certificates, logs and caches."""
-        mounts = (m for m in self.container.mounts if m.local_data in self.local_data)
-        return [
-            m.local_data
-            for m in mounts
-            if not _NOT_DATA.search(m.target) and not (m.type == "bind" and m.source.endswith(_CONFIG_FILES))
-        ]
+        return [m.local_data for m in self.container.mounts if m.local_data in self.local_data and _holds_data(m)]
 
     @property
     def has_volume(self) -> bool:

@@ -13,6 +13,7 @@ from ..runner.run import Result
 from ..scenario.failure_cases import Failure, Placement, kind_of
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
+from .facts import Facts
 from .impact import refusal
 from .runs import judge, run_patiently, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, Trial
@@ -58,6 +59,11 @@ class SurveyFinding:
         return any(hit.fails for hit in self.hits)
 
     @property
+    def is_generic(self) -> bool:
+        """Is it about a default of Docker, which most services of most stacks have?"""
+        return self.cause in (Cause.NO_HEALTHCHECK, Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT)
+
+    @property
     def order(self) -> tuple[bool, int, int]:
         """Failures come before warnings. Within each: data, lasting outages, quorum, outages that end, releases."""
         worst = self.hits[0]
@@ -81,7 +87,7 @@ def hits_of(trials: Iterable[Trial]) -> dict[Key, Hit]:
 
 def grouped(hits: Iterable[Hit]) -> list[SurveyFinding]:
     by_cause: dict[Cause, list[Hit]] = {}
-    for hit in sorted(hits, key=lambda hit: hit.rank, reverse=True):
+    for hit in sorted(hits, key=lambda hit: (hit.fails, hit.baseline != "unchanged", hit.rank), reverse=True):
         by_cause.setdefault(hit.problem.cause, []).append(hit)
     return sorted((SurveyFinding(cause, found) for cause, found in by_cause.items()), key=lambda finding: finding.order)
 
@@ -102,8 +108,13 @@ class Survey:
 
     @cached_property
     def hits(self) -> dict[Key, Hit]:
-        """Without the accepted ones."""
-        return {key: hit for key, hit in hits_of(self.trials).items() if not hit.problem.accepted}
+        """Without the accepted ones, and without the short outages of a service that has a far worse finding."""
+        found = {key: hit for key, hit in hits_of(self.trials).items() if not hit.problem.accepted}
+        worse = {name for (cause, name), hit in found.items() if cause is Cause.EMPTY_VOLUME and hit.problem.severe}
+        worse |= {n for cause, n in found if cause is Cause.PINNED and not Facts(self.scenario, n).has_healthcheck}
+        return {
+            key: hit for key, hit in found.items() if hit.fails or key[0] is not Cause.ONE_WRITER or key[1] not in worse
+        }
 
     @cached_property
     def findings(self) -> list[SurveyFinding]:

@@ -72,6 +72,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield from (f"<p>{_text(text)}</p>" for text in report.why_not_up)
     if report.repair.after is not None:
         yield f"<p>With <code>{_text(report.override)}</code>: {counts(report.repair.after)}</p>"
+    yield from (f'<p class="soft">Role {_text(line)}</p>' for line in report.role_lines())
     yield "<h2>Findings</h2>" * bool(survey.findings)
     for finding in survey.findings:
         yield from _finding(report, finding, pages)

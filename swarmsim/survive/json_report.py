@@ -45,6 +45,12 @@ def report_as_json(report: Report) -> dict[str, Any]:
     ]
     data["entry_points"] = [_entry_point(report, entry) for entry in report.paths.entry_points]
     data["assumptions"] = assumptions(report.paths, 99)
+    data["update_alternatives"] = {
+        report.short_name(name): {
+            key: None if one is None else _impact(one)["down"] for key, one in times._asdict().items()
+        }
+        for name, times in report.alternatives.items()
+    }
     if after is not None:
         data["fixed"] = {"file": report.override, **_findings(report, after, True)}
     return data
@@ -79,6 +85,8 @@ def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str
             "effect": hit.problem.effect,
             "why": hit.problem.detail,
             "fails": hit.fails,
+            "severe": hit.problem.severe,
+            **({"baseline": hit.baseline} if hit.baseline else {}),
             "failure": hit.trial.failure,
             "seed": hit.trial.seed,
             "failures": list(hit.failures),

@@ -30,6 +30,9 @@ def _lines(report: Report) -> Iterator[str]:
             f"### {state}, {finding.cause.category}: {_text(finding.cause.summary)} ({_code(finding.cause)})",
             "",
         )
+        if finding.is_generic and len(finding.hits) > 1:
+            yield from (f"{_text(report.names(finding, MAX_SERVICES))}: {_text(report.common_fix(finding))}", "")
+            continue
         for hit in finding.hits[:MAX_SERVICES]:
             yield f"- {_text(report.what(hit))}"
             for remedy in report.remedies(hit):
@@ -43,6 +46,7 @@ def _lines(report: Report) -> Iterator[str]:
         yield from (_row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
     if table := report.entry_table():
         yield from ("### Entry points", "", _row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
+    yield from (f"- Role {_text(line)}" for line in report.role_lines())
     yield from (f"- {_text(note)}" for note in report.notes())
     if report.repair.after is not None:
         yield from ("", f"With {_code(report.override)}: {counts(report.repair.after)}")

@@ -14,16 +14,19 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+from ..api.behaviour import reachable
 from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
 from ..scenario.failure_cases import Failure, Placement, failures, kind_of
 from ..scenario.loader import Scenario
 from .experiment import Experiment
+from .facts import Facts
 from .findings import Hit, Key, Survey, Surveyor
 from .fixes import Fix, proposals
 from .impact import Impact
-from .override import as_text
+from .override import Setting, as_text
+from .sensitivity import if_slow, starting_slowly
 
 #: How often further fixes are tried if `thorough`: on some kinds of failure, and then on all failures.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
@@ -130,6 +133,7 @@ class _Search:
             self._improve(THOROUGH_ROUNDS, everything=True)
         remedies = {key: self._written(hit) for key, hit in self.before.hits.items()}
         self._add_manual(remedies)
+        self._note_instant_starts(remedies)
         if not thorough or self.latest.ready_after is None:
             return Repair(remedies, self.applied, runs=self.runs)
         accepted = self._to_accept()
@@ -143,7 +147,7 @@ class _Search:
         services = self.before.scenario.services
         needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
         keys = [(Cause.PINNED, name) for name in pinned]
-        keys += [(Cause.DEPENDENCY, name) for name in needs if set(needs[name]) & set(pinned)]
+        keys += [(Cause.DEPENDENCY, name) for name in needs if set(reachable(needs, name)) & set(pinned)]
         for key, hit in self.latest.hits.items():
             was = self.known.get(key)
             is_price = was is None and key[0] not in _LATENT
@@ -301,6 +305,27 @@ class _Search:
                 _measured((fix,), hit, survey) if key in experiments else Remedy((fix,), hit.problem.effect)
             )
 
+    def _note_instant_starts(self, remedies: dict[Key, list[Remedy]]) -> None:
+        """Without a health check, start-first stops the old container as soon as the new one has started."""
+        slow: dict[str, Impact] | None = None
+        for (cause, service), found in remedies.items():
+            for i, remedy in enumerate(found):
+                settings = [setting for fix in remedy.fixes if fix.service == service for setting in fix.settings]
+                if not _starts_first(settings) or Facts(self.before.scenario, service).has_healthcheck:
+                    continue
+                if slow is None and cause is Cause.STOP_FIRST:
+                    slow = starting_slowly(self._all_starting_first(remedies), self.surveyor.seeds[0])
+                other = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
+                if not Facts(self.before.scenario, service).startup:
+                    figure = f" ({if_slow(other)})" if other else ""
+                    found[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{figure}")
+
+    def _all_starting_first(self, remedies: dict[Key, list[Remedy]]) -> Scenario:
+        """The stack with the written fixes, and with the manual ones that set start-first."""
+        fixes = (fix for found in remedies.values() for remedy in found for fix in remedy.fixes)
+        manual = (fix.experiment for fix in fixes if fix.experiment and _starts_first(fix.settings))
+        return Experiment.of_all(manual).apply(self.latest.scenario)
+
     def _successor(self, hit: Hit) -> Hit | None:
         """The finding that a fix has uncovered, if it keeps the same service down in the same kind of failure."""
         if hit.problem.cause.category is not Category.OUTAGE:
@@ -315,6 +340,10 @@ class _Search:
 def _problems_in(survey: Survey, kind: str) -> set[Key]:
     trials = (trial for trial in survey.trials if kind_of(trial.failure).word == kind)
     return {(problem.cause, problem.service) for trial in trials for problem in trial.problems}
+
+
+def _starts_first(settings: Sequence[Setting]) -> bool:
+    return any("update_config" in path and value == "start-first" for path, value in settings)
 
 
 def _adds_containers(fix: Fix) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -19,10 +19,12 @@ from .assumptions import assumptions
 from .entry_points import EntryPoint, Paths, Step, path_impact
 from .facts import Facts
 from .findings import Hit, Survey, SurveyFinding
+from .fixes import KEEPS_NEW_DATA
 from .impact import Impact
 from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
 from .roles import ServiceRole, roles
+from .sensitivity import Alternatives
 from .trial import Policy, Trial
 
 #: The other groups hit all services at once, so a dependency adds nothing.
@@ -36,6 +38,7 @@ class Report:
     policy: Policy = field(default_factory=Policy)
     repair: Repair = field(default_factory=Repair)
     override: str = ""  # the path of the file that `--fix` names
+    alternatives: Mapping[str, Alternatives] = field(default_factory=dict)
 
     @property
     def exit_code(self) -> int:
@@ -67,6 +70,8 @@ class Report:
         failing = sum(finding.fails for finding in self.survey.findings)
         warnings = len(self.survey.findings) - failing
         notes = [f"{failing} failing"] * bool(failing) + [count_of(warnings, "warning")] * bool(warnings)
+        known = sum(all(hit.baseline == "unchanged" for hit in one.hits) for one in self.survey.findings)
+        notes += [f"{known} in the baseline"] * bool(known)
         notes += [f"{len(self.survey.accepted)} accepted"] * bool(self.survey.accepted)
         notes += [f"{count_of(len(self.not_judged), 'run')} not judged"] * bool(self.not_judged)
         notes += [f"{count_of(len(self.jobs), 'job')} not judged"] * bool(self.jobs and self.survey.rows)
@@ -96,6 +101,7 @@ class Report:
     def case(self, hit: Hit, count_cases: bool = True) -> str:
         """The worst failure, and how many others have the same cause: `gone:w1 and 3 more`."""
         more = f" and {len(hit.failures) - 1} more" if count_cases and len(hit.failures) > 1 else ""
+        more += f", {hit.baseline}" * (hit.baseline in ("new", "worse"))
         return f"{hit.trial.failure}{more}" if hit.trial.failure else "at the first deployment"
 
     def subject(self, hit: Hit) -> str:
@@ -107,6 +113,10 @@ class Report:
         """`db down forever (gone:w1)`."""
         return f"{self.subject(hit)} {hit.problem.effect} ({self.case(hit, count_cases)})".strip()
 
+    def common_fix(self, finding: SurveyFinding) -> str:
+        """`fix failure_action: rollback`, for a generic finding."""
+        return next((f"{verb(one)} {one.fixes[0].change}" for one in self.remedies(finding.hits[0])), "")
+
     def remedies(self, hit: Hit) -> list[Remedy]:
         return self.repair.remedies.get(hit.key, [])
 
@@ -117,11 +127,13 @@ class Report:
         kept = [(impact, trial) for impact, trial in found if not _is_inevitable(impact, trial)]
         return max(kept, key=lambda pair: pair[0].rank, default=None)
 
-    def service_table(self, name_kinds: bool = True) -> list[list[str]]:
-        """The head, and for each service its worst impact in each group of failures."""
+    def service_table(self, name_kinds: bool = True, most: int | None = None) -> list[list[str]]:
+        """The head, and for each service, or the `most` that are hit worst, its worst impact in each group."""
         groups = [group for group in Group if any(self.worst(name, group) for name in self.services)]
         table = [["service", *groups]]
-        for name in self.services:
+        ranks = {name: [one[0].rank for group in groups if (one := self.worst(name, group))] for name in self.services}
+        shown = sorted(self.services, key=lambda name: (not self.is_job(name), ranks[name]), reverse=True)[:most]
+        for name in (name for name in self.services if name in shown):
             service = self.label(name)
             table.append([service, *(self._cell(name, group, name_kinds) for group in groups)])
         return table if groups else []
@@ -208,6 +220,12 @@ class Report:
         """What the table of services leaves out, and what it assumes; each note lists at most `most` names."""
         notes = [f"the fixes could not be tested: {self.repair.error}"] * bool(self.repair.error)
         notes += assumptions(self.paths, most) if self.survey.rows else []
+        if self.alternatives:
+            shown = list(self.alternatives.items())[: most if most > 9 else 1]
+            cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
+            notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
+        rolled_back = [self.short_name(fix.service) for fix in self.repair.written if KEEPS_NEW_DATA in fix.trade_off]
+        notes += [f"{both(rolled_back, most)}: {KEEPS_NEW_DATA}"] * bool(rolled_back)
         for row in self.survey.rows:
             back = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(back) and all(impact.recovered for impact in back):

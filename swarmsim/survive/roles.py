@@ -124,6 +124,7 @@ class _Evidence(Facts):
             (Role.STATELESS, self.runs_twice),
             (Role.SINGLETON, self.only_one),
             (Role.STATELESS, self.known_server),
+            (Role.SINGLETON, self.fixed_hostname),
         )
         for role, reason in rules:
             if reason:
@@ -199,9 +200,16 @@ class _Evidence(Facts):
         return next((f"a fixed {key}" for key in keys), "")
 
     @property
+    def _may_keep_data(self) -> bool:
+        """It is named after a store, although its image is not known to be one."""
+        is_named = _DATABASE.fullmatch(self.short.rstrip("-_0123456789")) or _IS_STORE.search(self.image)
+        return bool(is_named) and not _SERVER_IMAGE.search(self.image)
+
+    @property
     def runs_twice(self) -> str:
         """The file itself lets two containers run at once."""
-        if _IS_CLUSTERED.search(self.image) or ("{{.Task.Slot}}" in self.container.hostname and self.has_peers):
+        has_identity = "Task.Slot" in " ".join((self.container.hostname, self.command, *self.env.values()))
+        if self._may_keep_data or (has_identity and self.has_peers) or self._word(_SCHEDULER):
             return ""
         if self.replicas is None:
             return "runs on every node" if len(self.eligible) > 1 else ""
@@ -232,9 +240,14 @@ class _Evidence(Facts):
         is_exact = _SERVER_IMAGE.fullmatch(self.image) or self.image.endswith("exporter")
         return f"{self.image} keeps no data" if is_exact and self.image not in ("traefik", "caddy") else ""
 
+    @property
+    def fixed_hostname(self) -> str:
+        is_fixed = self.container.hostname and "{{" not in self.container.hostname
+        return "a fixed host name" if is_fixed and self.replicas == 1 and not self._is_server_image else ""
+
     @cached_property
     def server(self) -> str:
-        if (self.container.hostname and "{{" not in self.container.hostname) or _IS_CLUSTERED.search(self.image):
+        if self._may_keep_data or self._word(_SCHEDULER):
             return ""
         if self._is_server_image:
             return "a web server or proxy without data"

@@ -8,6 +8,7 @@ from functools import partial
 
 from ..api.values import Micros
 from ..batch.in_order import InOrder
+from ..checks.verdict import FAIL, Verdict
 from ..history.traffic import SERVED
 from ..report.summary import left_behind
 from ..runner.run import Result, run
@@ -55,6 +56,17 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
         trial.lines = list(dict.fromkeys(lines))
     elif missed:
         trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", missed
+
+
+def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
+    """For `run --failure`: a failed check if `survive` fails this run, because convergence allows more than it does."""
+    if not result.passed:
+        return []
+    trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
+    judge(trial, result, Policy(all_kinds_decide=True))
+    return (
+        [Verdict(f"survives {failure}", FAIL, trial.lines[0], details=tuple(trial.lines[1:]))] if trial.failing else []
+    )
 
 
 def _note_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:

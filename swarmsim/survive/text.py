@@ -17,8 +17,10 @@ from .repair import Remedy
 from .report import Report, change, counts, effect, requests, trade_off, verb
 from .trial import FailureTrials
 
-#: The default report has at most so many lines plus one for each service.
-BUDGET = 30
+#: The default report says less until it fits into so many lines: for up to ten services, and for more.
+SMALL_SCREEN, SCREEN = 40, 50
+#: The table of services is shortened to so many rows first, and then to so many.
+SOME_ROWS, FEW_ROWS = 10, 3
 MAX_WARNINGS = 1
 MAX_NAMES = 16
 MAX_ENTRIES = MAX_ASSUMED = 3
@@ -29,17 +31,16 @@ EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 def lines(report: Report, took: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """`everything`: every service of every finding, and the table of failures. `table`: only the latter."""
     head = _head(report, everything)
-    tail = [*_roles(report, everything), *_services(report, everything), *_not_judged(report)]
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.hits[0].trial
     again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
     again += worst.spec.overrides.input_note(worst.file) if again else []
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {took:.1f} s · exit {report.exit_code}"
-    room = BUDGET + max(10, len(report.services)) - len(head) - len(tail) - len(again) - 3
-    found = _findings(report, None if everything else room)
+    room = (SMALL_SCREEN if len(report.services) <= 10 else SCREEN) - len(head) - len(again) - 3
+    found, tail = _fitted(report, None if everything else room)
     more = _failures(report) if (everything or table) and report.survey.rows else []
-    return [*head, *([""] * bool(found)), *found, *more, *tail, *_after(report), "", *again, last]
+    return [*head, *([""] * bool(found)), *found, *more, *tail, *_not_judged(report), *_after(report), "", *again, last]
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -74,23 +75,31 @@ def _assumed(options: Sequence[str]) -> list[str]:
 # ---- findings --------------------------------------------------------------------------------------------
 
 
-def _findings(report: Report, room: int | None) -> list[str]:
-    """Until all fit into the room, less is said: about warnings before failures, and about the least severe first."""
+def _fitted(report: Report, room: int | None) -> tuple[list[str], list[str]]:
+    """The findings, and the roles and tables. Until they fit into the room, less is said about what matters least."""
     findings = report.survey.findings
     if room is None:
-        return [line for finding in findings for line in _finding(report, finding, EVERYTHING)]
-    blocks = [_finding(report, finding, FULL) for finding in findings]
+        found = [line for finding in findings for line in _finding(report, finding, EVERYTHING)]
+        return found, [*_roles(report, True), *_services(report, True)]
+    blocks, tail = [_finding(report, finding, FULL) for finding in findings], _services(report, False)
+    roles = _roles(report, False)
     order = sorted(range(len(findings)), key=lambda i: (findings[i].fails, -i))
     # A fix that was tested and can be written is worth more than one that is left to the user.
     unwritten = [i for i in order if not findings[i].fails and not _has_written_fix(report, findings[i])]
-    for level, i in [*((BRIEF, i) for i in order), *((HEADLINE, i) for i in (*unwritten, *order))]:
-        if sum(map(len, blocks)) + 1 > room:
+    steps: list[tuple[int, int | None]] = [(BRIEF, i) for i in order]
+    steps += [(SOME_ROWS, None), *((HEADLINE, i) for i in unwritten), (FEW_ROWS, None), *((HEADLINE, i) for i in order)]
+    for level, i in steps:
+        if sum(map(len, blocks)) + 1 + len(roles) + len(tail) <= room:
+            break
+        if i is None:
+            tail = _services(report, False, level)
+        else:
             blocks[i] = _finding(report, findings[i], level)
     hint = "--all shows every service and trade-off"
     if report.repair.written:
         writes = "--fix FILE writes them, " if report.survey.scenario.stack.name and not report.override else ""
         hint = f"the fixes were tested together; {writes}{hint}"
-    return [*(line for block in blocks for line in block), *[hint] * bool(findings)]
+    return [*(line for block in blocks for line in block), *[hint] * bool(findings)], [*roles, *tail]
 
 
 def _has_written_fix(report: Report, finding: SurveyFinding) -> bool:
@@ -102,11 +111,13 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     start = f"{'FAIL' if finding.fails else 'warn'} {finding.cause.category}: {finding.cause.summary}"
     if level == EVERYTHING:
         out = [f"{start} [{finding.cause}]"]
-        for hit in finding.hits:
+        for hit in {report.subject(hit): hit for hit in finding.hits}.values():
             out += wrap(report.what(hit) + (hit.problem.detail and f": {hit.problem.detail}"), WIDTH, "  ", "      ")
             out += [line for remedy in report.remedies(hit) for line in _remedy(remedy, "    ", with_trade_off=True)]
             out.append(f"    again: {hit.trial.command}")
         return out
+    if finding.is_generic and len(finding.hits) > 1:
+        return [_generic(report, finding, start)]
     out = _headline(report, finding, start, may_wrap=level == FULL)
     if level == FULL and _needs_detail(report, worst):
         out += wrap(worst.problem.detail, WIDTH, "  why: ", "    ")
@@ -116,9 +127,20 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     return out
 
 
+def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
+    """One line for the whole stack, with its fix. If only some services fail, it names those."""
+    names = [report.short_name(hit.problem.service) for hit in finding.hits if hit.fails == finding.fails]
+    worst, fix = finding.hits[0], report.common_fix(finding)
+    subjects = [both(names, most) for most in (6, 4, 2)] + [count_of(len(names), "service")]
+    cases = (f", at worst {worst.problem.effect}", "")
+    choices = [f"{start}: {subject}{case}; {fix}" for case in cases for subject in subjects]
+    return next((text for text in choices if len(text) <= WIDTH), choices[-1])
+
+
 def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool) -> list[str]:
     """With as many of the other services as fit on the line."""
-    others = [report.short_name(hit.problem.service) for hit in finding.hits[1:]]
+    named = report.subject(finding.hits[0])
+    others = [report.short_name(hit.problem.service) for hit in finding.hits if report.subject(hit) != named]
     endings = [f"; also {both(others, most)}" for most in (9, 6, 4, 3, 2)] if others else [""]
     long, short = (f"{start}: {report.what(finding.hits[0], count_cases)}" for count_cases in (True, False))
     choices = [text + ending for ending in endings for text in (long, short)]
@@ -131,7 +153,7 @@ def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool
 def _needs_detail(report: Report, hit: Hit) -> bool:
     """Where a tested fix removes the finding, the title and the fix already explain it."""
     explained = any(remedy.removes for remedy in report.remedies(hit)) and bool(hit.trial.failure)
-    return bool(hit.problem.detail) and not explained and hit.problem.severe
+    return bool(hit.problem.detail) and not explained and (hit.problem.severe or hit.key[0] is Cause.CLUSTER_DOWN)
 
 
 def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
@@ -145,22 +167,19 @@ def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
 
 
 def _roles(report: Report, everything: bool) -> list[str]:
-    lines = report.role_lines() if everything else report.role_lines(MAX_NAMES)
-    head = "roles decide which fixes are safe; set one with x-sim: {role: ROLE} or --role SERVICE=ROLE"
-    return ["", head, *(part for line in lines for part in wrap(line, WIDTH, "  ", "    "))]
+    text = ". ".join(report.role_lines() if everything else report.role_lines(MAX_NAMES))
+    return ["", *wrap(f"roles (to correct one, use --role or x-sim): {text}", WIDTH, then="  ")]
 
 
-def _services(report: Report, everything: bool) -> list[str]:
-    table = aligned(report.service_table())
+def _services(report: Report, everything: bool, most: int | None = None) -> list[str]:
+    table = aligned(report.service_table(most=most))
     if any(len(line) > WIDTH for line in table):
-        table = aligned(report.service_table(name_kinds=False))
+        table = aligned(report.service_table(name_kinds=False, most=most))
+    which = f"; the worst {most} of {len(report.services)} services" if most and most < len(report.services) else ""
+    head = [f"longest time down or degraded, over all seeds{which}:"] * bool(table)
     table += _entry_points(report, everything)
     notes = [line for note in report.notes(99 if everything else MAX_ASSUMED) for line in wrap(note, WIDTH, then="  ")]
-    return (
-        ["", *["longest time down or degraded, over all seeds:"] * bool(table), *table, *notes]
-        if table or notes
-        else []
-    )
+    return ["", *head, *table, *notes] if table or notes else []
 
 
 def _entry_points(report: Report, everything: bool) -> list[str]:

@@ -1,0 +1,92 @@
+"""`--baseline`: only findings that are new, or worse than in an earlier JSON report, can fail."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ..errors import SwarmsimError
+from ..files import encoding_of
+from ..scenario.failure_cases import Group, kind_of
+from .findings import Survey, grouped
+from .json_report import report_as_json
+from .report import Report
+
+#: A time is worse if it is longer by more than this share plus one second.
+TOLERANCE = 0.2
+
+
+class Damage(NamedTuple):
+    """Of one service's part in a finding. Times are in seconds, and infinite if it does not recover."""
+
+    severe: bool
+    in_updates: bool  # it needs no failure at all
+    down: float
+    longest: float
+
+    def is_worse_than(self, old: Damage) -> bool:
+        times = (self.down, old.down), (self.longest, old.longest)
+        is_longer = any(new > was * (1 + TOLERANCE) + 1 for new, was in times)
+        return is_longer or self.severe > old.severe or self.in_updates > old.in_updates
+
+
+#: By cause and service, as the report names them.
+Baseline = Mapping[tuple[str, str], Damage]
+
+
+def read_baseline(path: str) -> Baseline | None:
+    """None if the file does not exist or is empty."""
+    try:
+        data = Path(path).read_bytes()
+        text = data.decode(encoding_of(data)).lstrip("\ufeff")
+        return _damages(json.loads(text)) if text.strip() else None
+    except FileNotFoundError:
+        return None
+    except OSError as error:
+        raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
+    except json.JSONDecodeError as error:
+        problem = f"{path}:{error.lineno}: invalid JSON: {error.msg}"
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        problem = f"{path}: is not a baseline of survive"
+    raise SwarmsimError(f"{problem}; name a file that `survive --baseline` or `survive --json` wrote, or a new one")
+
+
+def _damages(report: Mapping[str, Any]) -> Baseline:
+    rows = {row["name"]: row["services"] for row in report["failures"]}
+    found = {}
+    for finding in report["findings"]:
+        for hit in finding["services"]:
+            is_timed = finding["category"] in ("outage", "release")
+            impact = rows.get(hit["failure"], {}).get(hit["service"], {}) if is_timed else {}
+            times = (impact.get(key, 0) for key in ("down", "back_after"))
+            found[finding["cause"], hit["service"]] = Damage(
+                bool(hit.get("severe", hit["fails"])),
+                any(kind_of(name).group is Group.UPDATE for name in hit["failures"]),
+                *(math.inf if time is None else float(time) for time in times),
+            )
+    return found
+
+
+def compare(report: Report, baseline: Baseline) -> None:
+    """Mark each finding as new, worse or unchanged. A stack that does not come up still fails."""
+    now, survey = _damages(report_as_json(report)), report.survey
+    if survey.ready_after is None:
+        return
+    for (cause, service), hit in survey.hits.items():
+        key = cause, report.short_name(service)
+        was = baseline.get(key)
+        hit.baseline = "new" if was is None else "worse" if now[key].is_worse_than(was) else "unchanged"
+        hit.fails = hit.fails and hit.baseline != "unchanged"
+    _pass_known_failures(survey)
+
+
+def _pass_known_failures(survey: Survey) -> None:
+    for trial in survey.trials:
+        if trial.failing:
+            trial.failing = [one for one in trial.failing if survey.hits[one.cause, one.service].fails]
+            if not trial.failing:
+                trial.state, trial.lines = "PASS", []
+    survey.findings[:] = grouped(survey.hits.values())

@@ -1,0 +1,87 @@
+"""Measures an update again without the two assumptions that a stack file cannot confirm: a quick stop and start."""
+
+from __future__ import annotations
+
+from copy import copy
+from dataclasses import replace
+from typing import NamedTuple
+
+from ..api.health import Health, first_verdict, health_check
+from ..api.specs import ServiceSpec
+from ..api.values import Micros, format_duration
+from ..compose.origin import simulated
+from ..scenario.failure_cases import chosen
+from ..scenario.loader import Scenario
+from ..sim.engine import STOP_GRACE
+from .findings import Survey
+from .impact import Impact, impacts
+from .runs import run_patiently
+
+SLOW_START: Micros = 20_000_000
+
+
+class Alternatives(NamedTuple):
+    """What an update does to a service; None where the other assumption does not take it down for longer."""
+
+    assumed: Impact
+    ignoring_sigterm: Impact | None
+    starting_slowly: Impact | None
+
+    def __str__(self) -> str:
+        cases = [f"{self.ignoring_sigterm} if it ignores SIGTERM"] if self.ignoring_sigterm else []
+        cases += [if_slow(self.starting_slowly)] if self.starting_slowly else []
+        return f"{self.assumed}, but {' and '.join(cases)}"
+
+
+def if_slow(impact: Impact) -> str:
+    return f"{impact} if it needs {SLOW_START // 1_000_000} s to start"
+
+
+def alternatives(survey: Survey) -> dict[str, Alternatives]:
+    """For the services whose result depends on an assumption, the most affected first."""
+    trial = next((trial for trial in survey.trials if trial.failure == "update" and trial.is_judged), None)
+    if trial is None:
+        return {}
+    scenario = survey.scenario
+    is_down = any(impact.down for impact in trial.impacts.values())
+    others = _ignoring_sigterm(scenario, trial.seed) if is_down else {}, starting_slowly(scenario, trial.seed)
+    found = {}
+    for name in scenario.services:
+        assumed = trial.impacts.get(name, Impact())
+        worse = [one[name] if name in one and one[name].down > assumed.down + 1_000_000 else None for one in others]
+        if any(worse):
+            found[name] = Alternatives(assumed, *worse)
+    return dict(sorted(found.items(), key=lambda item: (-sum(map(bool, item[1][1:])), -item[1].assumed.down)))
+
+
+def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
+    """An update to images that need `SLOW_START`, for the services that do not say and whose health check allows it."""
+
+    def is_assumed(name: str) -> bool:
+        check = health_check(scenario.services[name].task.container)
+        is_killed = check is not None and first_verdict(check, SLOW_START).health is Health.UNHEALTHY
+        return not is_killed and {"listen", "health", "run"}.isdisjoint(simulated(scenario.stack.of(name), name))
+
+    entries, slow = chosen(scenario, ["update"])[0].entries, {"x-sim": {"listen": format_duration(SLOW_START)}}
+    names = [entry["update"] for entry in entries if is_assumed(entry["update"])]
+    changed = scenario.then([entry | slow if entry["update"] in names else entry for entry in entries])
+    return _impacts(changed, seed, names)
+
+
+def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
+    names = [name for name in scenario.services if "stop" not in simulated(scenario.stack.of(name), name)]
+
+    def until_killed(spec: ServiceSpec) -> ServiceSpec:
+        container = spec.task.container
+        grace = STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period
+        container = replace(container, behaviour=replace(container.behaviour, stop=(grace + 1, grace + 1)))
+        return replace(spec, task=replace(spec.task, container=container)) if spec.name in names else spec
+
+    changed = copy(scenario)
+    changed.stack = scenario.stack.with_specs(until_killed)
+    return _impacts(changed.then(chosen(scenario, ["update"])[0].entries), seed, names)
+
+
+def _impacts(scenario: Scenario, seed: int, names: list[str]) -> dict[str, Impact]:
+    found = impacts(run_patiently(scenario, seed).history) if names else {}
+    return {name: found[name] for name in names if name in found}
