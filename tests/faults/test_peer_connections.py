@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.report.tables import manager_status
-from swarmsim.trace.events import AssignmentsSent, BecameFollower, BecameLeader, ConnectionDelayed, SessionFailed
+from swarmsim.trace.events import BecameFollower, BecameLeader, ConnectionDelayed, NodeChanged, SessionFailed
 
 SECOND = 1_000_000
 AT = 5
@@ -118,6 +118,6 @@ def test_a_worker_gets_a_session_within_a_second_of_the_end_of_a_partition() -> 
     """Its dial is under way, and sends a SYN every second."""
     result = run(fault(11, partition="w1"), duration=30, managers=1, workers=1)
     (failed,) = result.trace.of(SessionFailed)
-    (resumed,) = result.trace.of(AssignmentsSent)
+    *_, resumed = result.trace.of(NodeChanged)
 
     assert failed.at < (AT + 11) * SECOND < resumed.at < (AT + 12.2) * SECOND
