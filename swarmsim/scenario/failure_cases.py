@@ -388,6 +388,8 @@ def chosen(scenario: Scenario, names: Sequence[str]) -> list[Failure]:
             close = did_you_mean(name, [one.name for one in known])
             kinds = listed(list(dict.fromkeys(one.name.partition(":")[0] for one in known)))
             instead = f"did you mean `{close}`?" if close else f"there are {kinds}"
+            if name == "storage":
+                instead = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
             raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {instead}")
         found += [one for one in some if one not in found]
     return found
