@@ -34,7 +34,7 @@ Departures from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
 - A dead record is reaped after 30 s exactly, not at the end of a probe cycle after that.
 - Periodic push/pull and bulk sync go to the neighbour in a ring, not to a random peer, only while something
   may differ; equal digests save the rows.
-- Joining contacts three managers at a time, and joining a network compares with up to three peers at
+- Joining contacts all managers at once, and joining a network compares with up to three peers at
   once; Docker goes through all, one after another. Neither blocks anything.
 - All tables of a node tick together with memberlist's queue; Docker has a ticker for each network. Inbound
   queues (priority of alive messages, last in first out, 1024 deep) and node events (JOIN, LEAVE) are not
@@ -57,6 +57,7 @@ from .messages import (
     AddEndpoint,
     DisableEndpoint,
     EndpointRecord,
+    JoinCluster,
     JoinNetwork,
     LeaveNetwork,
     RemoveEndpoint,
@@ -71,6 +72,7 @@ __all__ = [
     "EndpointRecord",
     "Gossip",
     "GossipConfig",
+    "JoinCluster",
     "JoinNetwork",
     "LeaveNetwork",
     "OwnEndpoints",

@@ -39,7 +39,7 @@ def request_missing(state: State, out: Outbox) -> None:
             continue
         peers = network_db.peers(state, network)
         own.in_sync = not peers
-        for peer in sample(out.rng, peers, state.config.join_contacts):
+        for peer in sample(out.rng, peers, state.config.sync_contacts):
             request(state, peer, [network], out)
 
 

@@ -33,7 +33,7 @@ class GossipConfig:
     node_reap_period: Micros = 7200 * SECOND  # at the twelfth a failed node is forgotten
     rejoin_interval: Micros = 60 * SECOND
     rejoin_effort: Micros = 10 * SECOND
-    join_contacts: int = 3  # ours: bootstrap peers contacted at a time
+    sync_contacts: int = 3  # ours: peers asked for the rows of a network that this node joins
     entry_reap_interval: Micros = 1800 * SECOND
     relay_cap: int = 500  # bulk-synced events beyond this many are not relayed
     rumour_bucket: Micros = 10 * MILLISECOND  # ours: planned deliveries are rounded to this grid

@@ -43,6 +43,12 @@ class EndpointRecord(NamedTuple):
 
 
 # ---- from the agent of the same host -------------------------------------------------------------------
+class JoinCluster(NamedTuple):
+    """The node's first session has brought the keys and the list of managers (libnetwork agent.go `agentSetup`)."""
+
+    managers: tuple[str, ...]
+
+
 class JoinNetwork(NamedTuple):
     """This node now has `network_id`. `formed`: who is on it in a cluster that is handed over; they know each other."""
 

@@ -19,6 +19,7 @@ from itertools import islice
 
 from ..machine import REPLY, STREAM, Address, Micros, Outbox
 from . import bulk_sync, membership, network_db
+from .config import GossipConfig
 from .layered import NOTHING, Layered
 from .messages import Alive, Dead, Suspect
 from .state import DEAD, Member, State, fingerprint, sample, until_tick
@@ -79,8 +80,9 @@ def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> 
         if state.live(src.node) and not was_live and not state.joining:
             bulk_sync.request(state, src.node, list(state.db.own), out)
     if state.joining:  # whoever of us has asked: now it knows the others
-        state.joining = False
-        out.cancel_timer("join")
+        state.joining = state.rejoining = False
+        state.touched = True
+        out.cancel_timer("rejoin")
         bulk_sync.request_missing(state, out)
 
 
@@ -117,19 +119,13 @@ def _adopt(state: State, told: Told, out: Outbox) -> None:
 
 
 # ---- joining -------------------------------------------------------------------------------------------
-def join(state: State, out: Outbox) -> None:
-    """Contact the next few bootstrap peers until one answers: each second for ten, then every minute."""
-    config = state.config
-    peers = state.peers
-    for _ in range(min(config.join_contacts, len(peers))):
-        peer = peers[state.next_contact % len(peers)]
-        state.next_contact += 1
+def join(state: State, bootstrap: tuple[str, ...], out: Outbox) -> None:
+    """Contact each bootstrap peer once (networkdb cluster.go `clusterJoin`). If none answers, only `rejoin` retries."""
+    peers = [peer for peer in bootstrap if peer != state.node]
+    state.bootstrap, state.joining, state.join_started = bootstrap, bool(peers), out.now
+    state.touched = True
+    for peer in peers:
         out.send(Address(peer, "gossip"), everything(state, out, reply=False, join=True), STREAM)
-    if out.now - state.join_started < config.rejoin_effort:
-        out.set_timer("join", config.reconnect_interval)
-    else:
-        state.join_started = out.now + config.rejoin_interval
-        out.set_timer("join", config.rejoin_interval)
 
 
 # ---- reconnecting --------------------------------------------------------------------------------------
@@ -185,13 +181,21 @@ def _is_tried(state: State, member: Member, now: Micros) -> bool:
 def ensure_rejoin(state: State, out: Outbox) -> None:
     if not state.rejoining and _lost(state, out.now):
         state.rejoining = True
-        out.set_timer("rejoin", until_tick(out.now, state.reconnect_phase, state.config.rejoin_interval))
+        out.set_timer("rejoin", _until_rejoin(state.config, out.now - state.join_started))
+
+
+def _until_rejoin(config: GossipConfig, age: Micros) -> Micros:
+    """Each full minute after the first join starts ten tries, one second apart (`retryJoin`)."""
+    minutes, rest = divmod(age, config.rejoin_interval)
+    if minutes and rest < config.rejoin_effort:
+        return until_tick(rest, 0, config.reconnect_interval)
+    return config.rejoin_interval - rest + config.reconnect_interval
 
 
 def rejoin(state: State, out: Outbox) -> None:
-    """networkdb cluster.go `rejoinClusterBootStrap`: managers that left in good order and came back are strangers.
+    """networkdb cluster.go `rejoinClusterBootStrap`: a node that knows no live manager tries those of its start.
 
-    Nobody tries them as it tries the dead, and they ask only each other.
+    Its first join may have failed, or the managers left in good order, so that nobody tries them as it tries the dead.
     """
     state.rejoining = False
     state.touched = True  # look again afterwards
@@ -210,7 +214,7 @@ def greet_lone_manager(state: State, name: str, out: Outbox) -> None:
 
 def _lost(state: State, now: Micros) -> list[str]:
     """The managers to try, if none is alive: those that may be there, but for the failed that are tried each second."""
-    if state.joining or any(state.live(name) for name in state.bootstrap if name != state.node):
+    if any(state.live(name) for name in state.bootstrap if name != state.node):
         return []
     return [
         name

@@ -224,7 +224,6 @@ class State:
     syncing: bool = False  # the sync timer is set
     joining: bool = False  # no peer has answered yet
     join_started: Micros = 0
-    next_contact: int = 0
     reconnecting: bool = False
     bootstrap: tuple[str, ...] = ()
     rejoining: bool = False  # the rejoin timer is set

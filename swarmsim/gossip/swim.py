@@ -21,6 +21,7 @@ from .messages import (
     DisableEndpoint,
     Incarnation,
     IndirectPing,
+    JoinCluster,
     JoinNetwork,
     LeaveNetwork,
     Nack,
@@ -40,8 +41,9 @@ class Gossip(Machine):
     """A node's member of the gossip cluster, at `<node>/gossip`.
 
     `peers` are the other members: known and alive if the machine starts at time zero (the cluster is handed
-    over formed), else those to join, best first. `bootstrap`: the managers, through whom it finds the others again
-    (default: `peers`). `exact` skips nothing (scenario: `probes: exact`). `common` is one for all nodes of a cluster.
+    over formed), else those to join; without any, it waits for `JoinCluster`. `bootstrap`: the managers, through whom
+    it finds the others again (default: `peers`). `exact` skips nothing (scenario: `probes: exact`). `common` is one for
+    all nodes of a cluster.
     """
 
     def __init__(
@@ -73,11 +75,7 @@ class Gossip(Machine):
         else:
             state.sync_phase += config.push_pull_interval
             state.queue.insert(state.node, Alive(state.node, state.me))  # for whoever it will know
-            state.peers = tuple(peer for peer in state.peers if peer != state.node)
-            if state.peers:
-                state.joining = True
-                state.join_started = out.now
-                push_pull.join(state, out)
+            push_pull.join(state, state.peers, out)
         out.set_timer("look", 1)  # at once, but after the other hosts have started
         return None
 
@@ -165,17 +163,11 @@ def _disturbed(state: State, src: Address, message: Disturbed, out: Outbox) -> N
     if state.alone_since is not None:
         state.alone_since = None
         state.reconnecting = False
-    if state.joining:
-        state.join_started = out.now
-        own = message.node == state.node  # it has got the keys
-        out.set_timer("join", 0 if own else state.config.reconnect_interval)
 
 
 def _is_known(state: State, node: str) -> bool:
     """Or is it who this node will ask to be let in?"""
-    if node == state.node or node in state.members or node in state.bootstrap:
-        return True
-    return state.joining and node in state.peers
+    return node == state.node or node in state.members or node in state.bootstrap
 
 
 def _look(state: State, out: Outbox) -> None:
@@ -183,6 +175,11 @@ def _look(state: State, out: Outbox) -> None:
         for network, on in state.common.networks.items():
             state.db.attachments.setdefault(network, Layered(on))
     _disturbed(state, out.address, Disturbed(""), out)
+
+
+def _join_cluster(state: State, src: Address, message: JoinCluster, out: Outbox) -> None:
+    watch(state, out)
+    push_pull.join(state, message.managers, out)
 
 
 def _join_network(state: State, src: Address, message: JoinNetwork, out: Outbox) -> None:
@@ -230,6 +227,7 @@ HANDLERS: Mapping[type, Callable[[State, Address, Any, Outbox], None]] = {
     BulkSyncRequest: bulk_sync.on_request,
     BulkSync: bulk_sync.on_rows,
     Disturbed: _disturbed,
+    JoinCluster: _join_cluster,
     JoinNetwork: _join_network,
     LeaveNetwork: _leave_network,
     AddEndpoint: _add_endpoint,
@@ -249,7 +247,6 @@ TIMERS: Mapping[str, Callable[[State, Outbox], None]] = {
     "gossip": spread.tick,
     "rumour": spread.deliver,
     "sync": push_pull.sync,
-    "join": push_pull.join,
     "reconnect": push_pull.reconnect,
     "rejoin": push_pull.rejoin,
 }

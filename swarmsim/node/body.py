@@ -18,7 +18,7 @@ from ..ca import Authority
 from ..ca.renewal import BACKDATE
 from ..ca.root import first_root
 from ..errors import LOCKED, ApiError, EngineError
-from ..gossip import Common, Gossip, OwnEndpoints
+from ..gossip import Common, Gossip, JoinCluster, OwnEndpoints
 from ..machine import Address, Batch, DiskFull, Machine, Micros, Outbox, Update
 from ..manager.allocator import Allocator
 from ..manager.component import WATCHES
@@ -111,6 +111,7 @@ class SwarmNode:
         self._formed: Formed | None = None
         self._join: Join | None = None
         self._keys_made = 0
+        self._awaits_keys = False  # its gossip has not tried to join yet
         self._runner = NodeRunner()
         host.boot = self.boot
         host.on_crash.append(lambda how, cause: self.keyrings.forget(host.name))
@@ -356,14 +357,20 @@ class SwarmNode:
         if not self.peers:
             self.host.spawn("gossip", OwnEndpoints(self.host.name, ()), None, cause)
             return
-        managers = tuple(identity.managers)
-        peers = self.peers if self._formed else managers
+        self._awaits_keys = not self._formed
+        peers, managers = (self.peers, tuple(identity.managers)) if self._formed else ((), ())
         gossip = Gossip(self.host.name, peers, exact=self.exact_probes, common=self.common, bootstrap=managers)
         self.host.spawn("gossip", gossip, None, cause)
 
     def take_keys(self, keys: tuple[EncryptionKey, ...], cause: int) -> None:
-        """What gossip is encrypted with; it says nothing that others can read before it has them."""
+        """What gossip is encrypted with; it starts with the first keys, and joins the managers known by then.
+
+        Those may have no keys yet themselves (moby libnetwork/controller.go `clusterAgentInit`).
+        """
         self.keyrings.take(self.host.name, ring_of(keys), cause)
+        if keys and self._awaits_keys:
+            self._awaits_keys = False
+            self.host.wake("gossip", JoinCluster(tuple(self.remotes.weights)), cause)
 
     def start_agent(self, identity: Identity, cause: int) -> None:
         formed = self._formed

@@ -12,7 +12,7 @@ from __future__ import annotations
 from functools import partial
 from math import hypot
 
-from ...gossip import GossipConfig, JoinNetwork
+from ...gossip import JoinNetwork
 from ...machine import SECOND
 from ..distributions import deviation_of_share, mean
 from .base import Demand, Experiment, Samples, Table, Trial
@@ -30,8 +30,7 @@ JOIN_TIMEOUT = 5 * SECOND
 
 def is_somebody_missed(n: int, among_all: bool, seed: int) -> bool:
     """`among_all`: each newcomer joins all that are there."""
-    config = GossipConfig(join_contacts=n) if among_all else GossipConfig()
-    cluster = GossipCluster(n, seed, config, formed=False, exact=True, in_step=True)
+    cluster = GossipCluster(n, seed, formed=False, exact=True, in_step=True)
     cluster.run(SECOND)
     for i, name in enumerate(cluster.names):
         cluster.start(name, cluster.names[:i] if among_all else cluster.names[max(0, i - 1) : i])
