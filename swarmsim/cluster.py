@@ -250,7 +250,8 @@ class Cluster:
         swarm = store.cluster
         assert swarm is not None, "a store without a cluster object"
         ids = {name: new_id(stream) for name in self.names}
-        sessions = {name: (ids[name], name if name in managers else stream.choice(managers)) for name in self.names}
+        # A manager's agent started before its manager, so it has its session with the manager through which it joined.
+        sessions = {name: (ids[name], leader if name in managers else stream.choice(managers)) for name in self.names}
         on_ingress = tuple(name for name in self.names if store.nodes[name].attachments)
         for name, node in self.nodes.items():
             formed = Formed(store.nodes[name], sessions, leader, group.get(name), on_ingress, swarm.network_keys)

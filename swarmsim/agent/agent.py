@@ -19,7 +19,6 @@ from ..api.messages import (
     AssignmentsRequest,
     HeartbeatRequest,
     LeaveSwarm,
-    LocalManagerStopping,
     NodeNews,
     Recertified,
     Redescribed,
@@ -106,7 +105,6 @@ class Agent(Machine):
         self._dozing: Pulse | None = None
         self._disturbed_at: Micros = -1
         self._backoff: Micros = 0
-        self._hand_over_until: Micros = 0  # a session that ends before then ends because its manager was demoted
         self._epoch = 0
         self._streams = 0  # that it has opened
         self.tracker = tracker or FirstSessionTracker()
@@ -176,19 +174,6 @@ class Agent(Machine):
             if epoch == self._epoch:
                 self._established(manager, local, message, out)
             return
-
-    def _wait_at_local_socket(self, out: Outbox) -> Generator[Any, Any, None]:
-        """A demoted leader's agent gets no session from its own manager, which is leaving the Raft group.
-
-        The request ends with its time limit, or when the worker's certificate closes the session.
-        """
-        self._hand_over_until = 0
-        self._epoch += 1
-        epoch = self._epoch
-        yield out.sleep(RPC_TIMEOUT)
-        if epoch == self._epoch:
-            self._backoff = next_backoff(self._backoff)
-            yield from self._connect(out)
 
     def _next_stream(self) -> int:
         self._streams += 1
@@ -261,7 +246,7 @@ class Agent(Machine):
         if self._gives_up(ApiError("Unavailable", why), out):
             return
         self._backoff = next_backoff(self._backoff)
-        out.start(self._wait_at_local_socket(out) if out.now < self._hand_over_until else self._connect(out))
+        out.start(self._connect(out))
 
     def _close(self, out: Outbox) -> None:
         """What is under way on the session's connection fails with it (session.go `close`)."""
@@ -296,7 +281,7 @@ class Agent(Machine):
     def _recertified(self, message: Recertified, out: Outbox) -> None:
         same = message.issuer == self.description.tls_issuer
         self.description = self.description.evolve(tls_issuer=message.issuer)
-        if message.anew or not same:
+        if not same:
             self._reconnect(out)
 
     def _look_at(self, description: NodeDescription, out: Outbox) -> None:
@@ -333,8 +318,6 @@ class Agent(Machine):
             self._look_at(message.description, out)
         elif kind is LeaveSwarm:
             self._leave(out)
-        elif kind is LocalManagerStopping:
-            self._hand_over_until = out.now + RPC_TIMEOUT
         if not self.manager or src.node != self.manager:
             return None  # of a session that is over
         if kind is AssignmentsMessage:

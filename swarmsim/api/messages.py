@@ -534,10 +534,6 @@ class RemovedFromRaft(NamedTuple):
     """raft_node tells its node: this member was removed, its manager ends (raft.go `RemovedFromRaft`)."""
 
 
-class LocalManagerStopping(NamedTuple):
-    """A node tells its agent that its manager, the leader, was demoted: it will hand over, be removed and shut down."""
-
-
 class UnlockKeyNews(NamedTuple):
     """A manager's store has another unlock key than before: its node encrypts its own key with it. "": with none."""
 
@@ -578,11 +574,10 @@ class NodeNews(NamedTuple):
 class Recertified(NamedTuple):
     """A node tells its agent that it has another certificate: the session begins anew, with new TLSInfo.
 
-    Only if another root issued it than before, unless `anew` says that more has changed.
+    Only if another root issued it than before; a new role leaves the session open.
     """
 
     issuer: str = ""
-    anew: bool = False
 
 
 class Redescribed(NamedTuple):

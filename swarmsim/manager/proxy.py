@@ -42,7 +42,7 @@ class Leadership(Protocol):
 
 
 class NotYet:
-    """A manager that is joining: it listens, and knows of no leader."""
+    """A manager that is joining or shutting down: it listens, and knows of no leader."""
 
     ticks_without_leader = 0
     is_leader = False
@@ -56,6 +56,7 @@ class Proxy(Machine):
         self.node = node
         self.raft = raft
         self._relays: dict[str, str] = {}  # agent's host -> leader that its session goes to
+        self.waiting: dict[tuple[Address, int], Call] = {}  # for a leader
 
     def take_over(self, sessions: Mapping[str, tuple[str, str]], leader: str) -> None:
         """A cluster that is handed over formed: which agents are connected here."""
@@ -128,10 +129,12 @@ class Proxy(Machine):
                 return leader
             if self.raft.ticks_without_leader > LOST_QUORUM_TICKS:
                 raise ApiError("Unknown", NO_LEADER)
-            if out.now + POLL > call.deadline:
-                yield out.sleep(max(call.deadline - out.now, 0))
+            last = out.now + POLL > call.deadline
+            self.waiting[call.src, call.id] = call
+            yield out.sleep(max(call.deadline - out.now, 0) if last else POLL)
+            self.waiting.pop((call.src, call.id), None)
+            if last:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
-            yield out.sleep(POLL)
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         if type(message) is ToAgent:

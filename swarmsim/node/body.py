@@ -59,8 +59,9 @@ from .supervisor import Supervisor
 SWARM_STATE = ("raft", "node", "agent")
 #: What is a key at all, right or wrong: base64 without padding (SwarmKit manager/encryption).
 UNLOCK_KEY = re.compile(r"SWMKEY-1-[A-Za-z0-9+/]*")
+FOREVER: Micros = 1 << 62
 OF_EVERY_NODE = ("node", "noderunner", "agent", "gossip", "client")
-MANAGER_MACHINES = ("manager", "controlapi", "watchapi", "raft", "api")
+MANAGER_MACHINES = ("manager", "controlapi", "watchapi", "raft")
 
 
 class SwarmNode:
@@ -111,6 +112,7 @@ class SwarmNode:
         self._formed: Formed | None = None
         self._join: Join | None = None
         self._keys_made = 0
+        self._socket_until: Micros = 0  # its agent uses the local socket of a manager that is shutting down
         self._awaits_keys = False  # its gossip has not tried to join yet
         self._runner = NodeRunner()
         host.boot = self.boot
@@ -288,6 +290,7 @@ class SwarmNode:
 
     def _start_node(self, cause: int) -> None:
         self.host.proxy = self.raft = self.manager = self.store = None
+        self._socket_until = 0
         known = self.host.disk.peek("node").get("identity") is not None
         self.host.serves = known or self._join is not None
         self.host.spawn("node", Supervisor(self, self._join), None, cause)
@@ -379,7 +382,7 @@ class SwarmNode:
             self.host.name,
             self.description.evolve(tls_issuer=identity.issuer),
             identity.managers,
-            lambda: "controlapi" in self.host.drivers,
+            lambda: "controlapi" in self.host.drivers or self.host.env.now < self._socket_until,
             HandedOver(*formed.sessions[self.host.name], formed.node, formed.on_ingress, formed.keys)
             if formed
             else None,
@@ -423,8 +426,7 @@ class SwarmNode:
         host.performers[Batch] = performer(self._timely(raft.proposer.batch), lambda effect: effect.changes)
         host.spawn("raft", raft, {}, cause)
         self.listen(cause)
-        proxy = host.drivers["api"].machine
-        assert isinstance(proxy, Proxy), "the proxy is at `api`"
+        proxy = self._proxy
         proxy.raft = raft
         if self._formed:
             proxy.take_over(self._formed.sessions, self._formed.leader)
@@ -483,17 +485,17 @@ class SwarmNode:
             of_raft(self.differences),
         )
 
-    def stop_manager(self, out: Outbox) -> None:
+    def stop_manager(self, out: Outbox, listens: bool = False) -> None:
         """All of it ends, and its Raft data is wiped, with the key that it was encrypted with (`clearData`)."""
-        self.halt_manager(out)
+        self.halt_manager(out, listens)
         self.host.disk.wipe("raft")
         self.host.disk.store("node", {"raft-dek": None, "kek": None})
 
-    def halt_manager(self, out: Outbox) -> None:
+    def halt_manager(self, out: Outbox, listens: bool = False) -> None:
         """All of it ends, and with its servers every connection to them; what its disk holds stays.
 
         manager/manager.go `Stop`. So agents that were connected here register elsewhere, and who waits for an answer
-        hears that none will come.
+        hears that none will come. If it `listens`, its servers stay open until `close_connections`.
         """
         if not self.runs_manager:
             return
@@ -501,12 +503,34 @@ class SwarmNode:
             self.manager.stop(out)
         for name in MANAGER_MACHINES:
             out.halt(name)
-        self.host.proxy = None
         self.raft = self.manager = self.store = None
+        if listens:
+            self._proxy.raft = NotYet()
+            self._socket_until = FOREVER
+        else:
+            self.close_connections(out)
+
+    @property
+    def _proxy(self) -> Proxy:
+        proxy = self.host.drivers["api"].machine
+        assert isinstance(proxy, Proxy), "the proxy is at `api`"
+        return proxy
+
+    def close_connections(self, out: Outbox, limit: Micros = 0) -> None:
+        """Close the manager's servers. Requests that wait for a leader prolong its shutdown, by `limit` at most.
+
+        Until that is over the agent keeps trying the local socket, and backs off (node.go `runManager`).
+        """
+        waiting = list(self._proxy.waiting.values()) if limit else []
+        self._socket_until = min(max((call.deadline for call in waiting), default=0), out.now + limit)
+        out.halt("api")
+        self.host.proxy = None
         if self.host.network.guard is not None:
             self.host.network.guard.forget(self.host.name)
         self.host.network.reset_connections(self.host.name, out.cause)
-        self.host.lost(self.host.name, out.cause)
+        for driver in list(self.host.drivers.values()):
+            if all(call.src != driver.address for call in waiting):  # the others wait until their requests time out
+                driver.lost(self.host.name, out.cause)
 
     def _component(self, name: str) -> Machine | None:
         """The leader-only machine of that name, made anew for each leadership; `NAME.2` is a second one beside it."""

@@ -14,7 +14,6 @@ from ..api.messages import (
     IssueCertificate,
     JoinRequest,
     JoinResponse,
-    LocalManagerStopping,
     LogRewritten,
     ManagerFailed,
     NodeNews,
@@ -51,9 +50,10 @@ MAX_RENEWAL_BACKOFF: Micros = 3600 * SECOND
 RAFT_JOIN_LIMIT: Micros = 25 * SECOND
 #: How long a manager that was removed from Raft waits for its certificate as a worker (node.go).
 ROLE_CHANGE_LIMIT: Micros = 16 * SECOND
-#: How often a demoted leader's renewal waits in vain at the local socket, as its agent does. Fitted: in four of six
-#: recorded runs the node took more than 5 s to be READY again, and it never took less than the renewal's pause.
-RENEWAL_STUCK_SHARE = 2 / 3
+#: How long a manager that was removed from Raft still accepts requests: the shutdown took that long on engine 28.2.2.
+SHUTDOWN: tuple[Micros, Micros] = (10 * MILLISECOND, 100 * MILLISECOND)
+#: How long its shutdown then waits for open requests (manager.go `stopTimeout`).
+STOP_LIMIT: Micros = 8 * SECOND
 #: How long Linux sends a packet again before it gives the connection up (tcp_retries2).
 TCP_LIMIT: Micros = 924 * SECOND
 
@@ -74,7 +74,6 @@ class Supervisor(Machine):
         self._manager_life = 0  # grows when a manager ends: who waited meanwhile goes on for another one
         self._awaits_role = False  # its manager has ended, perhaps for good
         self._owes_manager = False  # it is to be ready with a manager, which has not started yet
-        self._stuck_until: Micros = 0  # a renewal that begins before then waits at the local socket
         self._ended = False
 
     # -- start --
@@ -235,19 +234,8 @@ class Supervisor(Machine):
         desired = news.node.spec.desired_role
         changed = desired is not self._expected
         self._expected = desired
-        if changed and desired is NodeRole.WORKER and self.body.raft is not None and self.body.raft.is_leader:
-            self._demoted_as_leader(out)
         if changed or news.node.certificate.status is IssuanceState.ROTATE:
             out.start(self._renew(out))
-
-    def _demoted_as_leader(self, out: Outbox) -> None:
-        """The local socket stays in use until the manager's graceful stop is over (node.go `runManager`).
-
-        Requests that arrive there after the hand-over wait for a leader until they time out (raft.go `LeaderConn`).
-        """
-        out.tell("agent", LocalManagerStopping())
-        if out.stream(f"demotion {out.address.node} {out.now}").random() < RENEWAL_STUCK_SHARE:
-            self._stuck_until = out.now + CA_LIMIT
 
     # -- renewal in good time --
     def _await_renewal(self, out: Outbox) -> None:
@@ -264,7 +252,11 @@ class Supervisor(Machine):
 
     # -- renewal, forced by a change of the desired role --
     def _renew(self, out: Outbox, pause: Micros = FORCED_RENEWAL_PAUSE) -> Generator[Any, Any, None]:
-        """Until the certificate has the role that is expected; the role manager may need a moment (ca/renewer.go)."""
+        """Until the certificate has the role that is expected; after a failure, with backoff (ca/renewer.go).
+
+        The role manager writes a demoted node's role only at the node's next change, or after 5 s. If its session is
+        with another manager, nothing changes in time, and the first renewal returns a manager's certificate again.
+        """
         self._renewals += 1
         epoch, failures = self._renewals, 0
         yield out.sleep(pause)
@@ -287,8 +279,6 @@ class Supervisor(Machine):
         identity = self.identity
         assert identity is not None, "a renewal without a certificate"
         error = NO_REMOTES
-        if out.now < self._stuck_until:
-            yield out.sleep(CA_LIMIT)
         manager = out.address.node if self.body.has_manager else self.body.remotes.pick(out.rng)
         for _ in range(CA_TRIES):
             if manager is None:
@@ -342,7 +332,7 @@ class Supervisor(Machine):
                 self._stop_manager(out)
         else:
             self._start_manager(out)
-        out.tell("agent", Recertified(certificate.issuer, anew=role is not identity.role))
+        out.tell("agent", Recertified(certificate.issuer))
 
     # -- the manager --
     def _start_manager(self, out: Outbox) -> None:
@@ -420,11 +410,11 @@ class Supervisor(Machine):
         self._ended = True
         self.body.ended(error, self.body.registered and not self._owes_manager, out)
 
-    def _stop_manager(self, out: Outbox) -> None:
+    def _stop_manager(self, out: Outbox, listens: bool = False) -> None:
         """With its Raft data; a node that is promoted again joins as a new member."""
         assert self.identity is not None, "no manager without a certificate"
         self._manager_life += 1
-        self.body.stop_manager(out)
+        self.body.stop_manager(out, listens)
         self._keep(self.identity._replace(raft_id=0, first=False), out)
 
     def _manager_ended(self, removed: bool, out: Outbox) -> Generator[Any, Any, None]:
@@ -445,8 +435,19 @@ class Supervisor(Machine):
 
     def _removed(self, out: Outbox) -> None:
         if self.body.runs_manager:
-            self._stop_manager(out)
+            self._stop_manager(out, listens=True)
+            out.start(self._shut_down(out))
             out.start(self._manager_ended(True, out))
+
+    def _shut_down(self, out: Outbox) -> Generator[Any, Any, None]:
+        """Requests that still arrive wait in vain for a leader, and the shutdown waits for them (manager.go `Stop`).
+
+        That mostly happens to a demoted leader, because all agents are registering again at that moment.
+        """
+        life = self._manager_life
+        yield out.sleep(out.rng.randint(*SHUTDOWN))
+        if life == self._manager_life:
+            self.body.close_connections(out, STOP_LIMIT)
 
     def _failed(self, failure: ManagerFailed, out: Outbox) -> None:
         """Its Raft member ended while it ran: the manager stops, its node goes on (manager.go `Run`)."""

@@ -261,7 +261,7 @@ def test_another_certificate_opens_the_session_anew() -> None:
     """At once and with the same session id (SwarmKit TestSessionRestartedOnNodeDescriptionChange)."""
     world = World().start()
     world.run(SECOND)
-    world.manager.send("agent", Recertified(anew=True))
+    world.manager.send("agent", Recertified("root-2"))
     world.run(0)
 
     assert [(at, r.session_id) for at, _, r in world.requests(SessionRequest)] == [(0, ""), (SECOND, "s1")]

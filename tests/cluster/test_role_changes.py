@@ -235,13 +235,36 @@ def test_a_newcomer_that_caught_up_has_all_members() -> None:
     assert set(raft.members()) == members(result) == {"m1", "m2", "m3", "w1"}
 
 
-def test_a_demoted_leader_registers_after_its_renewal_or_after_a_request_has_timed_out() -> None:
-    """In six recorded runs it took 0.7 to 6.9 s, and in four of them more than 5 s."""
+def test_a_demoted_leader_registers_at_once_or_when_its_manager_has_shut_down() -> None:
+    """Real engines had a worker's certificate after 0.5 to 0.8 s, and registered after 0.4 to 3.6 s or 5.4 to 19 s."""
     took = []
     for seed in range(1, 16):
-        result = run({"at": "1s", "demote": "m1"}, seed=seed, duration="10s")
-        took.append(next(r.at for r in result.trace.of(NodeRegistered) if r.event.node == "m1") / SECOND - 1)
+        result = run({"at": "1s", "demote": "m1"}, seed=seed, duration="25s")
+        took.append([r.at for r in result.trace.of(NodeRegistered) if r.event.node == "m1"][-1] / SECOND - 1)
+        assert seconds_until_it_is_a_worker(result, 1) < 1
 
-    assert 0.5 < min(took) < 1
-    assert max(took) < 7
-    assert 7 <= sum(one > 5 for one in took) <= 13
+    assert min(took) < 1
+    assert 5 < max(took) < 20
+    assert not [one for one in took if 2 < one < 5]
+
+
+def seconds_until_it_is_a_worker(result: swarmsim.Result, demoted: int) -> float:
+    return [r.at for r in result.trace.of(RoleTaken) if r.event.role is NodeRole.WORKER][-1] / SECOND - demoted
+
+
+@pytest.mark.parametrize("node", ["m2", "w1"])
+def test_the_first_renewal_of_a_demoted_follower_comes_before_its_role_has_changed(node: str) -> None:
+    """Its session is with another manager, and a promotion leaves it open. Real engines retried after 0.7 to 9.9 s."""
+    timeline = [{"at": "1s", "promote": "w1"}, {"at": "5s", "demote": node}]
+    results = [run(*timeline, seed=seed, duration="30s") for seed in range(1, 9)]
+
+    took = [seconds_until_it_is_a_worker(result, 5) for result in results]
+    assert 0.5 < min(took) < 5 < max(took) < 10.6
+    assert not [r for result in results for r in result.trace.of(NodeRegistered) if r.event.node == node]
+
+
+def test_a_follower_that_uses_its_local_socket_gets_its_certificate_with_the_first_renewal() -> None:
+    """The change of leader moves its session there. When its manager stops it registers again, which sets its role."""
+    result = run({"at": "1s", "crash": "m1"}, {"at": "60s", "demote": "one of followers"}, managers=5, duration="75s")
+
+    assert seconds_until_it_is_a_worker(result, 60) < 1

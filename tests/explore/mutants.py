@@ -72,7 +72,7 @@ _ASKS = "self._certificate(identity.node_id, "
 
 #: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
 PUT_BACK: dict[str, tuple[Slip, ...]] = {
-    "connections-outlive-their-manager": (Slip(SwarmNode, "halt_manager", _HANGS_UP, "return"),),
+    "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _HANGS_UP, "return"),),
     "certificate-awaited-from-a-dead-manager": (
         Slip(Supervisor, "_renewed", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
         Slip(Supervisor, "_certificate", "self._other_than(manager, out)", "manager"),
