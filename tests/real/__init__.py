@@ -7,4 +7,5 @@ translation.py  services, `x-sim` and link faults in the terms of Docker, busybo
 swarm.py        forms the swarm and carries out steps and faults; `timeline.py` decides when
 observer.py     what the managers report; `probe.py` is the client of the services
 recording.py    what was observed on either side; `comparison.py` prints two recordings side by side
+agreement.py    judges the simulator by the real runs in `recordings/`; `generate.py` writes scenarios for them
 """

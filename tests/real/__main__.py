@@ -16,7 +16,7 @@ from . import packages
 from .comparison import side_by_side
 from .engine import LabError
 from .lab import SIGNALS, Lab, check_machine
-from .recording import simulated
+from .recording import simulated, with_lab_network
 from .refusals import refusals
 from .timeline import run_real
 
@@ -47,7 +47,7 @@ def compare(options: argparse.Namespace) -> None:
     if not PROGRAMS.is_dir():
         print(f"Unpacking Debian's packages into {PROGRAMS}", file=sys.stderr)
         packages.unpack(PROGRAMS)
-    model = simulated(run(scenario))
+    model = simulated(run(with_lab_network(scenario)))
     print(f"Starting the lab. The scenario then takes {model.duration:g} s.", file=sys.stderr)
     with Lab(PROGRAMS, (options.dockerd or PROGRAMS / "usr/sbin/dockerd").absolute(), options.logs) as lab:
         real = run_real(lab, scenario)

@@ -27,7 +27,7 @@ def side_by_side(real: Recording, model: Recording) -> str:
     for subject, simulated in model.tasks.items():
         observed = real.tasks.get(subject, "not observed")
         rows.append(("" if observed == simulated else "*", subject, observed, simulated))
-    for service in (subject.removesuffix(": answering") for subject in model.series if subject.endswith(": answering")):
+    for service in model.services:
         rows.append(
             ("", f"{service}: time down", _seconds(real.time_down(service)), _seconds(model.time_down(service)))
         )

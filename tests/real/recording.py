@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import asdict, dataclass, field
 from itertools import pairwise
 
@@ -13,6 +13,8 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import NodeChanged
 from swarmsim.version import __version__
+
+from .translation import NETWORK
 
 ABSENT = "absent"
 NONE = "none"
@@ -57,16 +59,28 @@ class Recording:
 
     def time_down(self, service: str) -> float | None:
         """How long no task answered while replicas were desired, since the first answer. None if none ever answered."""
-        answering, desired = (self.series.get(f"{service}: {what}", []) for what in ("answering", "replicas"))
-        first = next((at for at, count in answering if count != "0"), None)
+        first = next((at for at, count in self.series.get(f"{service}: answering", []) if count != "0"), None)
         if first is None:
             return None
-        times = sorted({at for at, _ in answering + desired if at >= first} | {self.duration})
-        return sum(
-            end - start
-            for start, end in pairwise(times)
-            if _value_at(answering, start) == "0" and _value_at(desired, start) not in ("0", ABSENT)
-        )
+        return self.time_while(first, _is_down, f"{service}: answering", f"{service}: replicas")
+
+    def time_while(self, since: float, holds: Callable[..., bool], *subjects: str) -> float:
+        """The total time in which the values of the subjects met a condition."""
+        series = [self.series.get(subject, []) for subject in subjects]
+        times = sorted({since, self.duration} | {at for changes in series for at, _ in changes if at >= since})
+        return sum(end - at for at, end in pairwise(times) if holds(*(_value_at(changes, at) for changes in series)))
+
+    @property
+    def services(self) -> list[str]:
+        return [subject.removesuffix(": answering") for subject in self.series if subject.endswith(": answering")]
+
+    @classmethod
+    def from_json(cls, text: str) -> Recording:
+        keys = json.loads(text)
+        del keys["format"]
+        for part in ("entries", "series"):
+            keys[part] = {subject: list(map(tuple, changes)) for subject, changes in keys[part].items()}
+        return cls(**keys)
 
     def to_json(self) -> str:
         """JSON with one line for each subject, so that two recordings can be compared with diff."""
@@ -77,6 +91,10 @@ class Recording:
                 text = "{\n" + ",\n".join(f"  {json.dumps(k)}: {json.dumps(v)}" for k, v in value.items()) + "\n }"
             parts.append(f' "{key}": {text}')
         return "{\n" + ",\n".join(parts) + "\n}\n"
+
+
+def _is_down(answering: str, replicas: str) -> bool:
+    return answering == "0" and replicas not in ("0", ABSENT)
 
 
 def _value_at(changes: list[tuple[float, str]], time: float) -> str:
@@ -96,6 +114,12 @@ def begun(targets: Iterable[str]) -> str:
 def new_recording(engine: str, scenario: Scenario) -> Recording:
     assert scenario.duration is not None, "both sides run for the same, fixed time"
     return Recording(engine, scenario.name, scenario.seed, scenario.duration / 1e6)
+
+
+def with_lab_network(scenario: Scenario) -> Scenario:
+    """The services as the lab creates them: on the client's network, which delays the stop of a container."""
+    attached = {"networks": [NETWORK], "deploy": {"endpoint_mode": "dnsrr"}}
+    return scenario.but(networks={NETWORK: {}}, services=dict.fromkeys(scenario.services, attached))
 
 
 def simulated(result: Result) -> Recording:
