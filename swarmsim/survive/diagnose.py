@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 
 from ..api.mounts import remote_mounts
@@ -12,7 +12,6 @@ from ..api.values import Micros
 from ..checks.verdict import seconds
 from ..compose.findings import Cause, Role
 from ..compose.origin import accepted
-from ..history.data import LeftBehind
 from ..history.starts import FOREVER
 from ..history.traffic import service_of
 from ..history.writers import two_writers
@@ -288,11 +287,13 @@ class _Diagnosis:
     def data(self) -> Iterator[ServiceProblem]:
         for left in self.history.data.left:
             if (name := service_of(left.name)) in self.scenario.services and self.roles[name].role is not Role.JOB:
-                yield self._left_behind(Facts(self.scenario, name), left)
+                detail = f"{left.name} moves from {left.old} to {left.node}, without {both(left.sources)}"
+                yield self._left_behind(Facts(self.scenario, name), left.sources, detail)
         for name in self.scenario.services:
             facts = Facts(self.scenario, name)
             yield from self._without_a_volume(facts)
             yield from self._apart_from_its_data(facts)
+            yield from self._may_move(facts)
         for overlap in two_writers(self.history, self.scenario.services):
             if overlap.service not in self.scenario.services or self.roles[overlap.service].role is Role.JOB:
                 continue
@@ -316,19 +317,27 @@ class _Diagnosis:
             return len(left) > 1 or self.kind.group is Group.UPDATE
         return role.role is not Role.STATELESS
 
-    def _left_behind(self, facts: Facts, left: LeftBehind) -> ServiceProblem:
-        data = [source for source in left.sources if source in facts.data_sources]
+    def _left_behind(self, facts: Facts, sources: Sequence[str], detail: str, moved: bool = True) -> ServiceProblem:
+        data = [source for source in sources if source in facts.data_sources]
         local = [source for source in data if not facts.may_be_on_the_network(source)]
-        effect = "leaves its data behind"
-        if not data:
-            effect = f"leaves {both(left.sources, 2)} behind"
-        elif not set(data) & set(facts.local_volumes):
+        effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else both(sources, 2)} behind"
+        if data and not set(data) & set(facts.local_volumes):
             effect += f" unless {(local or data)[0]} is shared"
-        detail = f"{left.name} moves from {left.old} to {left.node}, without {both(left.sources)}"
         by_update = self.kind.group is Group.UPDATE  # the worst case, because it needs no failure at all
-        weight = bool(data), self.roles[facts.name].store == "database", by_update
+        weight = bool(data), self.roles[facts.name].store == "database", moved, by_update
         severe = bool(local) and self._loses_data(facts.name)
         return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
+
+    def _may_move(self, facts: Facts) -> Iterator[ServiceProblem]:
+        """The scheduler ignores volumes, so it is luck if an update leaves a task with its data."""
+        if self.kind.word != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
+            return
+        lacks = facts.container.behaviour.lacks
+        sources = [one for one in facts.data_sources if sum(not lacks(host.name, one) for host in facts.eligible) > 1]
+        has_moved = any(service_of(left.name) == facts.name for left in self.history.data.left)
+        if sources and not has_moved and self.roles[facts.name].role is not Role.JOB:
+            detail = f"it stayed with {both(sources)} in this run, but nothing keeps it on that node"
+            yield self._left_behind(facts, sources, detail, moved=False)
 
     def _without_a_volume(self, facts: Facts) -> Iterator[ServiceProblem]:
         """A cache without a volume is meant to start empty."""
@@ -343,7 +352,7 @@ class _Diagnosis:
             subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
         else:
             return
-        weight = True, keeps_data, self.kind.group is Group.UPDATE
+        weight = True, keeps_data, True, self.kind.group is Group.UPDATE
         severe = self._loses_data(facts.name)
         effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
         yield ServiceProblem(
@@ -360,7 +369,7 @@ class _Diagnosis:
     def _apart_from_its_data(self, facts: Facts) -> Iterator[ServiceProblem]:
         """At the end, a task is on another node than the local data that another service writes for it."""
         service = self.history.services.by_name.get(facts.name)
-        if service is None or not facts.neighbours or facts.is_confined or self.roles[facts.name].role is Role.JOB:
+        if service is None or not facts.neighbours or facts.is_confined:
             return
         own = {e.node for e in wanted_tasks(self.history, service) if e.node}
         places = self.history.data.places.items()

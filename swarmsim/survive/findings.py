@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -15,6 +15,7 @@ from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from .facts import Facts
 from .impact import refusal
+from .roles import roles
 from .runs import judge, run_patiently, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, Trial
 
@@ -108,13 +109,19 @@ class Survey:
 
     @cached_property
     def hits(self) -> dict[Key, Hit]:
-        """Without the accepted ones, and without the short outages of a service that has a far worse finding."""
+        """Without the accepted ones, and without those that say nothing beyond the table of services."""
         found = {key: hit for key, hit in hits_of(self.trials).items() if not hit.problem.accepted}
-        worse = {name for (cause, name), hit in found.items() if cause is Cause.EMPTY_VOLUME and hit.problem.severe}
-        worse |= {n for cause, n in found if cause is Cause.PINNED and not Facts(self.scenario, n).has_healthcheck}
-        return {
-            key: hit for key, hit in found.items() if hit.fails or key[0] is not Cause.ONE_WRITER or key[1] not in worse
-        }
+        return {key: hit for key, hit in found.items() if hit.fails or not self._is_noise(key, found)}
+
+    def _is_noise(self, key: Key, hits: Mapping[Key, Hit]) -> bool:
+        """The short outage of a single writer, if it has a far worse finding or is a cache that cannot start sooner."""
+        cause, name = key
+        if cause is not Cause.ONE_WRITER:
+            return False
+        facts, loss = Facts(self.scenario, name), hits.get((Cause.EMPTY_VOLUME, name))
+        is_cache = roles(self.scenario)[name].store == "cache" and not facts.has_volume
+        cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in hits)
+        return cannot_be_shortened or (loss is not None and loss.problem.severe)
 
     @cached_property
     def findings(self) -> list[SurveyFinding]:

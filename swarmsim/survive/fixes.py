@@ -50,7 +50,7 @@ class Fix:
     trade_off: str = ""
     introduces: tuple[Cause, ...] = ()
     label: tuple[str, str] | None = None  # the node and the label that it needs, in a cluster that the user has given
-    owner: str = ""  # the service whose node must get that label
+    owner: str = ""  # the services whose node must get that label
     confirm: str = ""  # what the user must check before applying a manual fix
     cause: Cause = Cause.NO_RECOVERY
     service: str = ""
@@ -215,8 +215,6 @@ class _Service:
             return
         label, confirm = None, ""
         volumes = [source for member in group for source in member.data_sources if source in member.local_volumes]
-        owners = [member for member in group if set(member.data_sources) & set(volumes)] or group
-        owners.sort(key=lambda member: not roles(self.written.scenario)[member.name].store)
         if not set(self.now.local_volumes) & set(volumes):
             sources = both(self.now.data_sources or self.now.local_data or sorted(self.now.local_storage), 2)
             confirm = f"{sources} is on a local disk; if all nodes mount it, write {self._shared_setting} instead"
@@ -233,12 +231,20 @@ class _Service:
             if volumes and not any(set(volumes) <= member.local_storage for member in group):
                 confirm = confirm or f"one node has {both(volumes, 4)}"
         fix = self._set("deploy.placement.constraints", constraints, trade_off, introduces)
-        names = tuple(self.stack.short(member.name) for member in owners if set(volumes) <= member.local_storage)
-        fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=next(iter(names), ""))
+        fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=self._owner(volumes))
         # On one node, start-first would put two writers on the volume.
         for order in self._stop_first() if self.now.is_single_writer else ():
             fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
         yield _manual(fix, confirm) if confirm else fix
+
+    def _owner(self, volumes: list[str]) -> str:
+        """Whose node has these volumes. A job only prepares them, and services that run apart each have a copy."""
+        role = roles(self.written.scenario)
+        writers = [one.name for one in self.now.data_group if set(one.data_sources) & set(volumes)]
+        writers = [name for name in writers if role[name].role is not Role.JOB] or writers
+        stores = [name for name in writers if role[name].store]
+        names = [self.stack.short(name) for name in stores or writers]
+        return both(names, 10) + "; if they run on different nodes, merge their copies first" * (len(names) > 1)
 
     @property
     def _shared_setting(self) -> str:
@@ -458,7 +464,7 @@ class _Service:
             yield Fix(change, self._at("volumes"), (), experiment)
             return
         if self.problem.subject == "no-volume":
-            text = "mount a volume at its data folder, after a backup; if it may start empty, x-sim: {accept: data}"
+            text = "back it up, then mount a volume at its data folder; if it may start empty, accept empty-volume"
             yield self._advice(text)
             return
         if self.now.has_only_config_files:
@@ -502,17 +508,15 @@ class _Service:
     # -- releases --
     def no_rollback(self) -> Iterator[Fix]:
         if self.now.update.failure_action is not FailureAction.ROLLBACK:
-            trade_off, introduces = "", (Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS)
-            if self.role.role in (Role.STATEFUL, Role.MEMBER):
-                trade_off = KEEPS_NEW_DATA
-            if self.now.local_data and self.now.replicas != 1:
-                overlap = "a rollback can start a container while the old one is still stopping"
-                trade_off, introduces = f"{trade_off}; {overlap}".lstrip("; "), (*introduces, Cause.STALE_WRITER)
+            trade_off = KEEPS_NEW_DATA if self.role.role in (Role.STATEFUL, Role.MEMBER) else ""
+            introduces = Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS
             fix = self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces)
             if self.now.rollback.order is UpdateOrder.START_FIRST and not self.role.may_run_twice:
                 order = self._set("deploy.rollback_config.order", "stop-first")
                 fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
-            yield fix
+            # The update has begun to stop the next slot by then, and the rollback does not wait for that container.
+            overlaps = self.now.replicas not in (0, 1) and not self.role.may_run_twice
+            yield _manual(fix, "a replica may start while its old container is still stopping") if overlaps else fix
         if self.now.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
             fix = _manual(self._set("deploy.update_config.max_failure_ratio", 1e-6))
             yield replace(fix, change="remove max_failure_ratio")

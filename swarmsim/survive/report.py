@@ -115,7 +115,9 @@ class Report:
 
     def common_fix(self, finding: SurveyFinding) -> str:
         """`fix failure_action: rollback`, for a generic finding."""
-        return next((f"{verb(one)} {one.fixes[0].change}" for one in self.remedies(finding.hits[0])), "")
+        firsts = [remedy for hit in finding.hits if hit.fails == finding.fails for remedy in self.remedies(hit)[:1]]
+        best = max(firsts, key=lambda remedy: remedy.is_written, default=None)
+        return "" if best is None else f"{verb(best)} {best.fixes[0].change}"
 
     def remedies(self, hit: Hit) -> list[Remedy]:
         return self.repair.remedies.get(hit.key, [])

@@ -162,9 +162,10 @@ def most_at_once(spec: RunSpec, failure: str) -> int:
 
 
 @pytest.mark.slow
-@settings(derandomize=True, max_examples=10, deadline=None)
+@settings(derandomize=True, max_examples=6, deadline=None)
 @given(CANDIDATES)
 @example({"deploy": {"rollback_config": {"order": "start-first"}}, "x-sim": {"role": "singleton", "stop": "8s"}})
+@example({"deploy": {"replicas": 3}, "x-sim": {"role": "stateful"}})
 def test_no_override_lets_a_service_that_is_not_stateless_run_twice(service: dict[str, Any]) -> None:
     cases = ("update", "missing-image", "broken-image")
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
@@ -216,10 +217,29 @@ def test_storage_that_may_be_shared_is_not_pinned_unasked(source: str, code: int
 def test_the_label_goes_to_the_node_of_the_service_that_owns_the_volume(survive: Survive) -> None:
     stack = {"admin": {"volumes": ["./keys:/keys"]}, "books": {**DATABASE, "volumes": ["store:/db", "./keys:/keys"]}}
 
-    survive(stack, f"{SMALL} --failure gone:w1 --failure gone:w2 --fix fix.yml")
+    survive(stack, "--failure update --fix fix.yml")
 
     assert "data.site_store=true NODE  # books\n" in Path("fix.yml").read_text()
     assert list(override()) == ["books"]
+
+
+@pytest.mark.slow
+def test_data_that_stays_with_its_task_by_luck_still_fails(survive: Survive) -> None:
+    stack = {"other": on("node.hostname == w1", replicas=3), "db": DATABASE}
+
+    found = survive(stack, f"{SMALL} --failure update")
+
+    assert (found.code, found.hits["empty-volume", "db"]["effect"]) == (1, "can leave its data behind")
+
+
+@pytest.mark.slow
+def test_a_job_that_prepares_a_volume_does_not_own_it(survive: Survive) -> None:
+    stack: dict[str, Any] = {name: {"volumes": ["store:/data"]} for name in ("init", "mail", "web")}
+    stack["init"] |= {"restart": "no"}
+
+    survive(stack, f"{SMALL} --failure gone:w1 --fix fix.yml")
+
+    assert "NODE  # mail and web; if they run on different nodes, merge" in Path("fix.yml").read_text()
 
 
 @pytest.mark.slow

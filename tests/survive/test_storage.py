@@ -112,8 +112,8 @@ def test_replicas_with_local_data_are_told_that_a_rollback_can_overlap(survive: 
 
     found = survive({"queue": queue}, "--managers 1 --workers 2 --failure missing-image --fix fix.yml")
 
-    assert hits_of(found.data["fixed"])["stale-writer", "queue"]["status"] == "trade-off"
-    assert "while the old one is still stopping" in Path("fix.yml").read_text()
+    assert not written("queue")
+    assert "while its old container is still stopping" in found.hits["no-rollback", "queue"]["fixes"][0]["confirm"]
 
 
 @pytest.mark.parametrize(("more", "is_pinned"), [([], False), (["store:/acme"], True)])
