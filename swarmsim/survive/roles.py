@@ -48,14 +48,18 @@ _STORE_IMAGE = re.compile(
 _STORE_VARIABLE = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
 _DATABASE = _any_of(f"db, database, {_STORES}")
 _CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
-_ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, provision, createbuckets?")
+_ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
+_ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
+_LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
 _SCHEDULER = _any_of(
     r"(celery)?beat, \w*crond?, crontab, cronjobs?, supercronic, \w*scheduler, schedule (run|work), clock(work)?, "
     "backups?, ofelia, watchtower, shepherd, certbot, bot, singleton"
 )
+_PLAIN_SERVERS = "nginx, httpd, haproxy, envoy, whoami, pgbouncer, cloudflared"
+#: The others may keep sessions, counters or certificates in the container.
 _SERVER_IMAGE = _any_of(
-    "nginx, httpd, haproxy, traefik, caddy, envoy, varnish, whoami, pgbouncer, kibana, adminer, phpmyadmin, exporter, "
-    "visualizer, cloudflared, oauth2 proxy, socket proxy"
+    f"{_PLAIN_SERVERS}, traefik, caddy, varnish, kibana, adminer, phpmyadmin, exporter, visualizer, oauth2 proxy, "
+    "socket proxy"
 )
 _SERVER_COMMAND = _any_of(
     "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, worker, sidekiq, queue work, messenger consume"
@@ -168,13 +172,29 @@ class _Evidence(Facts):
             return "its mode"
         if self.labels.get("swarm.cronjob.enable") == "true":
             return "started by swarm-cronjob"
-        if self.restart.condition is RestartCondition.ANY or (self.spec.endpoint and self.spec.endpoint.ports):
+        if self.restart.condition is RestartCondition.ANY or self._serves:
             return ""
         if self.container.behaviour.run is not None:
             return "it exits by itself"
-        if not _ONE_OFF.search(self.short) and (self.store or re.search(r"&&|;", self.command)):
-            return ""  # `migrate && serve`
-        return self._word(_ONE_OFF) and f"{self._word(_ONE_OFF)}, and not restarted when it ends"
+        found = _ONE_OFF.search(self.short)
+        if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short):
+            return ""
+        if (
+            found
+            and (self.store or self.is_clustered)
+            and not (self.command and re.search("init|setup|migrat", found[0]))
+        ):
+            return ""  # the seed node of a cluster
+        if not found and not re.search("&|;", self.command):  # `migrate && serve`
+            found = _ONE_OFF_COMMAND.search(self.command)
+        return f"`{found[0]}`, and not restarted when it ends" if found else ""
+
+    @property
+    def _serves(self) -> bool:
+        is_routed = any(
+            key.startswith(("traefik.http", "traefik.port", "traefik.frontend", "caddy")) for key in self.labels
+        )
+        return is_routed or bool(self.spec.endpoint and self.spec.endpoint.ports)
 
     @property
     def scheduler(self) -> str:
@@ -236,9 +256,8 @@ class _Evidence(Facts):
 
     @property
     def known_server(self) -> str:
-        """An image that is only named after a server may contain anything, and these two may manage certificates."""
-        is_exact = _SERVER_IMAGE.fullmatch(self.image) or self.image.endswith("exporter")
-        return f"{self.image} keeps no data" if is_exact and self.image not in ("traefik", "caddy") else ""
+        """An image that is only named after a server may contain anything."""
+        return f"{self.image} keeps no data" if self.image in _PLAIN_SERVERS.split(", ") else ""
 
     @property
     def fixed_hostname(self) -> str:
@@ -250,12 +269,11 @@ class _Evidence(Facts):
         if self._may_keep_data or self._word(_SCHEDULER):
             return ""
         if self._is_server_image:
-            return "a web server or proxy without data"
+            return "a server image without data"
         if found := _SERVER_COMMAND.search(f"{self.short} {self.command}"):
             return f"`{found[0]}` and no data"
-        is_routed = any(key.startswith(("traefik.", "caddy")) for key in self.labels)
         has_backend = any(_DATABASE.search(key) for key in self.env)
-        if has_backend and (is_routed or (self.spec.endpoint and self.spec.endpoint.ports)):
+        if has_backend and self._serves:
             return "serves requests from a database"
         return ""
 

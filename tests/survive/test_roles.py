@@ -63,7 +63,7 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("app", {"deploy": START_FIRST}, "stateless"),
         ("app", {"deploy": {"replicas": 2}, "volumes": ["nfs:/uploads"]}, "stateless"),
         ("app", {"image": "nginx", "volumes": ["./site.conf:/etc/nginx/site.conf"]}, "stateless"),
-        ("app", {"image": "oliver006/redis_exporter"}, "stateless"),
+        ("app", {"image": "oliver006/redis_exporter"}, "probably stateless"),
         ("app", {"command": "gunicorn shop.wsgi"}, "probably stateless"),
         ("app", {"image": "acme/shop-nginx"}, "probably stateless"),
         ("app", {"command": "celery -A shop worker -B"}, "singleton"),
@@ -81,6 +81,10 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("app", {"image": "consul", "command": "agent -retry-join tasks.app", "deploy": {"replicas": 3}}, "member"),
         ("migrate", {"deploy": {"restart_policy": {"condition": "none"}}}, "job"),
         ("app", {"command": "sh -c 'migrate && serve'", "restart": "on-failure"}, "unknown"),
+        ("app", {"command": "dumb-init consume --bootstrap-server k", "restart": "on-failure"}, "unknown"),
+        ("seed", {"image": "cassandra", "restart": "on-failure"}, "stateful"),
+        ("migration-api", {"restart": "on-failure"}, "unknown"),
+        ("schema", {"command": "manage.py migrate", "restart": "on-failure"}, "job"),
         ("cron", STATELESS, "stateless"),
         ("app", {"deploy": {"labels": {"x-sim.role": "singleton"}}}, "singleton"),
     ],
@@ -235,9 +239,9 @@ def test_data_that_stays_with_its_task_by_luck_still_fails(survive: Survive) -> 
 @pytest.mark.slow
 def test_a_job_that_prepares_a_volume_does_not_own_it(survive: Survive) -> None:
     stack: dict[str, Any] = {name: {"volumes": ["store:/data"]} for name in ("init", "mail", "web")}
-    stack["init"] |= {"restart": "no"}
+    stack["init"] |= {"restart": "on-failure"}
 
-    survive(stack, f"{SMALL} --failure gone:w1 --fix fix.yml")
+    survive(stack, f"{SMALL} --failure update --fix fix.yml")
 
     assert "NODE  # mail and web; if they run on different nodes, merge" in Path("fix.yml").read_text()
 
