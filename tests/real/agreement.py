@@ -13,7 +13,7 @@ from statistics import median, quantiles
 
 from swarmsim.runner.run import Scenario, load, run
 
-from .recording import ABSENT, NONE, Recording, simulated, with_lab_network
+from .recording import ABSENT, NONE, Recording, is_down, simulated, with_client
 
 RECORDINGS = Path(__file__).with_name("recordings")
 SEEDS = range(1, 31)
@@ -21,7 +21,9 @@ SEEDS = range(1, 31)
 TOLERANCE = 2.0
 #: Shorter outages count as none, because the managers are polled twice a second.
 SHORTEST = 1.0
-KINDS = ("no leader", "marked down", "nodes settled", "service degraded", "service down")
+#: The first entry is within so many seconds of the start. Both sides are then measured for the rest of the duration.
+LATEST_START = 20
+KINDS = ("no leader", "marked down", "nodes settled", "tasks settled", "degraded for the client", "down for the client")
 
 
 def end_state(one: Recording) -> dict[str, str]:
@@ -36,17 +38,19 @@ def end_state(one: Recording) -> dict[str, str]:
 def durations(one: Recording) -> dict[tuple[str, str], float]:
     """Seconds, by kind and subject. What did not happen is left out. Moments count from the first entry."""
     start = min((notes[0][0] for label, notes in one.entries.items() if label != "steady"), default=0)
+    end = start + one.duration - LATEST_START
     nodes = {subject: changes for subject, changes in one.series.items() if subject.startswith("node ")}
     found = {
-        ("no leader", ""): one.time_while(start, lambda leader: leader == NONE, "leader"),
+        ("no leader", ""): one.time_while(start, end, lambda leader: leader == NONE, "leader"),
         ("nodes settled", ""): max(changes[-1][0] for changes in (one.series["leader"], *nodes.values())) - start,
     }
     for subject, changes in nodes.items():
         found["marked down", subject] = next((at - start for at, state in changes if state.startswith("down")), 0)
     for service in one.services:
         subjects = f"{service}: answering", f"{service}: replicas"
-        found["service degraded", service] = one.time_while(start, _is_degraded, *subjects)
-        found["service down", service] = one.time_down(service) or 0
+        found["tasks settled", service] = one.series[f"{service}: running"][-1][0] - start
+        found["degraded for the client", service] = one.time_while(start, end, _is_degraded, *subjects)
+        found["down for the client", service] = one.time_while(start, end, is_down, *subjects)
     return {key: seconds for key, seconds in found.items() if seconds >= SHORTEST}
 
 
@@ -102,7 +106,7 @@ def real_runs(file: Path) -> dict[str, Recording]:
 
 
 def simulated_runs(scenario: Scenario) -> Iterator[Recording]:
-    scenario = with_lab_network(scenario)
+    scenario = with_client(scenario)
     return (simulated(run(scenario, seed=seed)) for seed in SEEDS)
 
 

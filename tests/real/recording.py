@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, field
 from itertools import pairwise
+from typing import Any
 
-from swarmsim.history.step_function import together
+from swarmsim.history.step_function import StepFunction, together
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
-from swarmsim.trace.events import NodeChanged
+from swarmsim.trace.events import EndpointDropped, EndpointLearned, NodeChanged
 from swarmsim.version import __version__
 
-from .translation import NETWORK
+from .translation import CLIENT, NETWORK
 
 ABSENT = "absent"
 NONE = "none"
@@ -62,12 +63,12 @@ class Recording:
         first = next((at for at, count in self.series.get(f"{service}: answering", []) if count != "0"), None)
         if first is None:
             return None
-        return self.time_while(first, _is_down, f"{service}: answering", f"{service}: replicas")
+        return self.time_while(first, self.duration, is_down, f"{service}: answering", f"{service}: replicas")
 
-    def time_while(self, since: float, holds: Callable[..., bool], *subjects: str) -> float:
-        """The total time in which the values of the subjects met a condition."""
+    def time_while(self, since: float, until: float, holds: Callable[..., bool], *subjects: str) -> float:
+        """The total time between two moments in which the values of the subjects met a condition."""
         series = [self.series.get(subject, []) for subject in subjects]
-        times = sorted({since, self.duration} | {at for changes in series for at, _ in changes if at >= since})
+        times = sorted({since, until} | {at for changes in series for at, _ in changes if since < at < until})
         return sum(end - at for at, end in pairwise(times) if holds(*(_value_at(changes, at) for changes in series)))
 
     @property
@@ -93,7 +94,7 @@ class Recording:
         return "{\n" + ",\n".join(parts) + "\n}\n"
 
 
-def _is_down(answering: str, replicas: str) -> bool:
+def is_down(answering: str, replicas: str) -> bool:
     return answering == "0" and replicas not in ("0", ABSENT)
 
 
@@ -122,6 +123,21 @@ def with_lab_network(scenario: Scenario) -> Scenario:
     return scenario.but(networks={NETWORK: {}}, services=dict.fromkeys(scenario.services, attached))
 
 
+def with_client(scenario: Scenario) -> Scenario:
+    """Add the lab's client too, which finds tasks by gossip. A selector such as `workers` would include it."""
+    placed = {
+        name: {"deploy": {"placement": {"constraints": [*_constraints(keys), f"node.hostname != {CLIENT}"]}}}
+        for name, keys in scenario.words["services"].items()
+    }
+    client = {"image": "client:1", "deploy": {"placement": {"constraints": [f"node.hostname == {CLIENT}"]}}}
+    workers = [host.name for host in scenario.hosts if host.role == "worker"]
+    return with_lab_network(scenario.but(cluster={"workers": [*workers, CLIENT]}, services={**placed, CLIENT: client}))
+
+
+def _constraints(service: Mapping[str, Any]) -> list[str]:
+    return list(service.get("deploy", {}).get("placement", {}).get("constraints", []))
+
+
 def simulated(result: Result) -> Recording:
     scenario, history, end = result.scenario, result.history, result.ended_at
     recording = new_recording(f"swarmsim {__version__}", scenario)
@@ -131,19 +147,43 @@ def simulated(result: Result) -> Recording:
     for at, _, leader in history.nodes.leader.spans(0, end):
         recording.put("leader", at / 1e6, leader or NONE)
     _nodes(result, recording)
-    for name in scenario.services:
+    for name in (name for name in scenario.services if name != CLIENT):
         service = history.services.get(name)
         functions = (service.stored, service.wanted, service.listed, service.update, service.serving)
+        found = _known_to_client(result, name) if CLIENT in scenario.services else service.serving
         cut_off = [history.unreachable[name]] if name in history.unreachable else []
-        for at, _, (stored, wanted, listed, update, serving, *lost) in together(0, end, *functions, *cut_off):
+        for at, _, (stored, wanted, listed, update, serving, known, *lost) in together(
+            0, end, *functions, found, *cut_off
+        ):
             replicas = ABSENT if not stored else "global" if service.mode == "global" else wanted
             recording.put(f"{name}: replicas", at / 1e6, replicas)
             recording.put(f"{name}: running", at / 1e6, listed if stored else 0)
             recording.put(f"{name}: update", at / 1e6, update.name.lower() if stored and update is not None else NONE)
-            recording.put(f"{name}: answering", at / 1e6, serving - sum(lost))
+            recording.put(f"{name}: answering", at / 1e6, min(known, serving - sum(lost)))
         tasks = [] if service.removed else [history.tasks.by_id[task].at(end) for task in service.tasks]
         recording.put_tasks(name, ((task.now.name.lower(), task.node.partition("~")[0]) for task in tasks if task))
     return recording
+
+
+def _known_to_client(result: Result, service: str) -> StepFunction[int]:
+    """How many of the serving tasks the client's node has heard of."""
+    changes = [
+        (at, event.task, "known", isinstance(event, EndpointLearned))
+        for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped)
+        if event.node == CLIENT
+    ]
+    for task, periods in result.history.services.served.items():
+        for period in (period for period in periods if period.service == service):
+            changes += [
+                (period.since, task, "serving", True),
+                (period.until or result.ended_at + 1, task, "serving", False),
+            ]
+    tasks: dict[str, set[str]] = {"known": set(), "serving": set()}
+    count = StepFunction(0)
+    for at, task, kind, holds in sorted(changes, key=lambda change: change[0]):
+        (tasks[kind].add if holds else tasks[kind].discard)(task)
+        count.put(at, len(tasks["known"] & tasks["serving"]))
+    return count
 
 
 def _entries(result: Result, recording: Recording) -> None:
@@ -165,7 +205,9 @@ def _nodes(result: Result, recording: Recording) -> None:
     hosts = {
         host.name: node_state("ready", host.role == "manager", host.availability) for host in result.scenario.hosts
     }
-    nodes = {name: {name: hosts[name]} if name in hosts else {} for name in result.scenario.known.names}
+    nodes = {
+        name: {name: hosts[name]} if name in hosts else {} for name in result.scenario.known.names if name != CLIENT
+    }
     for name in nodes:
         recording.put(f"node {name}", 0, hosts.get(name, ABSENT))
     for recorded in result.trace.of(NodeChanged):
