@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from ..api.health import health_check
-from ..api.specs import Mount, is_within
+from ..api.specs import is_within
 from ..compose.findings import Role
 from ..report.phrases import both, comma
 from .entry_points import Paths
@@ -59,18 +59,18 @@ def _host_paths(paths: Paths, most: int) -> Iterator[str]:
     found: dict[str, None] = {}
     for name in paths.scenario.services:
         facts = Facts(paths.scenario, name)
+        behaviour = facts.container.behaviour
+        described = [path for _, some in (*behaviour.paths, *behaviour.missing) for path in some]
         if len(facts.eligible) > 1:
-            found |= dict.fromkeys(mount.source for mount in facts.container.mounts if _may_be_missing(facts, mount))
+            found |= dict.fromkeys(path for path in own_host_paths(facts) if not is_within(path, described))
     if found:
         yield f"assumed to exist on every node: {both(list(found), most)}; a node without it rejects the task"
 
 
-def _may_be_missing(facts: Facts, mount: Mount) -> bool:
-    behaviour = facts.container.behaviour
-    described = [*behaviour.shared, *(path for _, paths in (*behaviour.paths, *behaviour.missing) for path in paths)]
-    return (
-        mount.type == "bind" and not _ON_EVERY_HOST.fullmatch(mount.source) and not is_within(mount.source, described)
-    )
+def own_host_paths(facts: Facts) -> list[str]:
+    """The bind mounts that somebody must have put on the node."""
+    binds = (mount.source for mount in facts.container.mounts if mount.type == "bind")
+    return [path for path in binds if not _ON_EVERY_HOST.fullmatch(path) and not facts.container.behaviour.shares(path)]
 
 
 def _peers(paths: Paths, most: int) -> Iterator[str]:

@@ -56,6 +56,8 @@ class Experiment:
         task = spec.task
         if spec.name in self.unconstrained and task.placement is not None:
             task = replace(task, placement=replace(task.placement, constraints=()))
+            everywhere = replace(task.container.behaviour, paths=(), missing=())  # the fix asks for that
+            task = replace(task, container=replace(task.container, behaviour=everywhere))
         if spec.name in self.shared:
             mounts = tuple(
                 replace(m, source=m.source or "named") if m.type == "volume" else m for m in task.container.mounts

@@ -21,6 +21,7 @@ from ..compose.source import KeyPath
 from ..report.phrases import both
 from ..scenario.failure_cases import LATE_CRASH
 from ..scenario.loader import Scenario
+from .assumptions import own_host_paths
 from .experiment import Experiment
 from .facts import Facts
 from .impact import LONG_DELAY
@@ -402,7 +403,9 @@ class _Service:
         if all(text.strip().lower().startswith("node.role") for text in now.placement.constraints):
             yield from self.no_room()
         change = f"allow a second node instead of only {both(now.placement.constraints)}"
-        yield Fix(change, self._at("deploy.placement.constraints"), (), Experiment(unconstrained=(self.name,)))
+        fix = Fix(change, self._at("deploy.placement.constraints"), (), Experiment(unconstrained=(self.name,)))
+        paths = own_host_paths(now)
+        yield replace(fix, confirm=f"the other node has {both(paths, 2)}") if paths else fix
 
     def no_room(self) -> Iterator[Fix]:
         now = self.now
@@ -442,10 +445,18 @@ class _Service:
         elif self.problem.subject == "pending" and self.now.has_host_port:
             yield self._advice("publish a host port that no other service uses on these nodes", "ports")
         elif self.problem.subject == "rejected":
+            yield from self._missing_path()
             yield self._advice("correct the mount or the image; a private image needs --with-registry-auth")
         yield from self.see_the_run()
 
+    def _missing_path(self) -> Iterator[Fix]:
+        for path in own_host_paths(self.now):
+            if lacking := [host.name for host in self.now.eligible if self.behaviour.lacks(host.name, path)]:
+                text = f"copy {path} to {both(lacking, 3)}, move it to configs, or keep the service off those nodes"
+                yield self._advice(text, "volumes")
+
     def see_the_run(self) -> Iterator[Fix]:
+        yield from self._missing_path()
         yield self._advice("no change of the stack file is known to help; look at the run")
 
     def dependency(self) -> Iterator[Fix]:

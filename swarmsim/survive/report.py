@@ -188,16 +188,17 @@ class Report:
     def paths(self) -> Paths:
         return Paths(self.survey.scenario)
 
-    def _trials_of(self, group: Group) -> list[Trial]:
-        return [trial for trial in self.survey.trials if trial.failure and kind_of(trial.failure).group is group]
+    def _trials_of(self, group: str) -> list[Trial]:
+        """`group` may also be the name of one failure."""
+        return [one for one in self.survey.trials if one.failure and group in (one.failure, kind_of(one.failure).group)]
 
-    def worst_on(self, path: Sequence[Step], group: Group) -> Impact:
+    def worst_on(self, path: Sequence[Step], group: str) -> Impact:
         found = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
         return max(found, key=lambda impact: impact.rank, default=Impact())
 
-    def _moves(self, service: str, group: Group) -> bool:
+    def _moves(self, service: str, group: str) -> bool:
         hit = self.survey.hits.get((Cause.PORT_MOVES, service))
-        return hit is not None and any(kind_of(failure).group is group for failure in hit.failures)
+        return hit is not None and any(trial.failure in hit.failures for trial in self._trials_of(group))
 
     def through(self, entry: EntryPoint) -> list[str]:
         steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
@@ -205,7 +206,7 @@ class Report:
 
     def entry_table(self) -> list[list[str]]:
         """The head, and the entry points that depend on more than one service, worst first."""
-        groups = [group for group in _ON_PATHS if self._trials_of(group)]
+        groups = [group for group in (*_ON_PATHS, "storage") if self._trials_of(group)]
         rows = []
         for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
             worst = {group: self.worst_on(entry.path, group) for group in groups}

@@ -230,8 +230,22 @@ def test_shared_storage_that_is_away_takes_all_replicas_down(survive: Survive) -
     files = {"volumes": ["nfs:/data:ro"], "deploy": {"replicas": 2}}
     gives_up = CHECK | {"volumes": ["nfs:/data"], "deploy": {"restart_policy": {"max_attempts": 3}}}
 
-    found = survive({"files": files, "fragile": gives_up, "other": {}}, f"{SMALL} --failure storage")
+    site = env(FILES_URL="http://files") | {"ports": ["80:80"]}
 
+    found = survive({"files": files, "fragile": gives_up, "site": site}, f"{SMALL} --failure storage")
+
+    assert "entry point storage through port 80 down 1" in found.text
     assert set(found.hits) == {("shared-storage", "files"), ("restart-policy", "fragile")}
     assert found.impact("storage", "fragile")["down"] is None
     assert found.code == 1
+
+
+@pytest.mark.slow
+def test_a_host_path_on_one_node_must_be_copied_before_the_service_may_move(survive: Survive) -> None:
+    site = {"volumes": ["./public:/www:ro"], "x-sim": {"paths": {"w1": "./public"}}}
+
+    pinned = survive({"site": site | on("node.hostname == w1")}, f"{SMALL} --failure gone:w1")
+    everywhere = survive({"site": site | {"deploy": {"mode": "global"}}}, SMALL)
+
+    assert "the other node has ./public" in pinned.text and pinned.hits["one-node", "site"]["fixes"][0]["removes"]
+    assert everywhere.code == 1 and "copy ./public to m1 and w2" in everywhere.text
