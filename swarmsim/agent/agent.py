@@ -75,7 +75,9 @@ class Agent(Machine):
         tracker: SessionTracker | None = None,
         remotes: Remotes | None = None,
         set_keys: Callable[[tuple[EncryptionKey, ...], int], None] = lambda keys, cause: None,
+        starts_remote: bool = True,
     ) -> None:
+        self.starts_remote = starts_remote  # see `_connect`
         self.addr = addr
         self.heartbeat_period = heartbeat_period  # of a cluster that is handed over; else the dispatcher says it
         self.node_id = node_id
@@ -129,7 +131,7 @@ class Agent(Machine):
             else:
                 out.set_timer("heartbeat", pulse.at + pulse.period)
             return None
-        out.start(self._connect(out, first=True))
+        out.start(self._connect(out, first=self.starts_remote))
         return None
 
     def _attached(self, task: Task) -> bool:

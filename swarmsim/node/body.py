@@ -391,6 +391,7 @@ class SwarmNode:
             tracker=FirstSessionTracker(past=self._join is None),
             remotes=self.remotes,
             set_keys=self.take_keys,
+            starts_remote=self.spec.raft.rules == "swarmkit",
         )
         self.host.spawn("agent", agent, None, cause)
 

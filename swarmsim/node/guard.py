@@ -29,6 +29,7 @@ class Guard:
     def __init__(self, network: Network, nodes: Mapping[str, SwarmNode]) -> None:
         self.network = network
         self.nodes = nodes
+        network.backs_off = all(node.spec.raft.rules == "swarmkit" for node in nodes.values())
         self._told: dict[tuple[str, str], str] = {}  # who was refused by whom, and why, as it was told last
 
     def refusal(self, packet: Packet) -> ApiError | None:
@@ -87,11 +88,9 @@ class Guard:
             self._connect(src, dst, cause)
 
     def peer(self, src: str, dst: str) -> object:
-        """The Raft node on `src` and the ID of its peer on `dst`. Only SwarmKit's rules have SwarmKit's transport."""
+        """The Raft node on `src` and the ID of its peer on `dst`."""
         raft = self.nodes[src].raft
-        if raft is None or raft.spec.raft.rules != "swarmkit":
-            return None
-        id = raft.group.find(dst)
+        id = raft is not None and raft.group.find(dst)
         return (raft, id) if id else None
 
     def _is_peer(self, name: str) -> bool:

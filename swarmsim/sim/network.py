@@ -175,6 +175,7 @@ class Network:
         self.rules: list[Rule] = []
         self._arrival: list[Callable[[Any], None]] = [self._arrive]  # the callbacks of all packets
         self.guard: Guard | None = None
+        self.backs_off = False  # a blocked connection waits for TCP and gRPC, and not only for the fault's end
         self.peers = Peers(self)
         self.observer: Observer | None = None
         self.ciphers: Ciphers | None = None  # only while some cannot read others' gossip
@@ -230,7 +231,7 @@ class Network:
         link = self._links.get((src, dst, port)) or self.link(src, dst, port)
         delay = link.low + int(link.rng.random() * link.high) if link.normal is None else link.draw()
         stream = transport is STREAM or transport is REPLY
-        if transport is STREAM and self.guard is not None and _is_for_peer(packet) and self.peers.holds(packet):
+        if transport is STREAM and self.backs_off and _is_for_peer(packet) and self.peers.holds(packet):
             self._count_held(link, packet, delay)
             return
         if (self.rules or self.lossy) and transport is not ASIDE:
@@ -392,8 +393,7 @@ class Network:
         return extra
 
     def _is_call_to_manager(self, link: Link, packet: Packet) -> bool:
-        is_call = packet.kind == CALL and link.port == PORT_CONTROL
-        return is_call and self.guard is not None and not _is_for_peer(packet)
+        return self.backs_off and packet.kind == CALL and link.port == PORT_CONTROL and not _is_for_peer(packet)
 
     def _call_again(self, link: Link, packet: Packet) -> Generator[simpy.Event, Any, None]:
         """A blocked call passes with the first retransmission that finds the way open, if its caller still waits."""

@@ -277,7 +277,8 @@ LIMITATIONS = (
     Limitation(
         "manager-without-log",
         "a new manager that is restarted before it receives the log never catches up, but counts for the quorum",
-        "The node runs a manager with an empty log and is not joining. Without its vote there may be no leader.",
+        "The node runs a manager with an empty log and is not joining. It is listed as Reachable, and may be Ready. "
+        "Without its vote there may be no leader.",
         f"{_REJOIN} If there is no leader, first {_RECOVER}.",
         derived("`JoinAndStart` in manager/state/raft/raft.go does not join again once a log exists"),
         _manager_has_no_log,

@@ -14,14 +14,14 @@ SwarmKit manager/state/raft/raft.go; reference: the Ready loop and its order. Ea
     formation    a group that is handed over formed
 
 Who belongs to the group, joining and leaving are in `manager.membership`, timeouts by the clock in
-`manager.raft_clock`. Leaves out: chunked snapshots, automatic address changes, limits of the queues between members.
+`manager.raft_clock`. Leaves out: chunked snapshots, automatic address changes.
 
 Departures (2026-11-26): a peer that has been silent for 2 s is not reported as unreachable unless its connection was
 reset: the core notices by itself, a refusal later. A datagram, which SwarmKit does not send, is answered by nobody: a
 snapshot sent as one counts as lost after 2 s. A snapshot is made anew where the log has a joint configuration.
 While leadership is being transferred SwarmKit refuses every write; here those of components wait for the outcome.
-A peer is active while it is heard, and in SwarmKit while it can be sent to: that differs only where a firewall blocks
-port 2377 in one direction.
+A peer is active while it is heard and can be sent to. SwarmKit asks only for the latter, which differs where a firewall
+blocks port 2377 in one direction.
 """
 
 from .formation import FIRST_TERM, form
