@@ -8,5 +8,5 @@ timeline:
   - {at: 5s, partition: m3, for: 45s}
 expect:
   - {leader_changes: 0, until: partition.end}
-  - {leader: none, from: partition.end + 3s, until: partition.end + 4s}
+  - {leader: none, from: partition.end + 30s, until: partition.end + 31s}   # the connections with m3 back off first
   - {leader_changes: 1, from: partition.end}

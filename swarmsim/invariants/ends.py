@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from itertools import pairwise
 
@@ -18,6 +18,7 @@ from ..trace.events import (
     ContainerExited,
     EntryNotFired,
     FaultStarted,
+    LeaderUnknown,
     NodeChanged,
     StepAnswered,
     StepSent,
@@ -27,7 +28,7 @@ from .endpoints import wrong_endpoints
 from .leaks import leaks
 from .logs import wrong_replays
 from .placement import misplaced
-from .rest import PROBE, at_rest, behind, creates_probe
+from .rest import MEMBER_BEHIND, PROBE, at_rest, behind, creates_probe
 from .result import Result
 from .snapshot import MOVING, UNDISTURBED, Snapshot
 from .updates import unfinished
@@ -148,6 +149,18 @@ def _stores(end: Snapshot) -> Iterator[Violation]:
         own = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
         if own is not None and leader in own.members():
             yield problem
+    if raft is not None and not cluster.spec.only:
+        yield from _unable_to_answer(end, raft.term, members)
+
+
+def _unable_to_answer(end: Snapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
+    """Members that do not know the leader. They are Reachable and may be READY, so nothing else shows it."""
+    leader = end.cluster.leader()
+    for name in dict.fromkeys(r.event.node for r in end.events(LeaderUnknown) if r.event.term == term):
+        node = end.cluster.nodes[name]
+        if name in members and node.host.up and node.raft is not None and leader not in node.raft.members():
+            template = "{node} is a member of the Raft group, but cannot answer the leader"
+            yield violation(MEMBER_BEHIND, template, node=name, at=end.at)
 
 
 def _copies(cluster: Cluster) -> Iterator[Violation]:

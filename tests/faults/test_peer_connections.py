@@ -114,6 +114,15 @@ def test_a_manager_without_a_log_is_ready_and_reachable() -> None:
     assert result.history.nodes.by_name["w1"].state.now.name == "READY"
 
 
+def test_a_manager_without_a_log_is_a_limitation_although_it_is_ready() -> None:
+    timeline = [{"at": "1s", "promote": "w1"}, {"at": "1930ms", "crash": "w1", "for": "10s"}]
+    scenario = swarmsim.Scenario(cluster={"managers": 2, "workers": 1}, timeline=timeline, checks="invariants")
+    result = swarmsim.run(scenario)
+
+    assert result.history.nodes.by_name["w1"].state.now.name == "READY"
+    assert result.outcome.value == "limitation"
+
+
 def test_a_worker_gets_a_session_within_a_second_of_the_end_of_a_partition() -> None:
     """Its dial is under way, and sends a SYN every second."""
     result = run(fault(11, partition="w1"), duration=30, managers=1, workers=1)

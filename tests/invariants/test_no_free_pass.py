@@ -200,18 +200,14 @@ def test_a_node_that_a_command_has_drained_is_not_blamed_on_an_orchestrator() ->
 
 
 def test_a_long_grace_that_ends_after_a_fault_is_not_taken_for_a_healthy_node_going_down() -> None:
-    """The demoted manager stops, and the dispatcher notices that four minutes later."""
-    timeline = [
-        {"at": "40s", "crash": "m1", "for": "41s"},
-        {"at": "66s", "demote": "m1"},
-        {"at": "80s", "when": {"event": "EntriesAppended", "count": 3}, "partition": "m1", "for": "60s"},
-    ]
+    """The manager stays locked after its restart, and the dispatcher notices that four minutes later."""
+    cluster, timeline = {"managers": 3, "swarm": {"autolock": True}}, [{"at": "40s", "crash": "m2", "for": "5s"}]
     four_minutes = type("Own", (Dispatcher,), {"grace": lambda self, period: 240 * SECOND})
-    scenario = swarmsim.Scenario(cluster={"managers": 3}, timeline=timeline, checks="invariants")
+    scenario = swarmsim.Scenario(cluster=cluster, timeline=timeline, checks="invariants")
 
-    result = swarmsim.run(scenario, 68, components=[four_minutes])
+    result = swarmsim.run(scenario, 1, components=[four_minutes])
 
-    assert [r.event.node for r in result.trace.of(HeartbeatExpired)] == ["m1"]
+    assert [r.event.node for r in result.trace.of(HeartbeatExpired)] == ["m2"]
     assert not result.violations
     assert "(limit 240.0 s)" in str(lines(result))
 

@@ -247,8 +247,7 @@ def _demotion_is_blocked(problem: Violation, now: Snapshot) -> bool:
     if problem.signature != f"{roles.WRONG_ROLE}/MANAGER" or now.cluster.leader() is None:
         return False
     others = [name for name in _members(now.cluster) if name != problem.node]
-    voting = {name for name, node in _running(now.cluster).items() if not _has_no_log(node, now)}
-    return 2 * len({*others} & voting) <= len(others)
+    return 2 * len({*others} & {*_running(now.cluster)}) <= len(others)
 
 
 _RECOVER = "run `docker swarm init --force-new-cluster` on the manager with the newest state"
@@ -396,7 +395,7 @@ LIMITATIONS = (
     Limitation(
         "demotion-blocked",
         "a manager is not demoted while the others would have no quorum without it",
-        "The node should be a worker, and at most half of the other members can vote.",
+        "The node should be a worker, and at most half of the other members are reachable.",
         "Bring the other managers back, or demote and remove them first.",
         derived("`CanRemoveMember` in manager/state/raft/raft.go"),
         _demotion_is_blocked,

@@ -133,7 +133,7 @@ class RaftNode(ReadyLoop):
             out.count("raft message for another member")
             return None
         self._hear(rpc.src, out)
-        if self.asks_candidates and rpc.src not in self.group.members:
+        if rpc.src not in self.group.members:
             out.acknowledge(src, Received())  # it may be unable to answer, and is `Reachable` all the same
         kind = type(rpc)
         if kind is RequestVote and self.asks_candidates:
