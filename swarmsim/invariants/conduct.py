@@ -22,6 +22,7 @@ from ..trace.events import (
     FaultStarted,
     HeartbeatExpired,
     LeadershipGained,
+    ManagerStopped,
     NodeChanged,
     RestartScheduled,
     ServiceChanged,
@@ -117,6 +118,7 @@ class Conduct(Monitor):
             FaultEnded: self._fault_ended,
             EngineStarting: lambda recorded: self._touch(recorded.at + recorded.event.takes, (recorded.event.node,)),
             ConnectionDelayed: lambda r: self._touch(r.at + r.event.wait, (r.event.node, r.event.peer)),
+            ManagerStopped: self._manager_stopped,
             StepSent: self._step,
         }
 
@@ -138,6 +140,11 @@ class Conduct(Monitor):
         self._successors.clear()
         self._restarts.clear()
         self._failures.clear()
+
+    def _manager_stopped(self, recorded: Recorded) -> None:
+        """A manager that cannot start ends its node's agent, too."""
+        if recorded.event.with_node:
+            self._touch(recorded.at, (recorded.event.node,))
 
     def _step(self, recorded: Recorded) -> None:
         e: StepSent = recorded.event

@@ -330,6 +330,7 @@ class Supervisor(Machine):
             self._manager_life += 1
             if self.body.runs_manager:
                 self._stop_manager(out)
+            self._perhaps_ready()
         else:
             self._start_manager(out)
         out.tell("agent", Recertified(certificate.issuer))

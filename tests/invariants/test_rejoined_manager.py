@@ -52,6 +52,14 @@ def test_a_node_that_becomes_ready_no_longer_reports_its_earlier_error(result: s
     assert result.cluster.nodes["m3"].error is None
 
 
+def test_a_node_that_becomes_a_worker_without_joining_again_is_ready() -> None:
+    result = swarmsim.run(SCENARIO, 6)
+
+    assert result.outcome is Outcome.RECOVERED
+    assert any(r.event.node == "m3" and r.event.with_node for r in result.trace.of(ManagerStopped))
+    assert result.cluster.nodes["m3"].error is None
+
+
 @pytest.mark.slow
 def test_what_the_leader_left_undone_before_the_rejoin_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     def forgetful(self: ReplicatedOrchestrator, *more: Any) -> Iterator[Any]:

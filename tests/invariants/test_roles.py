@@ -52,9 +52,13 @@ def test_a_worker_is_promoted_while_a_manager_is_off(monkeypatch: pytest.MonkeyP
 
 
 def test_an_agent_hears_at_once_that_the_manager_of_its_node_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
-    timeline = ({"at": "10s", "disk": "m1", "is": "full", "for": "20s"}, {"at": "10500ms", "pause": "w1"})
+    timeline = (
+        {"at": "1s", "crash": "m1", "how": "process", "for": "1s"},  # the other managers turn to their local sockets
+        {"at": "60s", "disk": ["m2", "m3"], "is": "full", "for": "20s"},
+        {"at": "60500ms", "pause": "w1"},
+    )
     assert not _seen(*timeline)
 
     Slip(SwarmNode, "close_connections", "driver.lost(self.host.name, out.cause)", "return").plant(monkeypatch)
 
-    assert "m1's agent kept its session for " in _seen(*timeline)[0]
+    assert "'s agent kept its session for " in _seen(*timeline)[0]
