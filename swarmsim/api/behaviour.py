@@ -11,7 +11,7 @@ from __future__ import annotations
 import difflib
 from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..errors import quoted_number, said
 from .values import Micros, parse_duration, parse_size, parse_times
@@ -26,6 +26,14 @@ JOB_RUN: Micros = 10_000_000
 
 _MAX_EXIT = 255
 _MAX_LABEL = 4096
+
+
+class CommandResult(NamedTuple):
+    """What `docker run` or `docker exec` of a command gives."""
+
+    exit: int = 0
+    output: str = ""
+    takes: Micros = 0
 
 
 def settings(words: Any, path: KeyPath, tell: Tell, **more: Callable[[Any], Any]) -> dict[str, Any]:
@@ -70,26 +78,30 @@ def is_near(key: str) -> bool:
 def of_labels(labels: Mapping[str, str], **more: Callable[[Any], Any]) -> dict[str, Any]:
     """The settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`.
 
-    The keys that only `survive` reads are left out, unless `more` has their readers.
+    The keys that only `survive` or `serve` read are left out, unless `more` has their readers.
     """
     found: dict[str, Any] = {}
-    unread = {key: str for key in ("accept", "role") if key not in more}
+    others: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **ANSWERS}
+    unread = {key: read for key, read in others.items() if key not in more}
     for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
         value, key = _label_value(label, labels[label]), label.partition(".")[2]
         found |= settings({key: value} if key else value, (), _refuse, **more, **unread)
     return {key: value for key, value in found.items() if key not in unread}
 
 
-def of_image(image: str, images: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
-    """The settings of every pattern in `images` that matches, with or without the tag. Raises `ValueError`."""
+def of_image(image: str, images: Mapping[str, Mapping[str, Any]], answers: bool = False) -> dict[str, Any]:
+    """The settings of every pattern in `images` that matches, with or without the tag. Raises `ValueError`.
+
+    The keys of `ANSWERS` are left out, unless `answers` is set.
+    """
     tagged = image.partition("@")[0]
     folder, slash, last = tagged.rpartition("/")
     names = (image, tagged, folder + slash + last.partition(":")[0])
     found: dict[str, Any] = {}
     for pattern, words in images.items():
         if any(fnmatchcase(name, pattern) for name in names):
-            found |= settings(words, (), _refuse)
-    return found
+            found |= settings(words, (), _refuse, **ANSWERS)
+    return {key: value for key, value in found.items() if answers or key not in ANSWERS}
 
 
 def reachable(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
@@ -187,6 +199,36 @@ def _refresh(value: Any) -> int:
         raise ValueError(f"{said(value)} is not valid; write a period such as 15s, or none for the virtual IP")
     return period
 
+
+def _commands(value: Any) -> tuple[tuple[str, CommandResult], ...]:
+    """`{"migrate*": {exit: 0, output: done, takes: 5s}}`."""
+    readers: dict[Any, Callable[[Any], Any]] = {"exit": _exit, "output": _output, "takes": parse_duration}
+    if not isinstance(value, Mapping):
+        raise ValueError(f"{said(value)} is not valid; write results by command: {{migrate: {{exit: 0, output: ok}}}}")
+    found = []
+    for pattern, words in value.items():
+        if not isinstance(pattern, str):
+            raise ValueError(f"the command {said(pattern)} must be in quotes")
+        if not isinstance(words, Mapping) or not words.keys() <= readers.keys():
+            raise ValueError(f"the result of `{pattern}` must be a mapping with the keys exit, output or takes")
+        found.append((pattern, CommandResult(**{key: readers[key](one) for key, one in words.items()})))
+    return tuple(found)
+
+
+def _output(value: Any) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int):
+        raise ValueError(f"the output {said(value)} must be in quotes")
+    return f"{value}".removesuffix("\n") + "\n" * (value != "")
+
+
+def _cpu(value: Any) -> float:
+    if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value <= 10_000:
+        raise ValueError(f"{said(value)} is not valid; write the number of CPUs in use, such as 0.5")
+    return float(value)
+
+
+#: What `serve` answers to `docker run`, `exec` and `stats`. The simulation does not read these.
+ANSWERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
 
 _READERS: dict[Any, Callable[[Any], Any]] = {
     "pull": parse_times,

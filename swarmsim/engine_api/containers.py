@@ -1,186 +1,223 @@
-"""`docker ps`, `docker images` and `docker system df`: the containers of a host's tasks, and its images."""
+"""The routes that list, inspect, stop and remove the containers of a host (moby daemon/list.go, kill.go, delete.go)."""
 
 from __future__ import annotations
 
-from fnmatch import fnmatchcase
+import re
+from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
+from starlette.responses import Response
+
 from ..api import docker_json as dj
-from ..api.health import health_check
+from ..api.behaviour import ANSWERS, of_image, of_labels
+from ..api.container_checks import signal_number
+from ..api.objects import Service
 from ..errors import EngineError
-from ..report.tables import human_duration
 from ..sim.container import Container
-from ..sim.registry import kept_as, repository
 from ..workload.api_filters import Filters, flag, invalid
+from ..workload.api_local import SIGINT, SIGKILL, SIGQUIT, SIGTERM
+from ..workload.local_images import find_image, image_of
+from .container_json import Json, details, health_of, labels_of, name_of, summary
 from .protocol import Call, Routes, not_simulated
-from .reads import task_name
-from .system import go_arch, image_name
+from .writes import created_before, perform
 
-_FILTERS = ("id", "name", "label", "status", "ancestor", "exited", "is-task", "health")
-_OTHER_FILTERS = ("before", "since", "isolation", "volume", "network", "publish", "expose")
-
-
-def command_of(container: Container) -> str:
-    spec = container.spec.spec.container
-    return " ".join((*spec.command, *spec.args))
-
-
-def _state(container: Container) -> str:
-    return "running" if container.running else "created" if container.exit_code is None else "exited"
-
-
-def _health(container: Container) -> str:
-    checked = container.running and health_check(container.spec.spec.container)
-    return container.health.name.lower() if checked else "none"
-
-
-def _labels(container: Container) -> dict[str, str]:
-    task = container.spec
-    own = {
-        "node.id": dj.docker_id(task.node_id),
-        "service.id": task.service_id,
-        "service.name": task.service_name,
-        "task": "",
-        "task.id": task.id,
-        "task.name": task_name(task),
-    }
-    return {**task.spec.container.labels, **{f"com.docker.swarm.{key}": value for key, value in own.items()}}
-
-
-def _summary(call: Call, container: Container) -> dict[str, Any]:
-    task, status = container.spec, "Created"
-    if container.running:
-        health = {"none": "", "starting": " (health: starting)"}.get(_health(container), f" ({_health(container)})")
-        age = call.pacer.wall() - call.clock(container.started_at or 0)
-        status = f"Up {human_duration(age // 1000)}{health}"
-    elif container.exit_code is not None:
-        status = f"Exited ({container.exit_code})"
-    return {
-        "Id": dj.container_id(task.id),
-        "Names": [f"/{task_name(task)}"],
-        "Image": task.spec.container.image,
-        "ImageID": _image_id(task.spec.container.image),
-        "Command": command_of(container),
-        "Created": call.clock(task.created_at) // 10**9,
-        "Ports": [],
-        "Labels": _labels(container),
-        "State": _state(container),
-        "Status": status,
-        "HostConfig": {"NetworkMode": "default"},
-        "NetworkSettings": {"Networks": {}},
-        "Mounts": [],
-    }
+_FILTERS = ("id", "name", "label", "status", "ancestor", "exited", "is-task", "health", "before", "since", "isolation")
+_MORE_FILTERS = ("volume", "network", "publish", "expose")
+_VALUES = {
+    "status": "created|running|paused|restarting|removing|exited|dead",
+    "health": "starting|healthy|unhealthy|none",
+    "exited": "-?[0-9]{1,18}",
+    **dict.fromkeys(("publish", "expose"), "[0-9]{1,5}(-[0-9]{1,5})?(/[a-z]+)?"),
+}
 
 
 def no_statistics() -> EngineError:
-    return not_simulated("watching containers with `docker stats` or `docker events`")
+    return not_simulated("`docker stats`", "to set what it shows, start the server with --x-sim 'IMAGE=cpu: 0.5'")
+
+
+def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
+    """The settings for an image with those labels, including the answers to `run`, `exec` and `stats`."""
+    try:
+        found = of_image(image, call.server.images, answers=True)
+        for some in labels:
+            found |= of_labels(some, **ANSWERS)
+    except ValueError as error:
+        raise invalid(str(error)) from None
+    return found
+
+
+def settings_of(call: Call, container: Container) -> Json:
+    """With the labels that its service has now, so that a test can change the answers of a running container."""
+    service, spec = (
+        call.daemon.cluster.chronicle.told(Service, container.spec.service_id),
+        container.spec.spec.container,
+    )
+    return x_sim(call, spec.image, service.spec.labels if service else {}, spec.labels)
+
+
+def summary_of(call: Call, container: Container) -> Json:
+    return summary(call.daemon.cluster, call.clock, call.pacer.wall(), container)
+
+
+def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool:
+    for text in filters[key]:
+        numbers, _, protocol = text.partition("/")
+        low, high = int(numbers.partition("-")[0]), int(numbers.rpartition("-")[2])
+        if any(low <= one[field] <= high and one["Type"] == (protocol or "tcp") for one in ports):
+            return True
+    return False
+
+
+def _matches(filters: Filters, one: Container, data: Json) -> bool:
+    networks, ports = data["NetworkSettings"]["Networks"], data["Ports"]
+    mounts = [text for mount in data["Mounts"] for text in (mount.get("Name", mount["Source"]), mount["Destination"])]
+    return (
+        filters.pattern("id", data["Id"])
+        and filters.pattern("name", name_of(one), f"/{name_of(one)}")
+        and filters.has_labels(data["Labels"])
+        and filters.exact("status", data["State"])
+        and filters.exact("exited", str(one.exit_code))
+        and filters.exact("health", health_of(one))
+        and filters.boolean("is-task") in (None, bool(one.service))
+        and filters.exact("volume", *mounts)
+        and (
+            filters.exact("network", *networks)
+            or filters.prefix("network", *(n["NetworkID"] for n in networks.values()))
+        )
+        and (
+            not (filters["publish"] or filters["expose"])
+            or _has_port(filters, "publish", "PublicPort", ports)
+            or _has_port(filters, "expose", "PrivatePort", ports)
+        )
+    )
+
+
+def _descends(call: Call, container: Container, ancestor: str) -> bool:
+    """By the image that the host has under that name, or by the name in the container's spec."""
+    with suppress(EngineError):
+        return find_image(call.local.engine, ancestor).digest == image_of(container).digest
+    image = container.spec.spec.container.image
+    return ancestor in (image.partition("@")[0], image.partition("@")[0].rpartition(":")[0])
 
 
 async def containers(call: Call) -> Any:
-    if call.connection.wants_statistics:  # see `connection`
-        raise no_statistics()
-    filters = Filters(call.query, (*_FILTERS, *_OTHER_FILTERS))
-    for key in _OTHER_FILTERS:
-        if filters[key]:
-            raise not_simulated(f"the container filter '{key}'")
+    everything = call.local.containers()[::-1]
+    if call.from_cli and not call.connection.pinged and call.local.events.may_be_stats:  # see `connection`
+        if not any("cpu" in settings_of(call, one) for one in everything if one.running):
+            raise no_statistics()
+    filters = Filters(call.query, (*_FILTERS, *_MORE_FILTERS))
+    filters.boolean("is-task")
+    for key, pattern in _VALUES.items():
+        for value in filters[key]:
+            if not re.fullmatch(pattern, value):
+                raise invalid(f"invalid filter '{key}={value}'")
     text = call.query.get("limit") or "0"
     if not text.removeprefix("-").isdecimal() or len(text) > 18:
         raise invalid(f'strconv.Atoi: parsing "{text}": invalid syntax')
     limit = max(int(text), 0)
-    everything = flag(call.query, "all") or limit or filters["status"]
-    found = []
-    for one in reversed(call.daemon.node.engine.containers.values()):
-        image = one.spec.spec.container.image
-        if (
-            (everything or one.running)
-            and filters.prefix("id", dj.container_id(one.task))
-            and filters.pattern("name", task_name(one.spec), f"/{task_name(one.spec)}")
-            and filters.has_labels(_labels(one))
-            and filters.exact("status", _state(one))
-            and filters.exact("exited", str(one.exit_code))
-            and filters.exact("health", _health(one))
-            and filters.exact("is-task", "true", "1")
-            and filters.exact("ancestor", image, image.partition("@")[0], repository(image))
-        ):
-            found.append(_summary(call, one))
+    first = max((everything.index(find_container(call, name)) + 1 for name in filters["before"]), default=0)
+    last = min((everything.index(find_container(call, name)) for name in filters["since"]), default=None)
+    stopped_too = flag(call.query, "all") or limit or filters["status"]
+    listed = [(one, summary_of(call, one)) for one in everything[first:last] if stopped_too or one.running]
+    ancestors = filters["ancestor"]
+    found = [
+        data
+        for one, data in listed
+        if _matches(filters, one, data) and (not ancestors or any(_descends(call, one, name) for name in ancestors))
+    ]
     return found[: limit or None]
 
 
-def find_container(call: Call) -> Container:
-    everything = call.daemon.node.engine.containers.values()
-    found = [
-        one for one in everything if task_name(one.spec) == call.id or dj.container_id(one.task).startswith(call.id)
-    ]
+def find_container(call: Call, wanted: str = "") -> Container:
+    """By name, else by a prefix of its ID. By default, the one in the request's path."""
+    everything, wanted = call.local.containers(), wanted or call.id
+    found = [one for one in everything if name_of(one) == wanted.removeprefix("/")]
+    found = found or [one for one in everything if dj.container_id(one.task).startswith(wanted)]
     if not found:
-        raise EngineError(
-            f"No such container: {call.id} (`docker run` and `docker exec` are not simulated)", "NotFound"
-        )
+        raise EngineError(f"No such container: {wanted}", "NotFound")
     if len(found) > 1:
-        raise invalid(f"multiple IDs found with provided prefix: {call.id}")
+        raise invalid(f"multiple IDs found with provided prefix: {wanted}")
     return found[0]
 
 
 async def container(call: Call) -> Any:
+    return details(call.daemon.cluster, call.clock, find_container(call))
+
+
+async def kill(call: Call) -> Response:
+    text = call.query.get("signal") or "KILL"
+    signal = signal_number(text)
+    if not 0 < signal <= 64:
+        raise invalid(f"invalid signal: {text}")
     one = find_container(call)
-    summary, spec = _summary(call, one), one.spec.spec.container
-    tty = bool(spec.options.get("tty"))
-    started = "0001-01-01T00:00:00Z" if one.started_at is None else dj.format_time(call.clock(one.started_at))
-    state = {"Status": _state(one), "Running": one.running, "ExitCode": one.exit_code or 0, "StartedAt": started}
-    return {
-        **{key: summary[key] for key in ("Id", "HostConfig", "NetworkSettings", "Mounts")},
-        "Name": summary["Names"][0],
-        "Created": dj.format_time(call.clock(one.spec.created_at)),
-        "Image": summary["ImageID"],
-        "State": state | ({} if _health(one) == "none" else {"Health": {"Status": _health(one), "Log": []}}),
-        "Config": {"Image": spec.image, "Env": spec.env, "Cmd": spec.args, "Labels": summary["Labels"], "Tty": tty},
-    }
+    id = dj.container_id(one.task)
+    if not one.running:
+        raise EngineError(f"cannot kill container: {call.id}: container {id} is not running", "AlreadyExists")
+    if one.service:
+        await perform(call, "POST /containers/{id}/kill", id, {"signal": str(signal)})
+    else:
+        _signal(call, one, signal)
+    return Response(status_code=204)
 
 
-def _image_id(image: str) -> str:
-    return f"sha256:{dj.hex_id(f'image {kept_as(image)}')}"
+def _signal(call: Call, container: Container, signal: int) -> None:
+    """For a container of `docker run`."""
+    call.local.notice(f"kill {signal}", container)
+    if signal in (SIGINT, SIGQUIT, SIGKILL, SIGTERM):
+        call.local.end(call.local.runs[container.task], 128 + signal)
+        call.pacer.wake()
 
 
-def _image(call: Call, name: str) -> dict[str, Any]:
-    tags, digests = ([], [name]) if "@" in name else ([name], [])
-    sizes = {"Size": 0, "SharedSize": -1, "Containers": -1, "Created": call.clock(0) // 10**9}
-    return {"Id": _image_id(name), "ParentId": "", "RepoTags": tags, "RepoDigests": digests, "Labels": None, **sizes}
+async def stop(call: Call) -> Response:
+    one = find_container(call)
+    if not one.running:
+        return Response(status_code=304)
+    if one.service:
+        await perform(call, "POST /containers/{id}/stop", dj.container_id(one.task))
+    else:
+        one.stopping = True
+        _signal(call, one, SIGTERM)
+    return Response(status_code=204)
 
 
-async def images(call: Call) -> Any:
-    patterns = Filters(call.query, None)["reference"] or ("*",)
-    names = sorted(call.daemon.node.engine.images)
-    wanted = [
-        name for name in names if any(fnmatchcase(text, p) for p in patterns for text in (name, repository(name)))
-    ]
-    return [_image(call, name) for name in wanted]
+async def _remove(call: Call, container: Container) -> None:
+    if container.service:
+        await perform(call, "DELETE /containers/{id}", dj.container_id(container.task))
+        return
+    if container.running:
+        _signal(call, container, SIGKILL)
+    call.local.remove(container)
+    call.pacer.wake()
 
 
-async def image(call: Call) -> Any:
-    """Every image of the registry counts as present, because `docker pull` is not simulated."""
-    engine, platform = call.daemon.node.engine, call.daemon.node.description.platform
-    name = next((name for name in engine.images if _image_id(name) == call.id), None) or image_name(call.id)
-    # `docker inspect NAME` tries images before the objects of the swarm, so a bare name must not be found.
-    if kept_as(name) not in engine.images and not (":" in call.id and engine.registry.has(name)):
-        raise EngineError(f"No such image: {name}", "NotFound")
-    return {
-        **_image(call, name),
-        "Created": dj.format_time(call.clock(0)),
-        "Architecture": go_arch(platform.architecture),
-        "Os": platform.os,
-        "Config": {},
-        "RootFS": {"Type": "layers"},
-    }
+async def remove(call: Call) -> Response:
+    one = find_container(call)
+    if one.running and not flag(call.query, "force"):
+        why = "container is running: stop the container before removing or force remove"
+        raise EngineError(f'cannot remove container "{call.id}": {why}', "AlreadyExists")
+    await _remove(call, one)
+    return Response(status_code=204)
 
 
-async def disk_usage(call: Call) -> Any:
-    everything = [_summary(call, one) for one in call.daemon.node.engine.containers.values()]
-    return {"LayersSize": 0, "Images": await images(call), "Containers": everything, "Volumes": [], "BuildCache": []}
+async def prune(call: Call) -> Any:
+    """As in a real engine, this includes the container of a task that is about to start."""
+    filters = Filters(call.query, ("label", "label!", "until"))
+    limit, removed = created_before(call, filters), []
+    for one in call.local.containers():
+        if not one.running and one.created_at < limit and filters.prunes(labels_of(one)):
+            with suppress(EngineError):  # the agent was faster
+                await _remove(call, one)
+                removed.append(dj.container_id(one.task))
+    call.local.events.publish("container", "prune", "", {"reclaimed": "0"})
+    return {"ContainersDeleted": removed or None, "SpaceReclaimed": 0}
 
 
 ROUTES: Routes = {
     "GET /containers/json": containers,
     "GET /containers/{id}/json": container,
-    "GET /images/json": images,
-    "GET /images/{id:path}/json": image,
-    "GET /system/df": disk_usage,
+    "POST /containers/{id}/kill": kill,
+    "POST /containers/{id}/stop": stop,
+    "DELETE /containers/{id}": remove,
+    "POST /containers/prune": prune,
 }

@@ -1,4 +1,4 @@
-"""The events of a daemon: what its manager commits to the store (moby daemon/events.go). Containers have no events."""
+"""The events of a daemon (moby daemon/events.go): what its manager commits, and what happens on its host."""
 
 from __future__ import annotations
 
@@ -29,6 +29,7 @@ class EventLog:
         self.now = now
         self.past: deque[Event] = deque(maxlen=HISTORY)
         self.followers: list[asyncio.Queue[Event]] = []
+        self.may_be_stats = 0  # how many followers asked for what `docker stats` asks for
         node.on_commit = self._committed
         if node.store is not None:
             node.store.observer = self._committed
@@ -48,9 +49,11 @@ class EventLog:
             id = dj.docker_id(new.id) if kind == "node" else new.id
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
 
-    def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str) -> None:
+    def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
         at, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}
         event = {"Type": kind, "Action": action, "Actor": actor, "scope": scope, "time": at // 10**9, "timeNano": at}
+        if kind in ("container", "image"):  # the fields of API 1.21
+            event |= given(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
         for queue in list(self.followers):
             if queue.full():

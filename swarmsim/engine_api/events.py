@@ -6,24 +6,28 @@ import asyncio
 from collections.abc import AsyncGenerator
 from contextlib import suppress
 
+from ..sim.registry import repository
 from ..workload.api_filters import Filters, invalid
-from .containers import no_statistics
 from .event_log import TYPES, Event
 from .protocol import Call, Routes, Stream, encode, unix_time
 
 #: A client that has not read this many events is disconnected.
 MAX_BACKLOG = 10_000
-_ACTOR_FILTERS = (*TYPES.values(), "daemon", "container", "volume", "plugin", "image")
+_ACTOR_FILTERS = (*TYPES.values(), "daemon", "container", "volume", "plugin")
 
 
 def _matches(filters: Filters, event: Event) -> bool:
     actor = event["Actor"]
+    image = actor["Attributes"].get("name" if event["Type"] == "image" else "image", "")
+    # These actions are followed by a colon and details.
+    by_prefix = {"health_status", "exec_create", "exec_start"}.intersection(filters["event"])
     return (
         filters.exact("type", event["Type"])
-        and filters.exact("event", event["Action"])
+        and (filters.prefix if by_prefix else filters.exact)("event", event["Action"])
+        and filters.exact("image", actor["ID"], image, repository(actor["ID"]), repository(image))
         and filters.exact("scope", event["scope"])
         and filters.has_labels(actor["Attributes"])
-        and all(filters.prefix(key, actor["ID"], actor["Attributes"]["name"]) for key in _ACTOR_FILTERS)
+        and all(filters.prefix(key, actor["ID"], actor["Attributes"].get("name", "")) for key in _ACTOR_FILTERS)
     )
 
 
@@ -31,10 +35,8 @@ async def events(call: Call) -> Stream:
     since, until, filters = unix_time(call.query, "since"), unix_time(call.query, "until"), Filters(call.query, None)
     if since is not None and until is not None and until < since:
         raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
-    if call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}:
-        call.connection.wants_statistics = True
-        raise no_statistics()
-    log = call.server.events[call.daemon.name]
+    may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}  # see `connection`
+    log = call.local.events
 
     def wanted(event: Event) -> bool:
         in_time = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
@@ -44,6 +46,7 @@ async def events(call: Call) -> Stream:
         queue: asyncio.Queue[Event] = asyncio.Queue(MAX_BACKLOG)
         past = [] if since is None and until is None else list(log.past)
         log.followers.append(queue)
+        log.may_be_stats += may_be_stats
         try:
             yield b""
             for event in filter(wanted, past):
@@ -55,6 +58,7 @@ async def events(call: Call) -> Stream:
                     if wanted(event):
                         yield encode(event)
         finally:
+            log.may_be_stats -= may_be_stats
             with suppress(ValueError):
                 log.followers.remove(queue)
 

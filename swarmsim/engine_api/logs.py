@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import struct
 from collections import defaultdict
 from collections.abc import AsyncGenerator, Callable, Iterable
 from datetime import UTC, datetime
@@ -17,7 +16,10 @@ from ..sim.container import Container
 from ..trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted
 from ..trace.recorder import Recorded
 from ..workload.api_filters import flag
-from .containers import command_of, find_container
+from .canned import STDOUT, await_exit, frame, output
+from .container_json import command_of
+from .containers import find_container
+from .local_state import Command
 from .protocol import Call, Routes, Stream, unix_time
 
 _EVENTS = (ContainerStarted, ContainerHealthChanged, ContainerExited)
@@ -35,7 +37,25 @@ async def task_logs(call: Call) -> Stream:
 
 async def container_logs(call: Call) -> Stream:
     found = find_container(call)
+    if not found.service:
+        return _command_log(call, call.local.runs[found.task])
     return _logs(call, lambda task: task.id == found.task, found.spec.spec, lambda: found.exit_code is not None)
+
+
+def _command_log(call: Call, command: Command) -> Stream:
+    async def frames() -> AsyncGenerator[bytes, None]:
+        yield b""
+        if flag(call.query, "follow") and command.process.running:
+            await await_exit(call, command.process)
+        if command.process.exit_code is not None:
+            yield output(command, flag(call.query, "stdout"), flag(call.query, "stderr"))
+
+    return _stream(call, frames(), not command.tty)
+
+
+def _stream(call: Call, frames: AsyncGenerator[bytes, None], framed: bool) -> Stream:
+    kind = "multiplexed" if framed and call.version >= (1, 42) else "raw"
+    return Stream(frames, f"application/vnd.docker.{kind}-stream")
 
 
 def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Callable[[], bool] = bool) -> Stream:
@@ -68,15 +88,13 @@ def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Ca
             lines = [line for some in by_task.values() for line in some[max(len(some) - tail, 0) :]]
         while True:
             for recorded, container in lines:
-                text = _line(call, recorded, container).encode(errors="replace")
-                yield struct.pack(">BxxxI", 1, len(text)) + text if framed else text
+                yield frame(STDOUT, _line(call, recorded, container), framed)
             if is_last or not flag(call.query, "follow"):
                 return
             await call.pacer.until(lambda seen=seen: len(trace) > seen, drives=False)  # type: ignore[misc]
             lines, seen, is_last = select(trace.events[seen:]), len(trace), ended()
 
-    kind = "multiplexed" if framed and call.version >= (1, 42) else "raw"
-    return Stream(frames(), f"application/vnd.docker.{kind}-stream")
+    return _stream(call, frames(), framed)
 
 
 def _tail(text: str) -> int | None:

@@ -22,6 +22,7 @@ from ..workload.api_filters import invalid
 from ..workload.base import CLIENT_TIMEOUT
 from ..workload.daemon import Daemon, View, deadline_exceeded
 from .connection import Connection
+from .local_state import LocalState
 from .state import ServerState
 
 API_VERSION, MIN_API_VERSION = "1.50", "1.24"
@@ -62,6 +63,10 @@ class Call:
         self.id: str = request.path_params.get("id", "")
         self.query = dict(reversed(request.query_params.multi_items()))  # the first value of a key counts
         self.connection: Connection = request.state.connection
+
+    @property
+    def local(self) -> LocalState:
+        return self.server.hosts[self.daemon.name]
 
     @property
     def from_cli(self) -> bool:
@@ -151,7 +156,7 @@ def _refusal(scope: Scope, version: str) -> Response | None:
         return error_response(400, text)
     if _numbers(version) < _numbers(MIN_API_VERSION):
         text = f"client version {version} is too old. Minimum supported API version is {MIN_API_VERSION}"
-        return error_response(400, f"{text}, please upgrade your client to a newer version")
+        return Response(f"{text}, please upgrade your client to a newer version\n", 400, media_type="text/plain")
     return None
 
 

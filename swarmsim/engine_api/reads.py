@@ -18,6 +18,7 @@ from ..manager.orchestrator.task import is_task_dirty
 from ..workload import local_networks as local
 from ..workload.api_filters import Filters, boolean, invalid
 from ..workload.daemon import STATS_TIMEOUT, View
+from .container_json import task_name
 from .protocol import Call, Routes, encode, json_response
 
 MAX_CACHED = 16
@@ -146,11 +147,6 @@ def _up_to_date(view: View, found: tuple[Task, ...]) -> tuple[Task, ...]:
         for one in found
         if one.service_id in services and not is_task_dirty(services[one.service_id], one, nodes.get(one.node_id))
     )
-
-
-def task_name(task: Task) -> str:
-    """Also the name of its container."""
-    return f"{task.service_name}.{task.slot or dj.docker_id(task.node_id)}.{task.id}"
 
 
 async def task(call: Call) -> Any:

@@ -19,10 +19,11 @@ from ..runner.live import Simulation
 from ..scenario.loader import Scenario
 from ..trace.events import HostCrashed
 from ..trace.recorder import Recorded
-from . import containers, events, logs, reads, system, writes
+from . import canned, containers, events, images, logs, reads, storage, system, writes
 from .control import Control
 from .discovery import CONTROL, answers, runtime_folder
 from .event_log import EventLog
+from .local_state import LocalState
 from .pacer import Pacer
 from .protocol import EngineApi
 from .sockets import Listener, allow_open_files, configure
@@ -40,6 +41,9 @@ ROUTES = {
     **events.ROUTES,
     **logs.ROUTES,
     **containers.ROUTES,
+    **canned.ROUTES,
+    **images.ROUTES,
+    **storage.ROUTES,
     **system.REFUSED,
 }
 
@@ -165,13 +169,14 @@ class Server(ServerState):
             if self._port is not None:
                 where = self._port and self._port + len(self.listeners)
             self.listeners[name] = self._listen(Listener(where, self._config, host=name))
-            self.events[name] = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
+            log = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
+            self.hosts[name] = LocalState(cluster, name, log)
             if not cluster.hosts[name].up:
                 self._down[name] = False
         for name, closed in list(self._down.items()):
             if not closed:
                 self.listeners[name].refuse()
-                self.events[name].past.clear()
+                self.hosts[name].events.past.clear()
                 self._down[name] = True
             if cluster.hosts[name].up:
                 self.listeners[name].open()

@@ -33,6 +33,25 @@ MAX_PATH = 103
 
 
 class Http(H11Protocol):
+    """After `docker attach` or `exec` has hijacked the connection, the client may stop sending and go on reading."""
+
+    def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
+        super().connection_made(transport)
+        self.shared: Connection = self.app_state["connection"]
+        self.shared.transport = transport
+
+    def data_received(self, data: bytes) -> None:
+        if not self.shared.hijacked:
+            super().data_received(data)
+
+    def eof_received(self) -> bool:  # type: ignore[override]
+        self.shared.input_ended.set()
+        return self.shared.hijacked
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.shared.input_ended.set()
+        super().connection_lost(exc)
+
     def send_400_response(self, msg: str) -> None:
         """For a request that is not HTTP. It gets Docker's error form too."""
         body = b'{"message":"malformed HTTP request"}\n'

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..bugs import bug_said
 from ..runner.live import Simulation
-from .event_log import EventLog
+from .local_state import LocalState
 from .pacer import Pacer
 from .sockets import Listener
 
@@ -42,7 +42,7 @@ class ServerState:
     service_lists: dict[object, bytes] = field(default_factory=dict)  # the latest answers to `GET /services`
     bugs: list[Exception] = field(default_factory=list)  # raised by routes
     listeners: dict[str, Listener] = field(default_factory=dict)
-    events: dict[str, EventLog] = field(default_factory=dict)
+    hosts: dict[str, LocalState] = field(default_factory=dict)
 
     def report_bug(self, error: Exception, where: str) -> str:
         """A request raised an unexpected error. The server goes on; returns the message for the client."""

@@ -1,4 +1,4 @@
-"""The routes about the daemon itself and its registry, and clear refusals of what is not simulated."""
+"""The routes about the daemon itself, and clear refusals of what is not simulated."""
 
 from __future__ import annotations
 
@@ -10,13 +10,10 @@ from starlette.responses import Response
 
 from ..api import docker_json as dj
 from ..api.objects import DOCKER_VERSION
-from ..api.specs import Platform
-from ..compose.images import sent
 from ..errors import ApiError, EngineError
-from ..sim.registry import PATIENCE, repository
 from ..version import __version__
-from ..workload.api_filters import invalid
 from ..workload.daemon import STATS_TIMEOUT, Daemon
+from ..workload.local_images import images_of
 from .protocol import API_VERSION, MIN_API_VERSION, Call, Routes, not_simulated
 
 TWO_MANAGERS = (
@@ -35,6 +32,7 @@ def go_arch(architecture: str) -> str:
 
 
 async def ping(call: Call) -> Response:
+    call.connection.pinged = True
     state = call.daemon.state
     if state == "active":
         state += "/manager" if call.daemon.is_manager else "/worker"
@@ -70,16 +68,17 @@ async def version(call: Call) -> Any:
 async def info(call: Call) -> Any:
     swarm = await _swarm_info(call)
     about, engine = call.daemon.node.description, call.daemon.node.engine
-    running = len(engine.running())
+    containers = call.local.containers()
+    running = sum(one.running for one in containers)
     plugins = {kind: [name for of, name in about.plugins if of == kind] for kind in ("Volume", "Network", "Log")}
     return {
         "ID": str(UUID(dj.hex_id(f"daemon {about.hostname}")[:32], version=4)),
         "Name": about.hostname,
-        "Containers": len(engine.containers),
+        "Containers": len(containers),
         "ContainersRunning": running,
         "ContainersPaused": 0,
-        "ContainersStopped": len(engine.containers) - running,
-        "Images": len({repository(image) for image in engine.images}),
+        "ContainersStopped": len(containers) - running,
+        "Images": len(images_of(engine)),
         "Driver": "overlay2",
         "DriverStatus": [["Backing Filesystem", "simulated"]],
         "Plugins": {**plugins, "Authorization": None},
@@ -89,7 +88,7 @@ async def info(call: Call) -> Any:
         **dict.fromkeys(("HttpProxy", "HttpsProxy", "NoProxy", "Isolation", "OSVersion"), ""),
         "NFd": 0,
         "NGoroutines": 0,
-        "NEventsListener": len(call.server.events[about.hostname].followers),
+        "NEventsListener": len(call.local.events.followers),
         "SystemTime": dj.format_time(call.pacer.wall()),
         "LoggingDriver": "json-file",
         "CgroupDriver": "systemd",
@@ -147,44 +146,8 @@ async def _swarm_info(call: Call) -> dict[str, Any]:
     }
 
 
-def image_name(text: str) -> str:
-    """With its tag and without `docker.io/library/`, as the simulated registry knows it."""
-    try:
-        return sent(text)
-    except ValueError as error:
-        raise invalid(str(error)) from None
-
-
-async def distribution(call: Call) -> Any:
-    cluster, host, image = call.daemon.cluster, call.daemon.name, image_name(call.id)
-    registry = cluster.image_registry
-    if not registry.reaches(host):
-        await call.pacer.until(bool, PATIENCE)
-        raise EngineError(f"the registry of {image} cannot be reached: timeout while waiting for connection", "Unknown")
-    credentials = cluster.env.now if call.has_credentials else None
-    digest = registry.digest(image)
-    if not digest or registry.denies(host, image, credentials):
-        raise EngineError("errors:\ndenied: requested access to the resource is denied\n", "PermissionDenied")
-    # An image of which the scenario says nothing runs on every node.
-    usual = (Platform("linux", "amd64"), Platform("linux", "arm64"))
-    platforms = registry.platforms(image) or (*usual, *(one.platform for one in cluster.spec.hosts))
-    names = dict.fromkeys((go_arch(one.architecture), one.os) for one in platforms)
-    return {
-        "Descriptor": {"mediaType": "application/vnd.oci.image.index.v1+json", "digest": digest, "size": 1024},
-        "Platforms": [{"architecture": architecture, "os": os} for architecture, os in names],
-    }
-
-
 async def refuse(what: str, call: Call) -> Any:
     raise not_simulated(what)
-
-
-async def no_volumes(call: Call) -> Any:
-    return {"Volumes": [], "Warnings": None}
-
-
-async def no_such_volume(call: Call) -> Any:
-    raise EngineError(f"get {call.id}: no such volume", "NotFound")
 
 
 async def no_plugins(call: Call) -> Any:
@@ -196,36 +159,25 @@ async def no_such_plugin(call: Call) -> Any:
     raise EngineError(f'plugin "{call.id}" not found', "NotFound")
 
 
-async def refuse_to_stop(call: Call) -> Any:
-    raise not_simulated("stopping a container", "to make a task fail, run `swarmsim inject kill SERVICE.SLOT`")
+async def options(call: Call) -> Response:
+    return Response()
 
 
 ROUTES: Routes = {
     "GET /_ping": ping,
     "GET /version": version,
     "GET /info": info,
-    "GET /distribution/{id:path}/json": distribution,
-    "GET /volumes": no_volumes,
-    "GET,DELETE /volumes/{id}": no_such_volume,
+    "OPTIONS /{rest:path}": options,
     "GET /plugins": no_plugins,
     "GET /plugins/{id:path}/json": no_such_plugin,
 }
 
 #: These come after all other routes.
 REFUSED: Routes = {
-    "POST /containers/create": partial(refuse, "`docker run` or `docker create`"),
-    "POST /containers/{id}/exec": partial(refuse, "`docker exec`"),
-    "POST /containers/{id}/kill": refuse_to_stop,
-    "POST /containers/{id}/stop": refuse_to_stop,
-    "DELETE /containers/{id}": refuse_to_stop,
-    "GET /containers/{id}/stats": partial(refuse, "`docker stats`"),
-    "GET,POST /exec/{rest:path}": partial(refuse, "`docker exec`"),
     "POST /build{rest:path}": partial(refuse, "`docker build`"),
     "POST /session": partial(refuse, "`docker build`"),
     "POST /grpc": partial(refuse, "`docker build`"),
     "POST /commit": partial(refuse, "`docker commit`"),
-    "POST /auth": partial(refuse, "`docker login`"),
-    "POST /images/create": partial(refuse, "`docker pull`"),
     "GET,POST,DELETE /images/{rest:path}": partial(refuse, "this operation on images"),
     "GET,POST,PUT,DELETE /containers/{rest:path}": partial(refuse, "this operation on containers"),
     "POST /networks/{id}/connect": partial(refuse, "`docker network connect`"),

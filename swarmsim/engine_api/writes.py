@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
+from bisect import bisect_right
+from datetime import datetime
 from functools import partial
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -12,9 +15,12 @@ from starlette.responses import Response
 from ..api import docker_json as dj
 from ..api.objects import Secret
 from ..api.values import Micros
+from ..compose.units import duration as go_duration
 from ..errors import ApiError
 from ..sim import rng
 from ..workload import api_writes as writes
+from ..workload.api_filters import Filters, Query, invalid
+from ..workload.api_local import LOCAL_WRITES, PullImage, PushImage
 from ..workload.local_networks import is_local
 from .protocol import Call, Routes, check_content_type, json_response, read_body
 
@@ -22,29 +28,62 @@ from .protocol import Call, Routes, check_content_type, json_response, read_body
 #: and a real client is too slow to get in between. Without the delay, its next update would be out of sequence.
 SETTLE: Micros = 30_000
 
+_WRITES = writes.WRITES | LOCAL_WRITES
 _ADJECTIVES = ("brave", "calm", "eager", "gentle", "happy", "keen", "lucid", "modest", "quirky", "serene", "witty")
 _SURNAMES = ("babbage", "curie", "dijkstra", "euler", "hopper", "knuth", "lamport", "liskov", "noether", "turing")
 
 
 async def write(route: str, call: Call) -> Response:
-    kind, server = writes.WRITES[route], call.server
+    kind, query = writes.WRITES[route], call.query
     raw = await read_body(call.request)
     body = None
     if kind.has_body:
         check_content_type(call.request, raw)
         body = dj.parse_body(raw)
-    query = {key: call.query[key] for key in kind.parameters if call.query.get(key)}
-    checked = kind(writes.Request(call.id, query, body, images=server.images))  # a malformed request ends here
+    if kind is writes.PruneNetworks and (filters := Filters(query, None))["until"]:
+        query = {**query, "before": str(created_before(call, filters))}
+    done, answer = await _perform(call, route, call.id, query, body)
+    call.connection.removed_a_service |= kind is writes.RemoveService
+    await call.pacer.until(bool, SETTLE)
+    return _response(call, done, answer)
+
+
+async def perform(call: Call, route: str, id: str = "", query: Query | None = None) -> Any:
+    """Add an `api` step to the simulation and return its answer. The ID and the query default to the request's."""
+    return (await _perform(call, route, id or call.id, call.query if query is None else query, None))[1]
+
+
+async def _perform(call: Call, route: str, id: str, given: Query, body: Any) -> tuple[writes.Write, Any]:
+    kind, server = _WRITES[route], call.server
+    query = {key: given[key] for key in kind.parameters if given.get(key)}
+    checked = kind(writes.Request(id, query, body, images=server.images))  # a malformed request ends here
     call.pacer.sync()
-    line = route.replace("{id}", quote(call.id, safe="")) + (f"?{urlencode(query)}" if query else "")
+    line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
     fate = server.simulation.act({"api": line, "via": call.daemon.name, **_settings(call, checked)})
     await call.pacer.until(lambda: fate.ended_at is not None)
     answer, fate.answer = fate.answer, None  # an error's traceback would keep this request's body alive
     if isinstance(answer, ApiError):
         raise answer
-    call.connection.removed_a_service |= kind is writes.RemoveService
-    await call.pacer.until(bool, SETTLE)
-    return _response(call, checked, answer)
+    return checked, answer
+
+
+def created_before(call: Call, filters: Filters) -> Micros:
+    """The first simulated time that is too late for the filter `until`: a duration, a date or a Unix time."""
+    now = call.server.simulation.now
+    if len(filters["until"]) > 1:
+        raise invalid("more than one until filter specified")
+    for text in filters["until"]:
+        try:
+            if re.fullmatch(r"[0-9.]+", text) and text != "0":
+                limit = int(float(text) * 1e9)
+            elif "-" in text[1:]:
+                limit = int(datetime.fromisoformat(text).timestamp() * 1e9)
+            else:
+                limit = call.clock(now) - 1000 * go_duration(text)
+        except (ValueError, OverflowError):
+            raise invalid(f'failed to parse value as time or duration: "{text}"') from None
+        return bisect_right(range(now + 1), limit, key=call.clock)
+    return now + 1
 
 
 def _settings(call: Call, checked: writes.Write) -> dict[str, Any]:
@@ -58,7 +97,7 @@ def _settings(call: Call, checked: writes.Write) -> dict[str, Any]:
             settings = call.server.stand_ins.of(checked.spec.data)
     elif isinstance(checked, writes.InitSwarm | writes.UpdateSwarm):
         body = _without_signing_key(body)
-    elif isinstance(checked, writes.ServiceWrite):
+    elif isinstance(checked, writes.ServiceWrite | PullImage | PushImage):
         if isinstance(checked, writes.CreateService) and not checked.spec.name:
             body = {key: value for key, value in body.items() if key.lower() != "name"} | {"Name": _new_name(call)}
         if call.has_credentials:
@@ -122,7 +161,7 @@ def _response(call: Call, done: writes.Write, answer: Any) -> Response:
 def _announce(call: Call, action: str, networks: list[Any]) -> None:
     for network in filter(is_local, networks):
         attributes = {"name": network.name, "type": network.spec.driver}
-        call.server.events[call.daemon.name].publish("network", action, network.id, attributes, "local")
+        call.local.events.publish("network", action, network.id, attributes)
 
 
 ROUTES: Routes = {

@@ -92,6 +92,8 @@ class SwarmNode:
         self.common = common or Common()  # of all nodes' gossip
         self.keyrings = keyrings or Keyrings(host.network)  # likewise
         self.engine = Engine(host)
+        self.engine.cpus = -(-description.resources.nano_cpus // 10**9)
+        self.engine.os = description.platform.os
         self.engine.follows = lambda task: self.swarm_number == 1 or chronicle.told(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from ..api.behaviour import JOB_RUN, of_image
+from ..api.behaviour import ANSWERS, JOB_RUN, of_image
 from ..api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
 from ..components.calls import Counts, never_called
 from ..faults.base import Fault
@@ -117,9 +117,11 @@ def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:
 
 
 def unused_images(images: Mapping[str, Mapping[str, Any]], cluster: Cluster) -> Iterator[Unused]:
-    """The patterns of `serve --x-sim` whose settings no container got."""
+    """The patterns of `serve --x-sim` whose settings no container got. Missing `ANSWERS` are refused instead."""
     specs = [spec for some in acts_of(cluster).values() for act, spec in some if act == "prepare"]
     for pattern, settings in images.items():
+        if settings.keys() & ANSWERS:
+            continue
         matched = [(spec, values) for spec in specs if (values := of_image(spec.image, {pattern: settings}))]
         if not matched:
             ran = ", ".join(sorted({spec.image.partition("@")[0] for spec in specs})) or "none"

@@ -26,6 +26,10 @@ class Container:
     spec: Task
     started_at: Micros | None = None
     exit_code: int | None = None
+    created_at: Micros = 0
+    ended_at: Micros = 0
+    out_of_memory: bool = False  # the kernel killed it
+    deleted: bool = False  # by `docker rm`
     version: str = ""  # what the image's tag meant here, where no digest says it
     stopping: bool = False  # it was told to, by this engine
     adopted: bool = False  # it was started by an engine that died since

@@ -24,6 +24,7 @@ from typing import Any, NamedTuple
 
 import simpy
 
+from ..api.container_checks import refusal
 from ..api.csi import CsiError
 from ..api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from ..api.health import Health, first_verdict, health_check
@@ -91,14 +92,18 @@ class Engine:
         self.host = host
         self.env = host.env
         self.images: set[str] = set()
-        self._tags: dict[str, str] = {}  # of images that are here: the digest that the tag means
+        self.tags: dict[str, str] = {}  # of images that are here: the digest that the tag means
         self.containers: dict[str, Container] = {}
         self.networks: dict[str, Network] = {}  # those of local scope that users have created
+        self.cpus, self.os = 4, "linux"
+        #: Is told what happens to each container, under the name of Docker's event; `kill` is followed by the signal.
+        self.observer: Callable[[str, Container], None] = lambda action, container: None
         self.follows: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
         self.memory = Memory(self)
         self.storage_outages: list[StorageOutage] = []
         self.unmountable: set[str] = set()  # the tasks that failed because of one
+        self.refused: set[str] = set()  # the tasks whose settings are not valid on this host
         #: What it has done, for `runner.unused`: (service, act, identity of the spec) -> the spec.
         self.acts: dict[tuple[str, str, int], ContainerSpec] = {}
         self._unfollowed: set[str] = set()
@@ -157,7 +162,7 @@ class Engine:
 
     def cache(self, image: str) -> None:
         """The host has this image from the beginning, in the version that the registry has now."""
-        self._keep(image, self.registry.digest(image))
+        self.keep(image, self.registry.digest(image))
 
     def _has(self, task: Task) -> bool:
         """Is there nothing to pull, and nothing to wait for?"""
@@ -171,25 +176,29 @@ class Engine:
             return image in self.images
         if kept_as(f"{image}@{digest}") not in self.images:
             return False
-        self._keep(image, digest)
+        self.keep(image, digest)
         return True
 
-    def _keep(self, image: str, digest: str) -> None:
+    def keep(self, image: str, digest: str) -> None:
         self.images.add(kept_as(image))
         if digest and "@" not in image:
             self.images.add(kept_as(f"{image}@{digest}"))
-            self._tags[image] = digest
+            self.tags[image] = digest
 
     def _create(self, task: Task) -> Failure | None:
         """One that is there already will do."""
         if task.id in self.containers:
             return None
+        if self.os == "linux" and (text := refusal(task.spec, self.cpus)):
+            self.refused.add(task.id)
+            return Failure(ContainerError(text))
         if text := self._mount_error(task):
             return Failure(ContainerError(text))
         image = task.spec.container.image
-        version = f"{image}@{self._tags[image]}" if image in self._tags else ""
+        version = f"{image}@{self.tags[image]}" if image in self.tags else ""
         made = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
-        self.containers[task.id] = made
+        self.containers[task.id], made.created_at = made, self.env.now
+        self.observer("create", made)
         if not self.follows(task.id):
             self._unfollowed.add(task.id)
         return None
@@ -237,7 +246,7 @@ class Engine:
         missing = pull.fails and kept_as(image) not in self.images
         failure = Failure(ContainerError(f"No such image: {image}")) if missing else None
         if not pull.fails:
-            self._keep(image, pull.digest)
+            self.keep(image, pull.digest)
             version = f"{image}@{pull.digest}" if pull.digest and "@" not in image else image
             cause = self.host.trace.record(ImagePulled(self.host.name, version), self.env.now, cause)
         for answers in pull.waiting.values():
@@ -271,6 +280,8 @@ class Engine:
     def _started(self, event: Any) -> None:
         container: Container
         container, done, life, cause = event.value
+        if life == self._life and container.deleted:
+            fire(done, _no_container(container.spec), cause)
         if life != self._life or self.containers.get(container.task) is not container:
             return
         if container.stopping:  # it was told to stop before it ran
@@ -303,6 +314,7 @@ class Engine:
             self.dependencies.add(self.program(container.task), cause)
         fact = ContainerStarted(self.host.name, container.task, container.name, container.service)
         seq = container.start_event = self.record(fact, cause)
+        self.observer("start", container)
         self.memory.started(container, seq)
         if behaviour.run is not None:
             delay = self.draw("run", container.spec, behaviour.run)
@@ -337,6 +349,7 @@ class Engine:
 
     def set_health(self, container: Container, health: Health, cause: int) -> None:
         container.health = health
+        self.observer(f"health_status: {health.value}", container)
         self._tell_watchers(container, self._tell_health(container, cause))
 
     def program(self, task_id: str) -> Program:
@@ -392,21 +405,22 @@ class Engine:
             if container is not None:
                 container.stopping = True
             return done.succeed(container.exit_code if container else None)
-        self._signal(container, driver.out.cause)
+        self.signal(container, driver.out.cause)
         self._tell_end(container, done)
         return done
 
-    def _signal(self, container: Container, cause: int) -> None:
+    def signal(self, container: Container, cause: int, grace: Micros | None = None) -> None:
         """SIGTERM; and SIGKILL after the grace period, if this engine is still there then."""
         if container.stopping:
             return
         container.stopping = True
+        self.observer("kill 15", container)
         task = container.spec
         behaviour = task.spec.container.behaviour
         code = behaviour.stop_exit
         if behaviour.on_stop == "complete" and not container.adopted:
             code = 0
-        delay, grace = self.draw("stop", task, behaviour.stop), _grace(task)
+        delay, grace = self.draw("stop", task, behaviour.stop), _grace(task) if grace is None else grace
         self._end_after(delay, container, code, None, cause)
         if delay > grace:
             self._end_after(grace, container, KILLED, self._life, cause)
@@ -427,10 +441,16 @@ class Engine:
             self.end(container, code, "stopped", cause)
 
     def _remove(self, driver: Driver, command: Remove) -> simpy.Event:
-        container = self.containers.pop(command.task_id, None)
-        if container is not None and container.running:
-            self.end(container, KILLED, "killed", driver.out.cause)
+        self.discard(command.task_id, driver.out.cause)
         return simpy.Event(self.env).succeed()
+
+    def discard(self, task_id: str, cause: int = 0) -> None:
+        """Remove a container if it is there, and kill it if it runs."""
+        container = self.containers.pop(task_id, None)
+        if container is not None:
+            if container.running:
+                self.end(container, KILLED, "killed", cause)
+            self.observer("destroy", container)
 
     def _ask_storage(self, driver: Driver, command: Any) -> simpy.Event:
         name = driver_of(command)
@@ -440,7 +460,10 @@ class Engine:
 
     # -- what the world does --
     def end(self, container: Container, code: int, why: str, cause: int) -> None:
-        container.exit_code = code
+        container.exit_code, container.ended_at = code, self.env.now
+        if container.out_of_memory:
+            self.observer("oom", container)
+        self.observer("die", container)
         self.memory.ended(container)
         fact = ContainerExited(self.host.name, container.task, container.name, container.service, code, why)
         seq = self.record(fact, cause)
@@ -462,6 +485,7 @@ class Engine:
             container.ended = None
             if container.running:
                 self.end(container, KILLED, "killed", cause)
+            self.observer("destroy", container)
 
     def _ended(self, how: str, cause: int) -> None:
         """This engine is no more."""
@@ -479,12 +503,12 @@ class Engine:
 
     def _stop_and_remove(self, container: Container, cause: int) -> None:
         def remove(_: Any) -> None:
-            self.containers.pop(container.task, None)
+            self.discard(container.task)
 
         if not container.running:
             remove(None)
             return
-        self._signal(container, cause)
+        self.signal(container, cause)
         container.ended = simpy.Event(self.env)
         container.ended.callbacks.append(remove)
 
@@ -494,7 +518,7 @@ class Engine:
         ends = [simpy.Event(self.env) for _ in found]
         for container, end in zip(found, ends, strict=True):
             self._tell_end(container, end)
-            self._signal(container, cause)
+            self.signal(container, cause)
         return simpy.AllOf(self.env, ends) if ends else None
 
 

@@ -74,6 +74,7 @@ class Memory:
     def _kill(self, c: Container, scope: str, size: int, cause: int) -> None:
         if scope == "node":
             self.killed_by.update({fault: None for fault, free in self._shortages.items() if free == size})
+        c.out_of_memory = True
         event = OutOfMemory(c.node, c.task, c.name, c.service, scope, size)
         self.engine.kill(c.task, cause=self.engine.record(event, cause))
 

@@ -66,6 +66,7 @@ class Registry:
         self.troubles: list[Trouble] = []
         self.expiries: list[Expiry] = []
         self._pushed: Counter[str] = Counter()
+        self._copied: dict[str, str] = {}  # the digests of tags that a host has pushed
 
     def has(self, image: str) -> bool:
         return self._known(image) is not None
@@ -82,10 +83,13 @@ class Registry:
         name, _, written = image.partition("@")
         if not self.digests or not self.has(image):
             return ""
-        return written or f"sha256:{sha256(f'{name} {self._pushed[name]}'.encode()).hexdigest()}"
+        return (
+            written or self._copied.get(name) or f"sha256:{sha256(f'{name} {self._pushed[name]}'.encode()).hexdigest()}"
+        )
 
-    def push(self, image: str, platforms: tuple[Platform, ...] = ()) -> str:
-        """From now on the name means a new version, whose digest is given. Without `platforms` for those of the old."""
+    def push(self, image: str, platforms: tuple[Platform, ...] = (), digest: str = "") -> str:
+        """From now on the name means `digest`, or a new one, which is returned. By default the platforms stay."""
+        self._copied[image] = digest
         self._pushed[image] += 1
         self.images[image] = platforms or self.platforms(image)
         return self.digest(image)

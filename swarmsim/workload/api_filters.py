@@ -68,6 +68,17 @@ class Filters:
         wanted = (text.partition("=") for text in self[key])
         return all(name in labels and (not equals or labels[name] == value) for name, equals, value in wanted)
 
+    def prunes(self, labels: Mapping[str, str]) -> bool:
+        """Do `label` and `label!` let a prune command remove an object with these labels?"""
+        return self.has_labels(labels) and not (self["label!"] and self.has_labels(labels, "label!"))
+
+    def boolean(self, key: str) -> bool | None:
+        """None if the filter is not given."""
+        found = {value in ("1", "true") for value in self[key] if value in ("0", "1", "false", "true")}
+        if self[key] and len(found) != 1:
+            raise invalid(f"invalid filter '{key}=[{' '.join(self[key])}]'")
+        return found.pop() if found else None
+
     def exact(self, key: str, *texts: str) -> bool:
         return not self[key] or any(text in self[key] for text in texts)
 

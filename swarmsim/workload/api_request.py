@@ -44,9 +44,10 @@ class ApiRequest(Step):
 
     def write(self) -> Write:
         from ..api.docker_json import parse_body
-        from .api_writes import Request, find_write
+        from .api_local import LOCAL_WRITES
+        from .api_writes import WRITES, Request, find_write
 
-        kind, id, query = find_write(self.api)
+        kind, id, query = find_write(self.api, WRITES | LOCAL_WRITES)
         body = parse_body(self.body.encode()) if isinstance(self.body, str) else self.body or {}
         data = self.secret_number.to_bytes(self.secret_size)
         return kind(Request(id, query, body, data, self.with_registry_auth, self.images))

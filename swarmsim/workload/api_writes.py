@@ -453,23 +453,26 @@ class RemoveNetwork(Write):
 
 
 class PruneNetworks(Write):
-    parameters = ("filters",)
+    """`before` is the simulated time, in microseconds, that the server found for the filter `until`."""
+
+    parameters = ("filters", "before")
     has_body = False
 
     def __init__(self, request: Request) -> None:
         super().__init__(request)
         self.filters = Filters(request.query, ("label", "label!", "until"))
-        if self.filters["until"]:
-            raise EngineError("the until filter of network prune is not simulated by swarmsim", "Unimplemented")
+        self.before = version({"version": request.query.get("before", str(2**63))}, "prune")
 
     def run(self, daemon: Daemon) -> Asking:
         daemon.check_up()
         view = (yield from daemon.await_view()) if daemon.is_manager else None
         removed = []
         for network in [*daemon.node.engine.networks.values(), *(local.swarm_networks(daemon, view) if view else ())]:
-            labels = network.spec.labels
-            spared = self.filters["label!"] and self.filters.has_labels(labels, "label!")
-            if network.spec.ingress or spared or not self.filters.has_labels(labels):
+            if (
+                network.spec.ingress
+                or network.created_at >= self.before
+                or not self.filters.prunes(network.spec.labels)
+            ):
                 continue
             try:
                 if local.is_local(network):
@@ -506,11 +509,11 @@ WRITES: dict[str, type[Write]] = {
 }
 
 
-def find_write(line: str) -> tuple[type[Write], str, Query]:
+def find_write(line: str, writes: Mapping[str, type[Write]]) -> tuple[type[Write], str, Query]:
     """The class, the object's ID and the query of a line such as `DELETE /nodes/w1?force=1`. Raises `ValueError`."""
     route, _, query = line.partition("?")
-    for pattern, kind in WRITES.items():
+    for pattern, kind in writes.items():
         found = re.fullmatch(pattern.replace("{id}", "([^/]+)"), route)
         if found:
             return kind, unquote("".join(found.groups())), dict(parse_qsl(query))
-    raise ValueError(f"`{line}` is not a request that changes a swarm; the routes are {', '.join(WRITES)}")
+    raise ValueError(f"`{line}` is not a request that changes a swarm; the routes are {', '.join(writes)}")

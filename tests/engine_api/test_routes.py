@@ -56,7 +56,6 @@ def test_a_bad_request_gets_dockers_error_and_changes_nothing(swarm: ServedSwarm
         ("GET /nothing", None, {}, 404, "page not found"),
         ("PUT /services", None, {}, 404, "page not found"),
         ("GET /v1.99/nodes", None, {}, 400, "client version 1.99 is too new"),
-        ("GET /v1.10/nodes", None, {}, 400, "client version 1.10 is too old"),
         ("GET /nodes?filters=[", None, {}, 400, "invalid filter"),
         (f"GET /tasks{filters(colour=['red'])}", None, {}, 400, "invalid filter 'colour'"),
         (f"GET /tasks{filters(name=[1])}", None, {}, 400, "invalid filter"),
@@ -75,11 +74,10 @@ def test_a_bad_request_gets_dockers_error_and_changes_nothing(swarm: ServedSwarm
         (create, service(Labels={"x-sim.strat": "1s"}), {}, 400, "did you mean `start`"),
         (create, b"", {"Content_Length": str(MAX_BODY + 1)}, 413, "larger than"),
         (create, service(), {"Origin": "http://example.com"}, 403, "web pages"),
-        ("POST /containers/create", {}, {}, 501, "not simulated"),
-        ("POST /containers/x/exec", {}, {}, 501, "not simulated"),
+        ("POST /containers/create", {"Image": "a:1"}, {}, 501, "not simulated"),
         ("POST /swarm/update?version=1", {"Dispatcher": {"HeartbeatPeriod": 1}}, {}, 400, "too short"),
         ("POST /build", None, {}, 501, "not simulated"),
-        ("POST /containers/x/kill", None, {}, 501, "swarmsim inject kill"),
+        ("POST /containers/x/kill", None, {}, 404, "No such container: x"),
         ("GET /plugins/x/json", None, {}, 404, 'plugin "x" not found'),
     ]
     for line, body, headers, status, text in cases:
@@ -272,20 +270,6 @@ def test_stack_rm_sees_finished_tasks_until_it_has_counted_them(swarm: ServedSwa
         swarm.step("1m")
 
         assert [states("Docker-Client/28.2.2") for _ in range(4)] == [first, first, first, []]
-
-
-def test_the_requests_of_docker_stats_are_refused(swarm: ServedSwarm) -> None:
-    def status(path: str) -> int:
-        connection.request("GET", path, headers={"User-Agent": "Docker-Client/28.2.2"})
-        with connection.getresponse() as response:
-            response.read()
-            return response.status
-
-    with closing(client(swarm)) as connection:
-        events = "/events?filters=" + quote('{"type":{"container":true}}')
-        paths = (f"{events}&until=1", "/containers/json", events, "/containers/json")
-
-        assert [status(path) for path in paths] == [200, 200, 501, 501]
 
 
 def test_a_bug_in_a_control_command_is_reported_as_one(monkeypatch: pytest.MonkeyPatch) -> None:

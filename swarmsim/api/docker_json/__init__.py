@@ -29,7 +29,7 @@ from .nodes import ManagerStatus, node_spec_from_json, node_spec_to_json, node_t
 from .services import service_spec_from_json, service_spec_to_json, service_to_json
 from .shapes import InvalidJson, parse_body
 from .swarm import init_request_from_json, join_request_from_json, swarm_spec_from_json, swarm_to_json
-from .tasks import task_to_json
+from .tasks import host_port, process_id, task_to_json
 
 __all__ = [
     "Clock",
@@ -43,6 +43,7 @@ __all__ = [
     "docker_id",
     "format_time",
     "hex_id",
+    "host_port",
     "init_request_from_json",
     "join_request_from_json",
     "network_spec_from_json",
@@ -52,6 +53,7 @@ __all__ = [
     "node_spec_to_json",
     "node_to_json",
     "parse_body",
+    "process_id",
     "secret_spec_from_json",
     "secret_spec_to_json",
     "secret_to_json",

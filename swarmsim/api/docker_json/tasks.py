@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..ids import docker_id
 from ..objects import Task
-from ..specs import PublishMode
+from ..specs import PortConfig, PublishMode
 from ..states import TaskState
 from .directory import Directory
 from .formats import Clock, container_id, format_time, given, meta, word
@@ -41,6 +41,15 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
     return data
 
 
+def process_id(task_id: str) -> int:
+    return 1000 + int(container_id(task_id)[:4], 16)
+
+
+def host_port(task: Task, port: PortConfig) -> int:
+    """For a port in host mode. If the spec names none, the engine takes one from Linux's ephemeral range."""
+    return port.published_port or 32768 + (process_id(task.id) + port.target_port) % 28232
+
+
 def _status_to_json(task: Task, clock: Clock) -> Json:
     status = task.status
     data = given(
@@ -48,9 +57,9 @@ def _status_to_json(task: Task, clock: Clock) -> Json:
     )
     running = status.state is TaskState.RUNNING
     if TaskState.READY <= status.state <= TaskState.RUNNING or status.exit_code is not None:
-        id = container_id(task.id)
-        pid = 1000 + int(id[:4], 16) if running else 0
+        id, pid = container_id(task.id), process_id(task.id) * running
         data["ContainerStatus"] = {"ContainerID": id, "PID": pid, "ExitCode": status.exit_code or 0}
     ports = task.endpoint.ports if running and task.endpoint is not None else ()
-    data["PortStatus"] = given(Ports=[port_to_json(port) for port in ports if port.publish_mode is PublishMode.HOST])
+    own = [port for port in ports if port.publish_mode is PublishMode.HOST]
+    data["PortStatus"] = given(Ports=[port_to_json(port) | {"PublishedPort": host_port(task, port)} for port in own])
     return data

@@ -1,0 +1,302 @@
+"""A container as `docker ps` and `docker inspect` show it (moby daemon/inspect.go, cluster/executor/container)."""
+
+from __future__ import annotations
+
+import re
+from ipaddress import ip_interface
+from typing import Any
+
+from ..api import docker_json as dj
+from ..api.docker_json.templates import template_to_json
+from ..api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, Health, health_check
+from ..api.objects import Network, Task
+from ..api.specs import HealthConfig, Mount, PublishMode
+from ..api.values import Micros
+from ..cluster import Cluster
+from ..report.tables import human_duration
+from ..sim.container import Container
+from ..workload.local_images import image_of
+
+Json = dict[str, Any]
+
+ROOT = "/var/lib/docker"
+NEVER = "0001-01-01T00:00:00Z"
+
+
+def unset(value: Any, keys: str) -> Json:
+    return dict.fromkeys(keys.split(), value)
+
+
+_HOST_CONFIG = {
+    **unset(None, "Binds VolumesFrom Links SecurityOpt Devices DeviceCgroupRules DeviceRequests MemorySwappiness"),
+    **unset(None, "BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps"),
+    **unset(None, "OomKillDisable"),
+    **unset("", "ContainerIDFile VolumeDriver Cgroup PidMode UTSMode UsernsMode CgroupParent CpusetCpus CpusetMems"),
+    **unset(0, "CpuShares BlkioWeight CpuPeriod CpuQuota CpuRealtimePeriod CpuRealtimeRuntime MemoryReservation"),
+    **unset(0, "CpuCount CpuPercent IOMaximumIOps IOMaximumBandwidth"),
+    **unset(False, "AutoRemove Privileged PublishAllPorts"),
+    **unset("private", "CgroupnsMode IpcMode"),
+    **unset([], "MaskedPaths ReadonlyPaths"),
+    "RestartPolicy": {"Name": "no", "MaximumRetryCount": 0},
+    "ConsoleSize": [0, 0],
+    "ShmSize": 64 << 20,
+    "Runtime": "runc",
+}
+_NETWORK_SETTINGS = {
+    **unset("", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress IPv6Gateway MacAddress"),
+    **unset(0, "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen"),
+    **unset(None, "SecondaryIPAddresses SecondaryIPv6Addresses"),
+    "HairpinMode": False,
+}
+
+
+def task_name(task: Task) -> str:
+    return f"{task.service_name}.{task.slot or dj.docker_id(task.node_id)}.{task.id}"
+
+
+def name_of(container: Container) -> str:
+    return task_name(container.spec) if container.service else container.name
+
+
+def command_of(container: Container) -> str:
+    spec = container.spec.spec.container
+    return " ".join((*spec.command, *spec.args))
+
+
+def state_of(container: Container) -> str:
+    return "running" if container.running else "created" if container.exit_code is None else "exited"
+
+
+def health_of(container: Container) -> str:
+    if container.started_at is None or not health_check(container.spec.spec.container):
+        return "none"
+    return container.health.name.lower() if container.running else "unhealthy"
+
+
+def labels_of(container: Container) -> dict[str, str]:
+    task = container.spec
+    if not container.service:
+        return dict(task.spec.container.labels)
+    own = {
+        "node.id": dj.docker_id(task.node_id),
+        "service.id": task.service_id,
+        "service.name": task.service_name,
+        "task": "",
+        "task.id": task.id,
+        "task.name": task_name(task),
+    }
+    return {**task.spec.container.labels, **{f"com.docker.swarm.{key}": value for key, value in own.items()}}
+
+
+def _expanded(container: Container, text: str) -> str:
+    """With the values of a service's plain placeholders, such as `{{.Task.Slot}}`."""
+    if "{{" not in text or not container.service:
+        return text
+    task, node = container.spec, dj.docker_id(container.spec.node_id)
+    values = {"Service.ID": task.service_id, "Service.Name": task.service_name, "Node.ID": node}
+    values |= {"Node.Hostname": container.node, "Task.ID": task.id, "Task.Name": task_name(task)}
+    values["Task.Slot"] = str(task.slot or node)
+    return re.sub(r"\{\{\s*\.([\w.]+)\s*\}\}", lambda found: values.get(found[1], found[0]), text)
+
+
+def volumes_of(container: Container) -> list[tuple[str, Mount]]:
+    """The name of each volume that it mounts."""
+    return [
+        (_expanded(container, mount.source) or dj.hex_id(f"volume {container.task} {mount.target}"), mount)
+        for mount in container.spec.spec.container.mounts
+        if mount.type == "volume"
+    ]
+
+
+def _mounts(container: Container) -> list[Json]:
+    found, names = [], {mount.target: name for name, mount in volumes_of(container)}
+    for mount in container.spec.spec.container.mounts:
+        data = {"Type": mount.type, "Source": _expanded(container, mount.source), "Destination": mount.target}
+        propagation = mount.options.get("propagation", "rprivate" * (mount.type == "bind"))
+        more = {"Mode": "", "RW": not mount.read_only, "Propagation": propagation}
+        if name := names.get(mount.target):
+            more |= {"Name": name, "Source": f"{ROOT}/volumes/{name}/_data", "Mode": "z"}
+            more["Driver"] = mount.volume_driver or "local"
+        found.append(data | more)
+    return found
+
+
+def networks_of(cluster: Cluster, container: Container) -> list[tuple[Network, str]]:
+    """Each overlay network, with the container's address and prefix length there."""
+    found = [(cluster.chronicle.told(Network, one.network_id), one.addresses) for one in container.spec.networks]
+    return [(network, addresses[0] if addresses else "") for network, addresses in found if network is not None]
+
+
+def mac_address(address: str) -> str:
+    return ":".join(f"{byte:02x}" for byte in (2, 0x42, *ip_interface(address).ip.packed[-4:])) if address else ""
+
+
+def _endpoints(cluster: Cluster, container: Container) -> Json:
+    found = {}
+    attached = [(network.name, network.id, address) for network, address in networks_of(cluster, container)]
+    for name, id, address in attached or [("bridge", dj.hex_id(f"network {container.node} bridge"), "")]:
+        ip, _, length = (address if container.running else "").partition("/")
+        found[name] = {
+            "IPAMConfig": {"IPv4Address": address.partition("/")[0]} if address else None,
+            **unset(None, "Links Aliases DriverOpts"),
+            **unset("", "Gateway IPv6Gateway GlobalIPv6Address"),
+            **unset(0, "GwPriority GlobalIPv6PrefixLen"),
+            "MacAddress": mac_address(ip),
+            "NetworkID": id,
+            "EndpointID": dj.hex_id(container.task + id) * container.running,
+            "IPAddress": ip,
+            "IPPrefixLen": int(length or 0),
+            "DNSNames": [name_of(container), dj.container_id(container.task)[:12]] if address else None,
+        }
+    return found
+
+
+def _ports(container: Container) -> list[Json]:
+    """Only ports in host mode belong to a container."""
+    ports = container.spec.endpoint.ports if container.spec.endpoint else ()
+    return [
+        {"IP": "0.0.0.0", "PrivatePort": one.target_port, "PublicPort": dj.host_port(container.spec, one)}
+        | {"Type": one.protocol}
+        for one in ports
+        if one.publish_mode is PublishMode.HOST
+    ]
+
+
+def _network_mode(endpoints: Json) -> str:
+    return "host" if "host" in endpoints else "bridge"
+
+
+def summary(cluster: Cluster, clock: dj.Clock, now: int, container: Container) -> Json:
+    """`now` is a timestamp."""
+    status, endpoints = "Created", _endpoints(cluster, container)
+    if container.running:
+        health = health_of(container)
+        health = {"none": "", "starting": " (health: starting)"}.get(health, f" ({health})")
+        status = f"Up {human_duration((now - clock(container.started_at or 0)) // 1000)}{health}"
+    elif container.exit_code is not None:
+        status = f"Exited ({container.exit_code}) {human_duration((now - clock(container.ended_at)) // 1000)} ago"
+    return {
+        "Id": dj.container_id(container.task),
+        "Names": [f"/{name_of(container)}"],
+        "Image": container.spec.spec.container.image,
+        "ImageID": image_of(container).id,
+        "Command": command_of(container),
+        "Created": clock(container.created_at) // 10**9,
+        "Ports": _ports(container) if container.running else [],
+        "Labels": labels_of(container),
+        "State": state_of(container),
+        "Status": status,
+        "HostConfig": {"NetworkMode": _network_mode(endpoints)},
+        "NetworkSettings": {"Networks": endpoints},
+        "Mounts": _mounts(container),
+    }
+
+
+def _health(container: Container, check: HealthConfig, clock: dj.Clock, now: Micros) -> Json:
+    """The log has the latest probe, as if there had been one at each interval."""
+    interval, start = check.interval or DEFAULT_INTERVAL, container.started_at or 0
+    end, failed = now if container.running else container.ended_at, container.health is Health.UNHEALTHY
+    at = dj.format_time(clock(end - (end - start) % interval))
+    probe = {"Start": at, "End": at, "ExitCode": int(failed), "Output": "[simulated]"}
+    streak = (check.retries or DEFAULT_RETRIES) * failed
+    log = [] if container.health is Health.STARTING else [probe]
+    return {"Status": health_of(container), "FailingStreak": streak, "Log": log}
+
+
+def _state(container: Container, clock: dj.Clock, now: Micros) -> Json:
+    state = {
+        "Status": state_of(container),
+        "Running": container.running,
+        **unset(False, "Paused Restarting Dead"),
+        "OOMKilled": container.out_of_memory,
+        "Pid": dj.process_id(container.task) * container.running,
+        "ExitCode": container.exit_code or 0,
+        "Error": "",
+        "StartedAt": NEVER if container.started_at is None else dj.format_time(clock(container.started_at)),
+        "FinishedAt": NEVER if container.exit_code is None else dj.format_time(clock(container.ended_at)),
+    }
+    check = health_check(container.spec.spec.container)
+    if check is not None and container.started_at is not None:
+        state["Health"] = _health(container, check, clock, now)
+    return state
+
+
+def _host_config(template: Json) -> Json:
+    spec, limits = template["ContainerSpec"], template.get("Resources", {}).get("Limits", {})
+    log, dns = template.get("LogDriver", {}), spec.get("DNSConfig", {})
+    hosts = [f"{parts[1]}:{parts[0]}" for parts in map(str.split, spec.get("Hosts", ())) if len(parts) > 1]
+    return {
+        **_HOST_CONFIG,
+        "LogConfig": {"Type": log.get("Name", "json-file"), "Config": log.get("Options", {})},
+        "CapAdd": spec.get("CapabilityAdd"),
+        "CapDrop": spec.get("CapabilityDrop"),
+        "Dns": dns.get("Nameservers"),
+        "DnsOptions": dns.get("Options"),
+        "DnsSearch": dns.get("Search"),
+        "ExtraHosts": hosts or None,
+        "GroupAdd": spec.get("Groups"),
+        "OomScoreAdj": spec.get("OomScoreAdj", 0),
+        "ReadonlyRootfs": spec.get("ReadOnly", False),
+        "Memory": limits.get("MemoryBytes", 0),
+        "MemorySwap": 2 * limits.get("MemoryBytes", 0),
+        "NanoCpus": limits.get("NanoCPUs", 0),
+        "PidsLimit": limits.get("Pids"),
+        "Ulimits": spec.get("Ulimits", []),
+        **{key: spec[key] for key in ("Mounts", "Sysctls", "Init", "Isolation") if key in spec},
+    }
+
+
+def details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
+    id, spec = dj.container_id(container.task), container.spec.spec.container
+    template, endpoints = template_to_json(container.spec.spec), _endpoints(cluster, container)
+    path, *arguments = (*spec.command, *spec.args) or ("",)
+    folder, sandbox = f"{ROOT}/containers/{id}", dj.hex_id(f"sandbox {id}") * container.running
+    ports: Json = {}
+    for one in _ports(container):
+        binding = {"HostIp": one["IP"], "HostPort": str(one["PublicPort"])}
+        ports.setdefault(f"{one['PrivatePort']}/{one['Type']}", []).append(binding)
+    return {
+        "Id": id,
+        "Created": dj.format_time(clock(container.created_at)),
+        "Path": path,
+        "Args": arguments,
+        "State": _state(container, clock, cluster.env.now),
+        "Image": image_of(container).id,
+        "ResolvConfPath": f"{folder}/resolv.conf",
+        "HostnamePath": f"{folder}/hostname",
+        "HostsPath": f"{folder}/hosts",
+        "LogPath": f"{folder}/{id}-json.log",
+        "Name": f"/{name_of(container)}",
+        "RestartCount": 0,
+        "Driver": "overlay2",
+        "Platform": cluster.nodes[container.node].description.platform.os,
+        **unset("", "MountLabel ProcessLabel AppArmorProfile"),
+        "ExecIDs": None,
+        "HostConfig": {**_host_config(template), "NetworkMode": _network_mode(endpoints), "PortBindings": ports},
+        "GraphDriver": {"Name": "overlay2", "Data": {"ID": id}},
+        "Mounts": _mounts(container),
+        "Config": {
+            "Hostname": _expanded(container, spec.hostname) or id[:12],
+            "Domainname": "",
+            "User": spec.user,
+            **unset(False, "AttachStdin AttachStdout AttachStderr StdinOnce"),
+            "Tty": bool(spec.options.get("tty")),
+            "OpenStdin": bool(spec.options.get("stdin_open")),
+            "Env": [_expanded(container, one) for one in spec.env],
+            "Cmd": spec.args or None,
+            "Entrypoint": spec.command or None,
+            "Image": spec.image,
+            **unset(None, "Volumes OnBuild"),
+            "WorkingDir": spec.dir,
+            "Labels": labels_of(container),
+            **{key: value for key, value in template["ContainerSpec"].items() if key in ("Healthcheck", "StopSignal")},
+            **({"ExposedPorts": {port: {} for port in ports}} if ports else {}),
+        },
+        "NetworkSettings": {
+            **_NETWORK_SETTINGS,
+            "SandboxID": sandbox,
+            "SandboxKey": sandbox and f"/var/run/docker/netns/{sandbox[:12]}",
+            "Ports": ports if container.running else {},
+            "Networks": endpoints,
+        },
+    }

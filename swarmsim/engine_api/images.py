@@ -1,0 +1,210 @@
+"""The routes for the images of a host, and for the registry (moby api/server/router/image, distribution)."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from fnmatch import fnmatchcase
+from typing import Any
+
+from starlette.responses import Response
+
+from ..api import docker_json as dj
+from ..api.docker_json.shapes import read
+from ..api.specs import Platform
+from ..errors import EngineError
+from ..sim.registry import PATIENCE, kept_as, repository
+from ..workload.api_filters import Filters
+from ..workload.api_local import DENIED, PullImage, PushImage, TagImage, unreachable
+from ..workload.api_writes import Request
+from ..workload.local_images import Image, find_image, image_name, image_of, images_of
+from .container_json import Json, unset
+from .protocol import Call, Routes, encode, not_simulated, read_body
+from .system import go_arch
+from .writes import created_before, perform
+
+
+def image_summary(call: Call, image: Image) -> Json:
+    """All images are as old as the simulation, and have no size and no labels."""
+    return {
+        **_names(image),
+        "ParentId": "",
+        "Labels": None,
+        "Created": call.clock(0) // 10**9,
+        **{"Size": 0, "SharedSize": -1, "Containers": -1},
+    }
+
+
+def _names(image: Image) -> Json:
+    return {"Id": image.id, "RepoTags": image.tags, "RepoDigests": [name for name in image.names if "@" in name]}
+
+
+def _is_like(name: str, pattern: str) -> bool:
+    """As Go's `path.Match`, in which `*` does not match a slash."""
+    return name.count("/") == pattern.count("/") and any(fnmatchcase(one, pattern) for one in (name, repository(name)))
+
+
+async def images(call: Call) -> Any:
+    filters = Filters(call.query, ("dangling", "label", "before", "since", "reference", "until"))
+    dangling, patterns = filters.boolean("dangling"), filters["reference"]
+    if call.version < (1, 41) and call.query.get("filter"):
+        patterns += (call.query["filter"],)
+    others = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
+    if others or filters["label"] or not created_before(call, filters):
+        return []
+    found = [
+        one._replace(names=tuple(name for name in one.names if any(_is_like(name, p) for p in patterns)))
+        if patterns
+        else one
+        for one in images_of(call.local.engine)
+    ]
+    return [image_summary(call, one) for one in found if one.names and not (dangling and one.tags)]
+
+
+async def image(call: Call) -> Any:
+    """An image with a tag that the registry has counts as present until it is removed, because none can be built."""
+    engine, platform = call.local.engine, call.daemon.node.description.platform
+    try:
+        found = find_image(engine, call.id)
+    except EngineError:
+        # `docker inspect NAME` tries images before the objects of the swarm, so a bare name must not be found.
+        name = kept_as(image_name(call.id))
+        digest = engine.registry.digest(name)
+        if (
+            ":" not in call.id
+            or name.startswith("sha256:")
+            or not digest
+            or not call.local.assumed.setdefault(name, True)
+        ):
+            raise
+        found = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
+    return {
+        **_names(found),
+        **unset("", "Parent Comment DockerVersion Author"),
+        "Created": dj.format_time(call.clock(0)),
+        "Config": {**unset(None, "Env Cmd Entrypoint Labels Volumes OnBuild"), **unset("", "User WorkingDir")},
+        "Architecture": go_arch(platform.architecture),
+        "Os": platform.os,
+        "Size": 0,
+        "GraphDriver": {"Name": "overlay2", "Data": {}},
+        "RootFS": {"Type": "layers", "Layers": [f"sha256:{dj.hex_id(f'layer {found.digest}')}"]},
+        "Metadata": {"LastTagTime": "0001-01-01T00:00:00Z"},
+    }
+
+
+async def _make_present(call: Call, name: str) -> None:
+    """If `image` has told the client that the host has it."""
+    if call.local.assumed.get(name) and name not in call.local.engine.images:
+        await perform(call, "POST /images/create", query={"fromImage": name})
+
+
+def _progress(*lines: Json) -> Response:
+    return Response(b"".join(map(encode, lines)), media_type="application/json")
+
+
+async def pull(call: Call) -> Response:
+    if not call.query.get("fromImage"):
+        raise not_simulated("`docker import`")
+    name = PullImage(Request("", call.query, None)).image
+    digest, had = await perform(call, "POST /images/create")
+    call.local.events.publish("image", "pull", name, {"name": repository(name)})
+    return _progress(
+        {"status": f"Pulling from {repository(name)}", "id": re.sub("^.*?[@:]", "", name.rpartition("/")[2])},
+        {"status": f"Digest: {digest}"},
+        {"status": f"Status: {'Image is up to date' if had else 'Downloaded newer image'} for {name}"},
+    )
+
+
+async def push(call: Call) -> Response:
+    name = PushImage(Request(call.id, call.query, None)).image
+    await _make_present(call, name)
+    digest, tag = await perform(call, "POST /images/{id}/push"), name.rpartition(":")[2]
+    call.local.events.publish("image", "push", name, {"name": repository(name)})
+    return _progress(
+        {"status": f"The push refers to repository [{repository(name)}]"},
+        {"status": f"{tag}: digest: {digest} size: 1024"},
+        {"progressDetail": {}, "aux": {"Tag": tag, "Digest": digest, "Size": 1024}},
+    )
+
+
+async def tag(call: Call) -> Response:
+    name = TagImage(Request(call.id, call.query, None)).image
+    await _make_present(call, kept_as(image_name(call.id)))
+    found = await perform(call, "POST /images/{id}/tag")
+    call.local.events.publish("image", "tag", found.id, {"name": name})
+    return Response(status_code=201)
+
+
+async def _remove(call: Call, text: str, query: dict[str, str] | None = None) -> list[Json]:
+    found, names = await perform(call, "DELETE /images/{id}", text, query)
+    call.local.assumed |= dict.fromkeys(names, False)
+    call.local.events.publish("image", "untag", found.id, {"name": found.id})
+    is_used = any(image_of(one).digest == found.digest for one in call.local.containers())
+    if len(names) < len(found.names) or is_used:
+        return [{"Untagged": name} for name in names]
+    call.local.events.publish("image", "delete", found.id, {"name": found.id})
+    return [*({"Untagged": name} for name in names), {"Deleted": found.id}]
+
+
+async def remove(call: Call) -> Any:
+    await _make_present(call, kept_as(image_name(call.id)))
+    return await _remove(call, call.id)
+
+
+async def prune(call: Call) -> Any:
+    filters = Filters(call.query, ("dangling", "label", "label!", "until"))
+    tagged_too, removed = filters.boolean("dangling") is False, []
+    used = {image_of(one).digest for one in call.local.containers()}
+    for one in images_of(call.local.engine) if created_before(call, filters) and filters.prunes({}) else ():
+        if one.digest not in used and (tagged_too or not one.tags):
+            with suppress(EngineError):  # a task has begun to use it
+                removed += await _remove(call, one.id, {"force": "1"})
+    call.local.events.publish("image", "prune", "", {"reclaimed": "0"})
+    return {"ImagesDeleted": removed or None, "SpaceReclaimed": 0}
+
+
+async def _reach_registry(call: Call, image: str) -> None:
+    if not call.daemon.cluster.image_registry.reaches(call.daemon.name):
+        await call.pacer.until(bool, PATIENCE)
+        raise unreachable(image)
+
+
+async def login(call: Call) -> Any:
+    """Any name and password are right. They are neither kept nor sent anywhere."""
+    shape = dict.fromkeys(("username", "password", "identitytoken", "serveraddress"), str)
+    given = read(dj.parse_body(await read_body(call.request)), shape, "AuthConfig")
+    await _reach_registry(call, given.get("serveraddress", "docker.io"))
+    if not ({"username", "password"} <= given.keys() or "identitytoken" in given):
+        raise EngineError("unauthorized: incorrect username or password", "Unauthenticated")
+    return {"IdentityToken": "", "Status": "Login Succeeded"}
+
+
+async def distribution(call: Call) -> Any:
+    cluster, host, image = call.daemon.cluster, call.daemon.name, image_name(call.id)
+    registry = cluster.image_registry
+    await _reach_registry(call, image)
+    credentials = cluster.env.now if call.has_credentials else None
+    digest = registry.digest(image)
+    if not digest or registry.denies(host, image, credentials):
+        raise EngineError(f"errors:\n{DENIED}\n", "PermissionDenied")
+    # An image of which the scenario says nothing runs on every node.
+    usual = (Platform("linux", "amd64"), Platform("linux", "arm64"))
+    platforms = registry.platforms(image) or (*usual, *(one.platform for one in cluster.spec.hosts))
+    names = dict.fromkeys((go_arch(one.architecture), one.os) for one in platforms)
+    return {
+        "Descriptor": {"mediaType": "application/vnd.oci.image.index.v1+json", "digest": digest, "size": 1024},
+        "Platforms": [{"architecture": architecture, "os": os} for architecture, os in names],
+    }
+
+
+ROUTES: Routes = {
+    "GET /images/json": images,
+    "GET /images/{id:path}/json": image,
+    "POST /images/create": pull,
+    "POST /images/prune": prune,
+    "POST /images/{id:path}/push": push,
+    "POST /images/{id:path}/tag": tag,
+    "DELETE /images/{id:path}": remove,
+    "POST /auth": login,
+    "GET /distribution/{id:path}/json": distribution,
+}

@@ -1,0 +1,148 @@
+"""What a daemon has that no task depends on, and that is therefore kept outside the simulation."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from ..api import docker_json as dj
+from ..api.behaviour import CommandResult
+from ..api.values import Micros
+from ..cluster import Cluster
+from ..sim.container import Container
+from ..sim.engine import FOUND_DEAD
+from .container_json import ROOT, labels_of, name_of, networks_of, volumes_of
+from .event_log import EventLog
+
+ANONYMOUS = "com.docker.volume.anonymous"
+
+
+class Command(NamedTuple):
+    """Of `docker run` or `docker exec`. `process` is the container itself, or stands for the process in it."""
+
+    text: str
+    result: CommandResult
+    process: Container
+    tty: bool
+    container: Container
+    auto_remove: bool = False
+
+
+class LocalState:
+    """The volumes of one host, the commands that clients run there, and the events of its containers."""
+
+    def __init__(self, cluster: Cluster, name: str, events: EventLog) -> None:
+        self.cluster = cluster
+        self.engine = cluster.engines[name]
+        self.events = events
+        self.volumes: dict[str, dict[str, Any]] = {}
+        self.runs: dict[str, Command] = {}  # by `Container.task`
+        self.execs: dict[str, Command] = {}  # by ID
+        #: Images that the host has not pulled: True if `docker image inspect` has shown one, False if it was removed.
+        self.assumed: dict[str, bool] = {}
+        self._count = 0
+        self.engine.observer = self.notice
+        self.engine.host.on_crash.append(self._crashed)
+
+    @property
+    def now(self) -> Micros:
+        return self.cluster.env.now
+
+    def containers(self) -> list[Container]:
+        """The oldest first."""
+        everything = [*self.engine.containers.values(), *(one.container for one in self.runs.values())]
+        return sorted(everything, key=lambda one: one.created_at)
+
+    def new_id(self) -> str:
+        self._count += 1
+        return dj.hex_id(f"{self.engine.host.name} {self._count}")
+
+    # -- volumes --
+    def add_volume(self, name: str, driver: str, labels: Any, options: Any) -> dict[str, Any]:
+        """One that exists stays as it is."""
+        if name not in self.volumes:
+            self.volumes[name] = {
+                "CreatedAt": dj.format_time(self.events.now() // 10**9 * 10**9),
+                "Driver": driver or "local",
+                "Labels": labels or None,
+                "Mountpoint": f"{ROOT}/volumes/{name}/_data",
+                "Name": name,
+                "Options": options or None,
+                "Scope": "local",
+            }
+            self.events.publish("volume", "create", name, {"driver": driver or "local"})
+        return self.volumes[name]
+
+    def remove_volume(self, name: str) -> None:
+        if volume := self.volumes.pop(name, None):
+            self.events.publish("volume", "destroy", name, {"driver": volume["Driver"]})
+
+    # -- commands --
+    def start(self, command: Command) -> None:
+        process, takes = command.process, command.result.takes
+        process.started_at, process.exit_code = self.now, None
+        if process is command.container:
+            self.notice("start", process)
+        else:
+            self.publish(f"exec_start: {command.text}", command.container, execID=process.task)
+        if takes:
+            self.cluster.env.timeout(takes).callbacks.append(lambda _: self.end(command, command.result.exit))
+        else:
+            self.end(command, command.result.exit)
+
+    def end(self, command: Command, code: int) -> None:
+        process = command.process
+        if not process.running:
+            return
+        process.exit_code, process.ended_at = code, self.now
+        if process is not command.container:
+            self.publish("exec_die", command.container, execID=process.task, exitCode=str(code))
+            return
+        self.notice("die", process)
+        if command.auto_remove:
+            self.remove(process)
+
+    def remove(self, container: Container) -> None:
+        if self.runs.pop(container.task, None):
+            container.deleted = True
+            self.notice("destroy", container)
+
+    def _crashed(self, how: str, cause: int) -> None:
+        for command in list(self.runs.values()):
+            self.end(command, FOUND_DEAD)
+
+    # -- events --
+    def publish(self, action: str, container: Container, **more: str) -> None:
+        about = {"image": container.spec.spec.container.image, "name": name_of(container)}
+        self.events.publish("container", action, dj.container_id(container.task), labels_of(container) | about | more)
+
+    def notice(self, action: str, container: Container) -> None:
+        """The observer of the engine."""
+        more: dict[str, str] = {}
+        if action == "create":
+            for name, mount in volumes_of(container):
+                labels = dict(mount.options.get("labels") or {}) | ({} if mount.source else {ANONYMOUS: ""})
+                self.add_volume(name, mount.volume_driver, labels, dict(mount.options.get("driver_opts") or {}))
+        elif action == "destroy":
+            for name in (name for name, mount in volumes_of(container) if not mount.source):
+                self.remove_volume(name)
+        elif action == "start":
+            self._publish_attachments(container, "mount", "connect")
+        elif action == "die":
+            for command in [one for one in self.execs.values() if one.container is container]:
+                self.end(command, 137)
+            self._publish_attachments(container, "unmount", "disconnect")
+            if container.stopping:
+                self.publish("stop", container)
+            seconds = (self.now - (container.started_at or 0)) // 10**6
+            more = {"exitCode": str(container.exit_code), "execDuration": str(seconds)}
+        elif action.startswith("kill "):
+            action, more["signal"] = action.split()
+        self.publish(action, container, **more)
+
+    def _publish_attachments(self, container: Container, of_volume: str, of_network: str) -> None:
+        about = {"container": dj.container_id(container.task)}
+        for name, mount in volumes_of(container):
+            self.events.publish("volume", of_volume, name, {**about, "driver": mount.volume_driver or "local"})
+        for network, _ in networks_of(self.cluster, container):
+            more = {"name": network.name, "type": network.spec.driver or "overlay"}
+            self.events.publish("network", of_network, network.id, about | more)

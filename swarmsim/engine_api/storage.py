@@ -1,0 +1,130 @@
+"""The routes for the local volumes of a host, and for its disk usage (moby volume/service, daemon/disk_usage.go)."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from starlette.responses import Response
+
+from ..api import docker_json as dj
+from ..api.docker_json.shapes import STRINGS, read
+from ..errors import EngineError
+from ..workload.api_filters import Filters, flag, invalid
+from ..workload.local_images import image_of, images_of
+from .container_json import Json, volumes_of
+from .containers import summary_of
+from .images import image_summary
+from .local_state import ANONYMOUS
+from .protocol import Call, Routes, json_response, not_simulated, read_body
+
+_CREATE = {"Name": str, "Driver": str, "DriverOpts": STRINGS, "Labels": STRINGS, "ClusterVolumeSpec": {}}
+_NAME = "[a-zA-Z0-9][a-zA-Z0-9_.-]"
+
+
+def _users(call: Call) -> dict[str, list[str]]:
+    """The IDs of the containers that mount each volume."""
+    found: dict[str, list[str]] = {}
+    for container in call.local.containers():
+        for name, _ in volumes_of(container):
+            found.setdefault(name, []).append(dj.container_id(container.task))
+    return found
+
+
+async def volumes(call: Call) -> Any:
+    filters, users = Filters(call.query, ("dangling", "name", "driver", "label")), _users(call)
+    dangling = filters.boolean("dangling")
+    found = [
+        one
+        for name, one in call.local.volumes.items()
+        if dangling in (None, name not in users)
+        and filters.pattern("name", name)
+        and filters.exact("driver", one["Driver"])
+        and filters.has_labels(one["Labels"] or {})
+    ]
+    return {"Volumes": found, "Warnings": None}
+
+
+async def volume(call: Call) -> Json:
+    if call.id not in call.local.volumes:
+        raise EngineError(f"get {call.id}: no such volume", "NotFound")
+    return call.local.volumes[call.id]
+
+
+async def create(call: Call) -> Response:
+    asked = read(dj.parse_body(await read_body(call.request)), _CREATE, "CreateOptions")
+    if "ClusterVolumeSpec" in asked:
+        raise not_simulated("creating a cluster volume through the API")
+    name, driver = asked.get("Name") or call.local.new_id(), asked.get("Driver", "local")
+    options, labels = (
+        asked.get("DriverOpts", {}),
+        asked.get("Labels", {}) | ({} if "Name" in asked else {ANONYMOUS: ""}),
+    )
+    plugins = call.daemon.node.description.plugins
+    if ("Volume", driver) not in plugins and ("Volume", f"{driver}:latest") not in plugins:
+        text = f'create {name}: error looking up volume plugin {driver}: plugin "{driver}" not found'
+        raise EngineError(text, "NotFound")
+    if driver == "local":
+        if len(name) > 1 and not re.fullmatch(f"{_NAME}+", name):
+            why = f'"{name}" includes invalid characters for a local volume name, only "{_NAME}" are allowed'
+            raise invalid(f"create {name}: {why}. If you intended to pass a host directory, use absolute path")
+        for key in sorted(options.keys() - {"type", "o", "device", "size"}):
+            raise invalid(f'create {name}: invalid option: "{key}"')
+    return json_response(call.local.add_volume(name, driver, labels, options), 201)
+
+
+async def remove(call: Call) -> Response:
+    if not flag(call.query, "force"):
+        await volume(call)
+    if users := _users(call).get(call.id):
+        raise EngineError(f"remove {call.id}: volume is in use - [{', '.join(users)}]", "AlreadyExists")
+    call.local.remove_volume(call.id)
+    return Response(status_code=204)
+
+
+async def prune(call: Call) -> Any:
+    filters, users = Filters(call.query, ("label", "label!", "all")), _users(call)
+    named_too = call.version < (1, 42) or filters.boolean("all")
+    unused = {
+        name: one["Labels"] or {}
+        for name, one in call.local.volumes.items()
+        if name not in users and one["Driver"] == "local" and not one["Options"]
+    }
+    names = [name for name, labels in unused.items() if (named_too or ANONYMOUS in labels) and filters.prunes(labels)]
+    for name in names:
+        call.local.remove_volume(name)
+    call.local.events.publish("volume", "prune", "", {"reclaimed": "0"})
+    return {"VolumesDeleted": names, "SpaceReclaimed": 0}
+
+
+async def prune_build_cache(call: Call) -> Any:
+    return {"CachesDeleted": None, "SpaceReclaimed": 0}
+
+
+async def disk_usage(call: Call) -> Any:
+    containers, users = call.local.containers(), _users(call)
+    used = [image_of(one).digest for one in containers]
+    return {
+        "LayersSize": 0,
+        "Images": [
+            image_summary(call, one) | {"Containers": used.count(one.digest), "SharedSize": 0}
+            for one in images_of(call.local.engine)
+        ],
+        "Containers": [summary_of(call, one) for one in containers],
+        "Volumes": [
+            one | {"UsageData": {"RefCount": len(users.get(name, ())), "Size": 0}}
+            for name, one in call.local.volumes.items()
+        ],
+        "BuildCache": [],
+    }
+
+
+ROUTES: Routes = {
+    "GET /volumes": volumes,
+    "GET /volumes/{id}": volume,
+    "POST /volumes/create": create,
+    "POST /volumes/prune": prune,
+    "DELETE /volumes/{id}": remove,
+    "POST /build/prune": prune_build_cache,
+    "GET /system/df": disk_usage,
+}

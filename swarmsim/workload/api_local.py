@@ -1,0 +1,225 @@
+"""The requests of the Docker Engine API that change the images of one host, or the containers of its tasks."""
+
+from __future__ import annotations
+
+from ..api.behaviour import of_image
+from ..api.docker_json import container_id
+from ..api.specs import DEFAULT_BEHAVIOUR
+from ..errors import EngineError
+from ..sim import rng
+from ..sim.container import Container
+from ..sim.registry import PATIENCE, kept_as, repository
+from .api_filters import flag, invalid
+from .api_writes import Request, Summary, Write
+from .base import Asking
+from .daemon import POLL, Daemon
+from .local_images import find_image, image_name, names_to_remove
+
+DENIED = "denied: requested access to the resource is denied"
+SIGINT, SIGQUIT, SIGKILL, SIGTERM = 2, 3, 9, 15
+
+
+class LocalWrite(Write):
+    has_body = False
+    command: str
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("api", f"docker {self.command} {self.request.id}")
+
+    def is_denied(self, daemon: Daemon, image: str) -> Asking:
+        """Ask the registry whether the client may use that image."""
+        daemon.check_up()
+        env, registry = daemon.cluster.env, daemon.cluster.image_registry
+        if not registry.reaches(daemon.name):
+            yield env.timeout(PATIENCE)
+            raise unreachable(image)
+        return registry.denies(daemon.name, image, env.now if self.request.with_registry_auth else None) is not None
+
+
+def unreachable(image: str) -> EngineError:
+    return EngineError(f"the registry of {image} cannot be reached: timeout while waiting for connection", "Unknown")
+
+
+def _with_tag(name: str, tag: str) -> str:
+    return image_name(f"{repository(name)}{'@' if ':' in tag else ':'}{tag}" if tag else name)
+
+
+class PullImage(LocalWrite):
+    """Answers with the digest, and whether the host had the image already."""
+
+    parameters = ("fromImage", "tag")
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.image = _with_tag(request.query.get("fromImage", ""), request.query.get("tag", ""))
+
+    def summary(self, daemon: Daemon) -> Summary:
+        return Summary("api", f"docker pull {self.image}")
+
+    def run(self, daemon: Daemon) -> Asking:
+        image, engine, registry = self.image, daemon.node.engine, daemon.cluster.image_registry
+        if (yield from self.is_denied(daemon, image)):
+            why = f"repository does not exist or may require 'docker login': {DENIED}"
+            raise EngineError(f"pull access denied for {repository(image)}, {why}", "NotFound")
+        settings = of_image(image, self.request.images)
+        if not registry.has(image) or settings.get("fail") == "pull":
+            raise EngineError(f"manifest for {image} not found: manifest unknown: manifest unknown", "NotFound")
+        digest = registry.digest(image)
+        had = (f"{repository(image)}@{digest}" if digest else kept_as(image)) in engine.images
+        if not had:
+            dice = rng.stream(daemon.host.seed, "pull", daemon.name, image)
+            takes = dice.randint(*settings.get("pull", DEFAULT_BEHAVIOUR.pull))
+            yield daemon.cluster.env.timeout(takes + registry.slower(daemon.name))
+            daemon.check_up()
+        engine.keep(image, digest)
+        return digest, had
+
+
+class PushImage(LocalWrite):
+    """Answers with the digest, which the tag means in the registry from now on."""
+
+    command = "push"
+    parameters = ("tag",)
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.image = _with_tag(request.id, request.query.get("tag", ""))
+
+    def run(self, daemon: Daemon) -> Asking:
+        image, engine = self.image, daemon.node.engine
+        if image not in engine.images:
+            raise EngineError(f"An image does not exist locally with the tag: {repository(image)}", "NotFound")
+        if (yield from self.is_denied(daemon, image)):
+            raise EngineError(DENIED, "PermissionDenied")
+        digest = daemon.cluster.image_registry.push(image, digest=engine.tags.get(image, ""))
+        engine.keep(image, digest)
+        return digest
+
+
+class TagImage(LocalWrite):
+    command = "tag"
+    parameters = ("repo", "tag")
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        self.image = _with_tag(request.query.get("repo", ""), request.query.get("tag", ""))
+        if "@" in self.image:
+            raise invalid("refusing to create a tag with a digest reference")
+
+    def run(self, daemon: Daemon) -> Asking:
+        daemon.check_up()
+        engine = daemon.node.engine
+        found = find_image(engine, self.request.id)
+        engine.images.add(self.image)
+        engine.tags[self.image] = found.digest
+        yield from ()
+        return found
+
+
+class RemoveImage(LocalWrite):
+    """Answers with the image as it was, and the names that it lost."""
+
+    command = "rmi"
+    parameters = ("force",)
+
+    def run(self, daemon: Daemon) -> Asking:
+        daemon.check_up()
+        engine, text = daemon.node.engine, self.request.id
+        image = find_image(engine, text)
+        names = names_to_remove(image, text, flag(self.request.query, "force"), list(engine.containers.values()))
+        for name in names:
+            engine.images.remove(name)
+            engine.tags.pop(name, None)
+        yield from ()
+        return image, names
+
+
+class ContainerWrite(LocalWrite):
+    """The path has the full ID of a task's container."""
+
+    def find(self, daemon: Daemon) -> Container | None:
+        containers = daemon.node.engine.containers.values()
+        return next((one for one in containers if container_id(one.task) == self.request.id), None)
+
+    def summary(self, daemon: Daemon) -> Summary:
+        found = self.find(daemon)
+        name = found.name if found else self.request.id[:12]
+        return Summary("api", f"docker {self.command} {name}", stops=bool(found and found.running))
+
+    def run(self, daemon: Daemon) -> Asking:
+        daemon.check_up()
+        container = self.find(daemon)
+        if container is None:
+            raise EngineError(f"No such container: {self.request.id}", "NotFound")
+        yield from self.change(daemon, container)
+
+    def change(self, daemon: Daemon, container: Container) -> Asking:
+        raise NotImplementedError
+
+
+class KillContainer(ContainerWrite):
+    """`signal` is a number. A program is assumed to survive all signals but those that ask it to end."""
+
+    command = "kill"
+    parameters = ("signal",)
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        text = request.query.get("signal") or str(SIGKILL)
+        if not text.isdecimal() or len(text) > 2:
+            raise invalid(f"invalid signal: {text}")
+        self.signal = int(text)
+
+    def change(self, daemon: Daemon, container: Container) -> Asking:
+        engine = daemon.node.engine
+        if container.running and self.signal in (SIGINT, SIGQUIT, SIGTERM):
+            engine.signal(container, daemon.cause)
+        elif container.running:
+            engine.observer(f"kill {self.signal}", container)
+            if self.signal == SIGKILL:
+                engine.kill(container.task, cause=daemon.cause)
+        yield from ()
+
+
+class StopContainer(ContainerWrite):
+    """`t` replaces the grace period, in seconds."""
+
+    command = "stop"
+    parameters = ("t",)
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request)
+        text = request.query.get("t", "")
+        if text and (not text.removeprefix("-").isdecimal() or len(text) > 9):
+            raise invalid(f'strconv.Atoi: parsing "{text}": invalid syntax')
+        self.grace = int(text) % 10**9 * 10**6 if text else None  # a negative one has no end
+
+    def change(self, daemon: Daemon, container: Container) -> Asking:
+        if container.running:
+            daemon.node.engine.signal(container, daemon.cause, self.grace)
+        while container.running:
+            yield daemon.cluster.env.timeout(POLL)
+            daemon.check_up()
+
+
+class RemoveContainer(ContainerWrite):
+    command = "rm"
+
+    def change(self, daemon: Daemon, container: Container) -> Asking:
+        if container.running:
+            daemon.node.engine.kill(container.task, cause=daemon.cause)
+            yield daemon.cluster.env.timeout(POLL)  # the agent reads the exit code first
+        container.deleted = True
+        daemon.node.engine.discard(container.task)
+
+
+#: By method and path.
+LOCAL_WRITES: dict[str, type[Write]] = {
+    "POST /images/create": PullImage,
+    "POST /images/{id}/push": PushImage,
+    "POST /images/{id}/tag": TagImage,
+    "DELETE /images/{id}": RemoveImage,
+    "POST /containers/{id}/kill": KillContainer,
+    "POST /containers/{id}/stop": StopContainer,
+    "DELETE /containers/{id}": RemoveContainer,
+}
