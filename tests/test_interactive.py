@@ -42,7 +42,7 @@ def test_healing_one_host_leaves_the_faults_of_others(swarm: swarmsim.Cluster) -
     swarm.crash("w2")
 
     swarm.heal("w1")
-    swarm.step("1s")
+    swarm.step("7s")
 
     assert (swarm.hosts["w1"].up, swarm.hosts["w2"].up) == (True, False)
     with pytest.raises(SwarmsimError, match="there is no host `w9`"):
@@ -56,6 +56,8 @@ def test_a_fault_with_a_duration_ends_by_itself(swarm: swarmsim.Cluster) -> None
         swarm.start("w1")
 
     swarm.run_for("20.1s")
+    assert swarm.hosts["w1"].starting is not None
+    swarm.run_for("6s")
 
     assert swarm.hosts["w1"].up
 

@@ -147,14 +147,15 @@ def test_going_back_before_a_restart_drops_the_restart(swarm: Tab, tmp_path: Pat
 
 @pytest.mark.parametrize("at", [7 * S, 9 * S])
 def test_a_fault_of_the_scenario_can_be_ended_now_or_in_the_past(at: int, tmp_path: Path) -> None:
-    tab = Tab(Session(swarmsim.Scenario(**EXAMPLE, timeline=[{"at": "5s", "crash": "w1"}])))
+    example = {**EXAMPLE, "cluster": {**EXAMPLE["cluster"], "engine_start": "1s"}}
+    tab = Tab(Session(swarmsim.Scenario(**example, timeline=[{"at": "5s", "crash": "w1"}])))
     tab.advance(9 * S)
 
     tab.do("end", at=at, entry="crash")
     tab.advance(12 * S)
     tab.do("act", at=11 * S, action={"drain": "w2"})
 
-    assert tab.saved_run(tmp_path).history.nodes.by_name["w1"].on.times == [0, 5 * S, at]
+    assert tab.saved_run(tmp_path).history.nodes.by_name["w1"].on.times == [0, 5 * S, at + S]
 
 
 @pytest.mark.parametrize("request_", [{"op": "undo", "index": 0}, {"op": "save"}, {"op": "reset"}])

@@ -173,7 +173,8 @@ def test_under_a_new_leader_every_node_is_unknown_in_one_moment_and_ready_one_by
     last = {r["node"]: r for r in found}
     assert {last[node]["state"] for node in nodes} == {"READY"}
     assert all("msg" not in last[node] for node in nodes)
-    touched = {r["node"] for r in tasks(name, seed, moment) if r["id"].endswith("#1")}
+    added = ("web.7#1", "web.8#1") * (name == "quorum-lost")  # the refused scale command may be in the log that wins
+    touched = {r["node"] for r in tasks(name, seed, moment) if r["id"].endswith("#1") and r["id"] not in added}
     assert touched == RESTARTED[name]  # the tasks of other nodes are left alone
 
 
