@@ -64,9 +64,7 @@ def survive(
     ] = None,
     baseline: Annotated[
         str | None,
-        typer.Option(
-            metavar="FILE", help="Fail only for findings that are new or worse than in this file; created if missing."
-        ),
+        output_option(help="Fail only for findings that are new or worse than in this file; created if missing."),
     ] = None,
     update_baseline: Annotated[
         bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
@@ -127,6 +125,8 @@ def survive(
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
     if update_baseline and baseline is None:
         raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
+    if baseline is not None and not is_file_name(baseline):
+        raise SwarmsimError(f"--baseline is read as well as written, so it needs a file, not {baseline}")
     known = None if baseline is None else read_baseline(baseline)
     records = baseline is not None and (known is None or update_baseline)
     if baseline is not None and not records:

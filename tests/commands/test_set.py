@@ -98,7 +98,7 @@ def test_a_new_timeline_keeps_the_entries_of_options(capsys: pytest.CaptureFixtu
         assert "drain w1" in out
 
 
-@pytest.mark.parametrize("command", ["test crash.yaml", "survive shop.yml --failure gone:w1 --seeds 1"])
+@pytest.mark.parametrize("command", ["test crash.yaml", "survive shop.yml --failure gone:w1 --within 1m --seeds 1"])
 @pytest.mark.slow
 def test_the_command_that_repeats_a_failure_has_the_setting(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     setting = "services.web.deploy.restart_policy.condition=none"
