@@ -110,8 +110,9 @@ class Survey:
     @cached_property
     def hits(self) -> dict[Key, Hit]:
         """Without the accepted ones, and without those that say nothing beyond the table of services."""
-        found = {key: hit for key, hit in hits_of(self.trials).items() if not hit.problem.accepted}
-        return {key: hit for key, hit in found.items() if hit.fails or not self._is_noise(key, found)}
+        found = hits_of(self.trials)
+        kept = (hit for hit in found.values() if not hit.problem.accepted)
+        return {hit.key: hit for hit in kept if hit.fails or not self._is_noise(hit.key, found)}
 
     def _is_noise(self, key: Key, hits: Mapping[Key, Hit]) -> bool:
         """The short outage of a single writer, if it has a far worse finding or is a cache that cannot start sooner."""
@@ -121,7 +122,7 @@ class Survey:
         facts, loss = Facts(self.scenario, name), hits.get((Cause.EMPTY_VOLUME, name))
         is_cache = roles(self.scenario)[name].store == "cache" and not facts.has_volume
         cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in hits)
-        return cannot_be_shortened or (loss is not None and loss.problem.severe)
+        return cannot_be_shortened or (loss is not None and loss.problem.severe and not loss.problem.accepted)
 
     @cached_property
     def findings(self) -> list[SurveyFinding]:
