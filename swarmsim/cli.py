@@ -27,6 +27,7 @@ from .commands.experiment import experiment
 from .commands.explore import explore
 from .commands.import_ import import_
 from .commands.inject import ANY_OPTIONS, Evaluated, env, inject
+from .commands.lab import lab
 from .commands.learn import learn
 from .commands.list import list_
 from .commands.output import Force, say, write_new
@@ -147,6 +148,7 @@ for _heading, _summaries in COMMANDS.items():
             rich_help_panel=_heading,
             context_settings=ANY_OPTIONS if _function is inject else None,
         )(_function)
+app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
 
 
 STARTER = (
@@ -218,6 +220,7 @@ def _app_for(arguments: list[str]) -> typer.Typer:
     called = [one for one in app.registered_commands if one.name in arguments[:1]]
     smaller = copy.copy(app)
     smaller.registered_commands = called or app.registered_commands
+    smaller.registered_groups = [] if called else app.registered_groups
     return smaller
 
 

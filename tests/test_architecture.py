@@ -15,6 +15,7 @@ ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "swarmsim"
 CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
 MAKES_STREAMS = {
+    PACKAGE / "lab" / "check.py",  # seeds the module, which a student's code may use
     PACKAGE / "sim" / "rng.py",
     PACKAGE / "machine.py",  # RecordingOutbox, the fake for tests, seeds a stream of its own
 }

@@ -17,16 +17,17 @@ LIMIT = 60
 
 
 @contextmanager
-def limited() -> Iterator[None]:
-    """Raise `TimeoutError` inside the block after `LIMIT`: a run that never ends must not hold up all others."""
+def limited(seconds: float | None = None) -> Iterator[None]:
+    """Raise `TimeoutError` inside the block after `seconds` or `LIMIT`: an endless run must not hold up all others."""
+    limit = seconds or LIMIT
     thread, over = threading.get_ident(), threading.Event()
-    until = time.process_time() + LIMIT  # a process does one run at a time
+    until = time.process_time() + limit  # a process does one run at a time
 
     def watch() -> None:
-        while not over.wait(0.5):
+        while not over.wait(min(0.5, limit / 2)):
             if time.process_time() > until:
                 # Only a class can be raised in another thread, so the class carries the message.
-                error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {LIMIT} s"})
+                error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {limit} s"})
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(error))
                 return
 

@@ -19,6 +19,8 @@ NAMES = {
     "junit": "a JUnit report",
     "figure": "a figure of swarmsim",
     "csv": "a CSV file of sweep",
+    "grades": "a CSV file of lab grade",
+    "lab log": "a log of lab check",
     "markdown": "a Markdown report of survive",
     "survive html": "an HTML report of survive",
     "sarif": "a SARIF report of survive",
@@ -34,6 +36,8 @@ _BEGINNINGS = {
     r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
     "markdown": r"## (PASS|FAIL)\\?: \d+ outage, \d+ data, ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
+    "grades": r"submission,stage,state,passed,runs,failure,again\r?\n",
+    "lab log": r"swarmsim lab check: every call",
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(version:[^\n]*\n)?services: \{\}\s*\Z",
 }
 #: A JSON report has all these keys, in any order, because it may have been reformatted.

@@ -221,6 +221,10 @@ class Driver:
         timer = self._timers.get(name)
         return None if timer is None else timer[0]
 
+    def timers(self) -> list[tuple[Micros, Micros]]:
+        """The deadline and the full length of each timer that is set."""
+        return [(when, when - since) for when, _, _, since in self._timers.values()]
+
     def cancel_timer(self, name: Any) -> None:
         self._timers.pop(name, None)
         self._rung.pop(name, None)

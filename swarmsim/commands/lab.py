@@ -1,0 +1,151 @@
+"""`swarmsim lab`: programming labs for a course (docs/labs.md)."""
+
+from __future__ import annotations
+
+import os
+import re
+from enum import StrEnum
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ..errors import SwarmsimError, said, shell_word
+from ..files import note_input
+from .output import Force, Outputs, file_name, folder_name, output_option, say, write_new
+from .parsing import Command
+from .seeds import parse_seeds
+from .where import Jobs
+
+lab = typer.Typer(
+    help="Write your own Raft or reconciler, and check it under faults.", no_args_is_help=True, rich_markup_mode=None
+)
+
+
+class Name(StrEnum):
+    RAFT = "raft"
+
+
+LabName = Annotated[Name, typer.Argument(metavar="LAB", help=" or ".join(Name) + ".")]
+Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
+Seeds = Annotated[str | None, typer.Option(metavar="A..B", help="The seeds of each stage's runs.")]
+
+
+@lab.command(cls=Command)
+def start(name: LabName, folder: Annotated[str, typer.Argument(metavar="[DIR]", help="Where to write.")] = ".") -> int:
+    """Write a lab's skeleton and handout. Existing files are kept."""
+    handouts = Path(__file__).parent.parent / "lab" / "handouts"
+    code, handout = (os.path.normpath(os.path.join(folder_name(folder), f"{name}{end}")) for end in (".py", ".md"))
+    for path, source in ((code, f"{name}.py.txt"), (handout, f"{name}.md")):
+        if os.path.lexists(path):
+            say(f"kept your {path}")
+        else:
+            write_new(path, (handouts / source).read_text(encoding="utf-8"))
+            say(f"wrote {path}")
+    say(f"read {handout}, edit {code}, and run: swarmsim lab check {shell_word(code)}")
+    return 0
+
+
+@lab.command(cls=Command)
+def check(
+    file: Annotated[
+        str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")
+    ] = None,
+    stage: Stage = None,
+    seeds: Seeds = None,
+    out: Annotated[str, typer.Option(metavar="DIR", help="The folder for the animations of failures.")] = "out",
+    jobs: Jobs = None,
+    force: Force = False,
+) -> int:
+    """Score each stage of your solution, and explain what fails. This executes the file."""
+    from ..lab.check import check as check_file
+
+    file = file or _only_solution()
+    name = _lab_of(file)
+    stages = _stages(name, stage)
+    passed, explained = 0, {}
+    for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
+        say(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
+        passed += result.state == "PASS"
+        if result.lines and explained.setdefault(result.lines[0], result.stage) != result.stage:
+            say(f"      as in {explained[result.lines[0]]}: {result.lines[0]}")
+        else:
+            for line in result.lines:
+                say(f"      {line}")
+            if result.page:
+                path = os.path.join(folder_name(out), file_name(f"{Path(file).stem}-{result.stage}"))
+                Outputs({"html": f"{path}.html"}, force).write("html", [result.page])
+                say(f"      animation: {path}.html")
+            if result.log:
+                Outputs({"lab log": f"{path}.txt"}, force).write("lab log", [result.log])
+                say(f"      every call, and what you printed: {path}.txt")
+        for line in result.again():
+            say(f"      {line}")
+    say(f"score: {passed} of {len(stages)} stages")
+    return int(passed < len(stages))
+
+
+@lab.command(cls=Command)
+def grade(
+    name: LabName,
+    folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py or NAME/LAB.py for each student.")],
+    stage: Stage = None,
+    seeds: Seeds = None,
+    csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
+    junit: Annotated[str | None, output_option(help="Write a JUnit report.")] = None,
+    jobs: Jobs = None,
+    force: Force = False,
+) -> int:
+    """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
+    from ..batch.junit import junit as as_junit
+    from ..lab.check import check as check_file
+    from ..lab.grades import as_csv, submissions
+
+    files, stages, numbers = submissions(folder, name), _stages(name, stage), parse_seeds(seeds) if seeds else None
+    for file in files.values():
+        note_input(file)
+    outputs = Outputs({"grades": csv, "junit": junit}, force)
+    say("Grading executes the students' code with your permissions. It is not a sandbox.")
+    grades = {}
+    for student, file in files.items():
+        results = grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
+        scores = ", ".join(f"{one.stage} {one.passed}/{one.runs}" for one in results)
+        say(f"{student}: {sum(one.state == 'PASS' for one in results)} of {len(stages)} stages ({scores})")
+    records = [one for results in grades.values() for one in results]
+    if "grades" in outputs:
+        outputs.write("grades", [as_csv(grades)])
+    if "junit" in outputs:
+        outputs.write("junit", [as_junit(records)])
+    return int(any(one.state != "PASS" for one in records))
+
+
+def _only_solution() -> str:
+    found = [f"{name}.py" for name in Name if os.path.exists(f"{name}.py")]
+    if not found:
+        raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
+    if len(found) > 1:
+        raise SwarmsimError(f"name the file to check: {' or '.join(found)}")
+    return found[0]
+
+
+def _lab_of(file: str) -> str:
+    """The lab whose interface the file imports. The file is not executed for this."""
+    note_input(file)
+    try:
+        source = Path(file).read_text(encoding="utf-8", errors="replace")
+    except OSError as error:
+        raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
+    found = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(Name)})\b", source)
+    if found is None:
+        raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
+    return found[1]
+
+
+def _stages(name: str, asked: str | None) -> list[str]:
+    from ..lab.check import lab_named
+
+    stages = list(lab_named(name).stages)
+    chosen = [stage for number, stage in enumerate(stages, 1) if asked in (None, stage, str(number))]
+    if not chosen:
+        raise SwarmsimError(f"--stage: {said(asked)} is not a stage; the stages are {', '.join(stages)}")
+    return chosen

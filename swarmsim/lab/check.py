@@ -1,0 +1,150 @@
+"""Checks a submission: runs each stage with many seeds in a worker process, and shrinks a failure."""
+
+from __future__ import annotations
+
+import faulthandler
+import os
+import random
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import redirect_stderr, redirect_stdout
+from dataclasses import dataclass
+from importlib import import_module
+from typing import NamedTuple
+
+from ..batch.in_order import InOrder
+from ..batch.record import RunRecord
+from ..batch.time_limit import limited
+from ..errors import shell_word
+from ..explore.shrink import minimal
+from ..scenario.run_spec import RunSpec
+from .submission import ENDLESS, Failure, Lab, Outcome, Submission, Words
+
+#: CPU seconds after which a run counts as an endless loop, and the same while such a run is shrunk.
+RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
+#: Seconds on the wall after which a run that cannot be interrupted ends its process.
+HARD_LIMIT = 60
+#: A failure that needs more than `FEW` actions is compared with others, up to `ATTEMPTS` in all.
+FEW, ATTEMPTS = 4, 5
+
+
+def lab_named(name: str) -> Lab:
+    lab: Lab = import_module(f"{__package__}.{name}_run").LAB
+    return lab
+
+
+class Job(NamedTuple):
+    lab: str
+    file: str
+    stage: str
+    seeds: Sequence[int]
+    explain: bool  # shrink a failure and record it
+
+
+@dataclass(kw_only=True)
+class StageResult(RunRecord):
+    """`seed` is that of the failure in `lines`."""
+
+    stage: str
+    runs: int
+    passed: int = 0
+    page: str = ""
+    log: str = ""
+
+    @property
+    def name(self) -> str:
+        return self.stage
+
+    @property
+    def command(self) -> str:
+        return f"swarmsim lab check {shell_word(self.file)} --stage {self.stage} --seeds {self.seed}"
+
+
+def check(
+    lab: str, file: str, stages: Sequence[str], seeds: Sequence[int] | None, jobs: int | None, explain: bool
+) -> Iterator[StageResult]:
+    """The result of each stage. The processes are new, so nothing that a file does to them affects another file."""
+    runs = lab_named(lab).stages
+    given = [Job(lab, file, stage, seeds or range(1, runs[stage] + 1), explain) for stage in stages]
+    return iter(InOrder(check_stage, given, _died, jobs))
+
+
+def _result(job: Job, state: str, lines: list[str], seed: int | None = None, passed: int = 0) -> StageResult:
+    seed = job.seeds[0] if seed is None else seed
+    return StageResult(RunSpec(job.file), seed, state, lines, stage=job.stage, runs=len(job.seeds), passed=passed)
+
+
+def _died(job: Job) -> StageResult:
+    return _result(job, "ERROR", [f"Your code ended its process, or blocked it for {HARD_LIMIT} s"])
+
+
+def check_stage(job: Job) -> StageResult:
+    began = time.monotonic()
+    try:
+        submission = Submission(job.file)
+    except SyntaxError as error:
+        return _result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{error.lineno or 1}: {error.msg}"])
+    except (OSError, ValueError) as error:
+        return _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
+    stage = _Stage(job, submission)
+    failures: dict[int, Failure] = {}
+    passed = 0
+    for seed in job.seeds:
+        failure = stage.run(stage.lab.scenario(job.stage, seed), seed).failure
+        passed += failure is None
+        if failure is not None:
+            failures[seed] = failure
+            if failure.rule == ENDLESS:
+                break  # each further run could take as long
+    result = stage.report(failures, passed) if failures else _result(job, "PASS", [], passed=passed)
+    result.seconds = time.monotonic() - began
+    return result
+
+
+class _Stage:
+    def __init__(self, job: Job, submission: Submission) -> None:
+        self.job, self.submission, self.lab = job, submission, lab_named(job.lab)
+
+    def run(self, words: Words, seed: int, limit: float = RUN_LIMIT, record: bool = False) -> Outcome:
+        random.seed(seed)  # for students who use the module instead of `self.random`
+        with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
+            faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
+            try:
+                with limited(limit):
+                    return self.lab.run(self.submission, self.job.stage, words, seed, record)
+            except TimeoutError as error:
+                return Outcome(self.submission.failure(error, "the run", 0), [])
+            finally:
+                faulthandler.cancel_dump_traceback_later()
+
+    def shrink(self, seed: int, rule: str) -> Words:
+        def fails(words: Words) -> bool:
+            if words["cluster"].get("managers") not in self.lab.sizes:
+                return False
+            failure = self.run(words, seed, SHRINK_LIMIT if rule == ENDLESS else RUN_LIMIT).failure
+            return failure is not None and failure.rule == rule
+
+        return minimal(self.lab.scenario(self.job.stage, seed), fails)[0]
+
+    def report(self, failures: dict[int, Failure], passed: int) -> StageResult:
+        seeds = sorted(failures, key=lambda seed: (failures[seed].rule != ENDLESS, failures[seed].at))
+        if not self.job.explain:
+            return _result(self.job, "FAIL", _said(failures[seeds[0]]), seeds[0], passed)
+        shrunk: dict[int, Words] = {}
+        for seed in seeds[:ATTEMPTS]:
+            shrunk[seed] = self.shrink(seed, failures[seed].rule)
+            if len(shrunk[seed]["timeline"]) <= FEW:
+                break
+        seed = min(shrunk, key=lambda seed: len(shrunk[seed]["timeline"]))
+        outcome = self.run(shrunk[seed], seed, 2 * RUN_LIMIT, record=True)
+        if outcome.failure is None:
+            lines = [*_said(failures[seed]), "It did not fail again. Does your code read a clock or a file?"]
+        else:
+            lines = [*_said(outcome.failure), "smallest scenario:", *(f"  {action}" for action in outcome.actions)]
+        result = _result(self.job, "FAIL", lines, seed, passed)
+        result.page, result.log = outcome.page, outcome.log
+        return result
+
+
+def _said(failure: Failure) -> list[str]:
+    return [failure.rule, f"at {failure.at / 1e6:.3f} s: {failure.seen}"]

@@ -1,0 +1,48 @@
+"""A folder of submissions, and their grades as CSV."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from ..errors import SwarmsimError, printable
+from .check import StageResult
+
+
+def submissions(folder: str, lab: str) -> dict[str, str]:
+    """Files by name: each `NAME.py`, and the lab's file in each subfolder. A missing file is graded as an error."""
+    if not Path(folder).is_dir():
+        raise SwarmsimError(f"{folder}: is not a folder")
+    found = {}
+    for path in sorted(Path(folder).iterdir()):
+        if path.name.startswith((".", "__")):
+            continue
+        if path.is_dir():
+            files = sorted(path.rglob(f"{lab}.py"), key=lambda file: (len(file.parts), file))
+            found[path.name] = str(files[0] if files else path / f"{lab}.py")
+        elif path.suffix.lower() == ".py":
+            found[path.name] = str(path)
+    if not found:
+        raise SwarmsimError(f"{folder}: has no submissions; each is a file NAME.py or NAME/{lab}.py")
+    return found
+
+
+def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
+    """One row for each submission and stage."""
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again"])
+    for name, results in grades.items():
+        for one in results:
+            again = one.command if one.lines else ""
+            writer.writerow(
+                [_text(name), one.stage, one.state, one.passed, one.runs, _text("; ".join(one.lines)), again]
+            )
+    return text.getvalue()
+
+
+def _text(cell: str) -> str:
+    """A spreadsheet must not take a student's text for a formula."""
+    return "'" * cell.lstrip().startswith(("=", "+", "-", "@")) + printable(cell)

@@ -1,0 +1,115 @@
+"""The interface of the Raft lab: Figure 2's messages, timers, a disk and a state machine. It has no Raft logic."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from random import Random
+from typing import Any, NamedTuple
+
+
+class Command(NamedTuple):
+    """A client's request. A retry has the same `client` and `number`."""
+
+    client: str
+    number: int
+    op: str  # "append" or "get"
+    key: str
+    value: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.key}+={self.value}" if self.op == "append" else f"get {self.key}"
+
+
+class Entry(NamedTuple):
+    term: int
+    command: Command | None  # None: a no-op
+
+
+class RequestVote(NamedTuple):
+    term: int
+    candidate_id: str
+    last_log_index: int
+    last_log_term: int
+
+
+class RequestVoteReply(NamedTuple):
+    term: int
+    vote_granted: bool
+
+
+class AppendEntries(NamedTuple):
+    term: int
+    leader_id: str
+    prev_log_index: int
+    prev_log_term: int
+    entries: Sequence[Entry]
+    leader_commit: int
+
+
+class AppendEntriesReply(NamedTuple):
+    """A reply does not come with its request, so `match_index` can say what it confirms."""
+
+    term: int
+    success: bool
+    match_index: int = 0
+
+
+Message = RequestVote | RequestVoteReply | AppendEntries | AppendEntriesReply
+
+
+class RaftServer:
+    """The base class of a student's `Server`. `me`, `peers` and `random` are set before `on_start`."""
+
+    me: str
+    peers: list[str]
+    random: Random
+    _host: Any
+
+    # The student sets these, and the checker reads them.
+    role: str
+    current_term: int
+    voted_for: str | None
+    log: list[Entry]
+    commit_index: int
+
+    def on_start(self, saved: dict[str, Any]) -> None:
+        """The server starts, or restarts after a crash. `saved` is what its disk holds."""
+
+    def on_timer(self, name: str) -> None:
+        """A timer has run out."""
+
+    def on_message(self, sender: str, message: Message) -> None:
+        """A message has arrived from another server."""
+
+    def on_request(self, command: Command) -> None:
+        """A command has arrived from a client."""
+
+    @property
+    def now(self) -> float:
+        """The simulated time in milliseconds."""
+        return float(self._host.out.now / 1000)
+
+    def send(self, to: str, message: Message) -> None:
+        """Send a copy of the message. It may be lost, delayed or duplicated."""
+        self._host.send(to, message)
+
+    def set_timer(self, name: str, ms: float) -> None:
+        """Call `on_timer(name)` once, after this time. Setting a running timer restarts it."""
+        if not ms >= 1:
+            raise ValueError(f"a timer takes milliseconds, at least 1, not {ms!r}")
+        self._host.out.set_timer((name,), round(ms * 1000))
+
+    def cancel_timer(self, name: str) -> None:
+        self._host.out.cancel_timer((name,))
+
+    def save(self, **values: Any) -> None:
+        """Write copies of these values to the disk. Other keys keep their values."""
+        self._host.save(values)
+
+    def applied(self, index: int) -> None:
+        """Report that the entry at this index is applied to the state machine now."""
+        self._host.applied(index)
+
+    def reply(self, command: Command, result: str) -> None:
+        """Answer the client that sent the command."""
+        self._host.reply(command, result)

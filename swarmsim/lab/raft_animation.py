@@ -1,0 +1,119 @@
+"""A run of the Raft lab as the viewer's data: events in the trace, the rows of `web.recording`, and a text log."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from io import StringIO
+from typing import Any
+
+from ..api.values import Micros
+from ..sim.network import Network, Packet
+from ..trace import events as ev
+from ..trace.recorder import Recorded
+from ..web.failure_page import page_of_failure
+from ..web.recording import MAX_PARTS, Server
+from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
+from .raft_rules import State, common
+from .submission import Failure
+
+#: Simulated seconds per second at which the page starts to play.
+SPEED = 0.05
+#: Timers have names of the student's choice. One that is at least this long is drawn as the election timer.
+SHORTEST_TIMEOUT: Micros = 100_000
+
+
+def _cells(entries: Sequence[Entry]) -> list[list[Any]]:
+    return [[entry.term, str(entry.command or "")] for entry in entries]
+
+
+class Animation:
+    def __init__(self, network: Network, names: list[str]) -> None:
+        self.env, self.trace, self.names = network.env, network.trace, names
+        self.log = StringIO()
+        self.log.write("swarmsim lab check: every call of a handler, with its time in seconds, and what it printed\n")
+        self._rows: list[list[Any]] = []
+        self._states: dict[str, State] = {}
+        self._shown: dict[tuple[str, str], Any] = {}
+        self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
+        self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
+        network.observer = self
+        self.trace.listeners.append(self._heard)
+
+    def note(self, text: str) -> None:
+        print(f"{self.env.now / 1e6:.3f}  {text}", file=self.log)
+
+    def calls(self, name: str, handler: str, arguments: tuple[Any, ...]) -> None:
+        self.note(f"{name}.{handler}({', '.join(map(repr, arguments))})")
+
+    def _show(self, kind: str, name: str, *values: Any) -> None:
+        if self._shown.get((kind, name)) != values:
+            self._shown[kind, name] = values
+            self._rows.append([kind, self.env.now, name, *values])
+
+    def _heard(self, recorded: Recorded) -> None:
+        if type(recorded.event) is ev.HostCrashed:
+            self._states.pop(recorded.event.node, None)
+            self._show("server", recorded.event.node, None)
+
+    def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
+        message = packet.body
+        if not isinstance(message, Message):
+            return
+        fields = {key: value if isinstance(value, int) else str(value) for key, value in message._asdict().items()}
+        if type(message) is AppendEntries:
+            fields |= {"count": len(message.entries), "entries": _cells(message.entries[:MAX_PARTS])}  # type: ignore[dict-item]
+        elif type(message) is AppendEntriesReply:
+            fields["index"] = fields.pop("match_index")
+        kind = type(message).__name__.replace("Reply", "Response")
+        row = [packet.src.node, packet.dst.node, "raft", kind, delay, int(arrives), fields]
+        self._rows.append(["message", self.env.now, *row])
+
+    def discarded(self, packet: Packet, due: Micros) -> None:
+        """No fault of the lab destroys a packet on its way."""
+
+    def handled(
+        self, machine: Any, new: State, arguments: tuple[Any, ...], sent: list[tuple[str, Message]], applied: list[int]
+    ) -> None:
+        name, term = machine.name, new.current_term
+        sender, got = arguments if len(arguments) == 2 else ("", None)
+        votes = self._votes.setdefault((name, term), {name: True})
+        if type(got) is RequestVoteReply and got.term == term:
+            votes[sender] = bool(got.vote_granted or votes.get(sender))
+        elif type(got) is AppendEntries and got.term == term:
+            self._leaders[name, term] = sender
+        leader = name if new.role == "leader" else self._leaders.get((name, term), "")
+        for event in self._events(name, self._states.get(name), new, leader, sent, applied):
+            machine.out.emit(event)
+        self._states[name] = new
+        self._show("log", name, 1, _cells(new.log))
+        progress = {peer: indexes for peer in machine.peers if (indexes := machine.progress(peer))}
+        log = 1, len(new.log), new.commit_index
+        server = Server(new.role, term, new.voted_for or "", leader, *log, self.names, dict(votes), progress, False)
+        self._show("server", name, list(server))
+        timers = [one for one in machine.out.driver.timers() if one[1] >= SHORTEST_TIMEOUT and new.role != "leader"]
+        self._show("timer", name, *max(timers, default=(None, 0)))
+
+    def _events(
+        self, name: str, old: State | None, new: State, leader: str, sent: list[tuple[str, Message]], applied: list[int]
+    ) -> list[Any]:
+        term, terms = new.current_term, tuple(entry.term for entry in new.log)
+        events: list[Any] = []
+        if old is None:
+            events.append(ev.RaftRestarted(name, term, new.voted_for or "", 0, len(terms), terms[-1] if terms else 0))
+        elif (old.role, old.current_term) != (new.role, term):
+            became = {"leader": ev.BecameLeader, "candidate": ev.BecameCandidate}.get(new.role)
+            events.append(became(name, term) if became else ev.BecameFollower(name, term, leader))
+        if old is not None and (kept := common(old.log, new.log)) < len(terms):
+            events.append(ev.EntriesAppended(name, term, kept + 1, terms[kept:]))
+        if any(type(message) is RequestVote for _, message in sent):
+            events.append(ev.VoteGranted(name, term, name))
+        events += [ev.VoteGranted(name, term, to) for to, one in sent if type(one) is RequestVoteReply and one[1]]
+        if applied and 1 <= applied[0] <= applied[-1] <= len(terms):
+            events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
+        return events
+
+    def page(self, failure: Failure, actions: list[str]) -> str:
+        self.note(f"{failure.rule}: {failure.seen}")
+        self.trace.record(ev.RunEnded(failure.seen), failure.at, 0)
+        picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
+        return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture)

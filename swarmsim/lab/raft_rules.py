@@ -1,0 +1,216 @@
+"""Judges a student's servers by the rules of the Raft paper's Figure 2 and the properties of its Figure 3.
+
+It sees their messages and the state that Figure 2 names, after every handler. So a run stops at the step that breaks a
+rule, which is long before the damage shows. How a server finds `next_index`, or when it sends entries, is not judged.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from ..api.values import Micros
+from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
+
+#: The longest election timeout of the handout, and some slack for servers that count ticks.
+LONGEST_TIMEOUT: Micros = 330_000
+
+ELECTION_SAFETY = "Election Safety: at most one leader can be elected in a given term (§5.2)"
+APPEND_ONLY = "Leader Append-Only: a leader never overwrites or deletes entries in its log (§5.3)"
+LOG_MATCHING = "Log Matching: logs with an entry of the same index and term are identical up to that index (§5.3)"
+COMPLETENESS = "Leader Completeness: a committed entry is in the logs of the leaders of all higher terms (§5.4)"
+MACHINE_SAFETY = "State Machine Safety: no two servers apply different entries at the same index (§5.4.3)"
+ONE_VOTE = "A server votes for at most one candidate in a given term (§5.2)"
+MAJORITY = "A candidate becomes leader with votes from a majority of the servers for the same term (§5.2)"
+UP_TO_DATE = "A voter denies its vote if its own log is more up-to-date than the candidate's (§5.4.1)"
+MONOTONIC = "currentTerm increases monotonically (Figure 2, State)"
+NEWER_TERM = "If a request or response has a term T > currentTerm: set currentTerm = T, convert to follower (§5.1)"
+OLDER_TERM = "Reply false if term < currentTerm (§5.1)"
+STALE_REPLY = "matchIndex is the highest entry known to be replicated; a reply of an older term says nothing about it"
+TIMEOUT = "Without AppendEntries from the current leader or granting a vote, a timeout starts an election (§5.2)"
+CONFLICT = "A follower deletes an entry only if it conflicts with a new one: same index, different terms (§5.3)"
+COMMIT = "An entry is committed once the leader has replicated it on a majority of the servers (§5.3)"
+OWN_TERM = "Only entries from the leader's current term are committed by counting replicas (§5.4.2, Figure 8)"
+IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied] (§5.3)"
+PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
+
+
+class State(NamedTuple):
+    """A copy of a server's state."""
+
+    role: str = "follower"
+    current_term: int = 0
+    voted_for: str | None = None
+    log: tuple[Entry, ...] = ()
+    commit_index: int = 0
+
+
+def said(entry: Entry) -> str:
+    return f"{entry.command or 'no-op'} (term {entry.term})"
+
+
+def common(one: Sequence[Entry], other: Sequence[Entry]) -> int:
+    """The length of the prefix that two logs share."""
+    return next((i for i, (a, b) in enumerate(zip(one, other, strict=False)) if a != b), min(len(one), len(other)))
+
+
+def _end(log: Sequence[Entry]) -> tuple[int, int]:
+    return (log[-1].term if log else 0), len(log)
+
+
+class Rules:
+    """`fail(rule, seen)` is called for each violation."""
+
+    def __init__(self, names: Sequence[str], fail: Callable[[str, str], None]) -> None:
+        self.fail = fail
+        self.states = dict.fromkeys(names, State())
+        self.last_applied = dict.fromkeys(names, 0)
+        self.committed: list[tuple[Entry, int]] = []  # with the term in which it was committed
+        self._leaders: dict[int, tuple[str, tuple[Entry, ...]]] = {}  # by term, with the log as it last was
+        self._votes: dict[tuple[str, int], str] = {}  # by voter and term
+        self._received: dict[tuple[str, int], set[str]] = {}  # votes, by candidate and term
+        self._candidates: dict[tuple[str, int], tuple[int, int]] = {}  # where the log ended, by candidate and term
+        self._entries: dict[tuple[int, int], tuple[Any, str]] = {}  # by index and term: command and previous term
+        self._timer_from: dict[str, Micros] = {}  # the latest moment at which the election timer may have started
+        self._durable = {name: [State()] for name in names}  # the states since the last one that others have seen
+
+    def started(self, name: str, state: State, now: Micros) -> None:
+        allowed = self._durable[name]
+        for field in ("current_term", "voted_for", "log"):
+            had, has = getattr(allowed[-1], field), getattr(state, field)
+            allowed = [one for one in allowed if getattr(one, field) == has]
+            if not allowed:
+                had, has = (f"[{', '.join(map(said, one))}]" if field == "log" else one for one in (had, has))
+                return self.fail(PERSISTENT, f"{name} started with {field} = {has}, but before it had {had}")
+        self._durable[name] = [state]
+        self.states[name] = state._replace(role="follower", commit_index=0)
+        self.last_applied[name] = 0
+        self._timer_from[name] = now
+        return None
+
+    def check_timer(self, name: str, now: Micros) -> None:
+        waited = now - self._timer_from[name]
+        if waited > LONGEST_TIMEOUT and self.states[name].role != "leader":
+            seen = f"{name} has not heard a leader, voted or started an election for {waited // 1000} ms"
+            self.fail(TIMEOUT, f"{seen}; its election timer is not running, or something else restarted it")
+
+    def handled(
+        self, name: str, new: State, sender: str, got: Any, sent: list[tuple[str, Message]], now: Micros
+    ) -> None:
+        """A handler has returned. `got` is the message from `sender` that it was called for, if any."""
+        old, self.states[name] = self.states[name], new
+        if got is not None:
+            self._check_terms(name, old, new, sender, got, sent)
+            if type(got) is RequestVoteReply and got.vote_granted:
+                self._received.setdefault((name, got.term), set()).add(sender)
+        if old.role == "leader" or (type(got) is AppendEntries and got.term >= old.current_term):
+            self._timer_from[name] = now
+        for to, message in sent:
+            if type(message) is RequestVote:
+                if (name, message.term) not in self._candidates:
+                    self._candidates[name, message.term] = _end(new.log)
+                    self._voted(name, name, message.term, now)
+            elif type(message) is RequestVoteReply and message.vote_granted:
+                self._voted(name, to, message.term, now)
+        if sent or new.commit_index > old.commit_index:
+            self._durable[name] = [new]
+        elif new != old:
+            self._durable[name].append(new)
+        if new.current_term < old.current_term:
+            self.fail(MONOTONIC, f"{name} went back from term {old.current_term} to term {new.current_term}")
+        if new.role == "leader":
+            self._check_leader(name, old, new)
+        if new.log != old.log:
+            self._check_log(name, old, new)
+        if new.commit_index > old.commit_index:
+            self._check_commit(name, old, new)
+
+    def applied(self, name: str, index: int) -> None:
+        last, state = self.last_applied[name], self.states[name]
+        if index != last + 1:
+            self.fail(IN_ORDER, f"{name} applied index {index}, but the next one to apply is {last + 1}")
+        elif index > state.commit_index:
+            self.fail(IN_ORDER, f"{name} applied index {index}, but its commit index is {state.commit_index}")
+        self.last_applied[name] = index
+
+    def _check_terms(
+        self, name: str, old: State, new: State, sender: str, got: Message, sent: list[tuple[str, Message]]
+    ) -> None:
+        if got.term == old.current_term:
+            return
+        seen = f"{name}, in term {old.current_term}, got {type(got).__name__} of term {got.term} from {sender}"
+        if got.term > old.current_term:
+            if (new.role, new.current_term) != ("follower", got.term):
+                self.fail(NEWER_TERM, f"{seen}, and is now {new.role} in term {new.current_term}")
+        elif type(got) in (RequestVote, AppendEntries) and any(
+            type(message) in (RequestVoteReply, AppendEntriesReply) and message[1] for _, message in sent
+        ):
+            self.fail(OLDER_TERM, f"{seen}, and accepted it")
+
+    def _voted(self, name: str, candidate: str, term: int, now: Micros) -> None:
+        self._timer_from[name] = now
+        first = self._votes.setdefault((name, term), candidate)
+        if first != candidate:
+            self.fail(ONE_VOTE, f"{name} voted for {first} and for {candidate} in term {term}")
+        own = _end(self.states[name].log)
+        other = self._candidates.get((candidate, term), own)
+        if other < own:
+            ends = [f"whose log ends at index {index} in term {last}" for last, index in (own, other)]
+            self.fail(UP_TO_DATE, f"{name}, {ends[0]}, voted for {candidate}, {ends[1]}")
+
+    def _check_leader(self, name: str, old: State, new: State) -> None:
+        term = new.current_term
+        first, _ = self._leaders.get(term, (name, ()))
+        self._leaders[term] = name, new.log
+        if first != name:
+            self.fail(ELECTION_SAFETY, f"{first} and {name} both became leader in term {term}")
+        if (old.role, old.current_term) == ("leader", term):
+            if new.log[: len(old.log)] != old.log:
+                self.fail(APPEND_ONLY, f"the leader {name} removed its entry {common(old.log, new.log) + 1}")
+            return
+        voters = sorted({name, *self._received.get((name, term), ())})
+        if 2 * len(voters) <= len(self.states):
+            votes = f"{len(voters)} of {len(self.states)} votes of that term ({', '.join(voters)})"
+            self.fail(MAJORITY, f"{name} became leader in term {term} with {votes}")
+        for index, (entry, since) in enumerate(self.committed, 1):
+            if since < term and new.log[index - 1 : index] != (entry,):
+                self.fail(COMPLETENESS, f"{name} leads term {term} without the committed entry {index}, {said(entry)}")
+
+    def _check_log(self, name: str, old: State, new: State) -> None:
+        kept = common(old.log, new.log)
+        for index, entry in enumerate(new.log[kept:], kept + 1):
+            content = entry.command, new.log[index - 2].term if index > 1 else 0
+            first, holder = self._entries.setdefault((index, entry.term), (content, name))
+            if first != content:
+                how = "its command" if first[0] != entry.command else "the entry before it"
+                seen = f"{name} stored an entry {index} of term {entry.term}, as {holder} did, but {how} differs"
+                self.fail(LOG_MATCHING, seen)
+        if kept < len(old.log):
+            lost = old.log[kept]
+            leader, log = self._leaders.get(new.current_term, ("", ()))
+            if log[kept : kept + 1] == (lost,):
+                self.fail(CONFLICT, f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too")
+            elif kept < len(self.committed) and self.committed[kept][0] == lost:
+                self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {said(lost)}")
+
+    def _check_commit(self, name: str, old: State, new: State) -> None:
+        index, known = new.commit_index, len(self.committed)
+        if index > len(new.log):
+            return self.fail(COMMIT, f"{name} set its commit index to {index}, but its log ends at {len(new.log)}")
+        for i in range(old.commit_index, min(index, known)):
+            if new.log[i] != self.committed[i][0]:
+                seen = f"{name} committed {said(new.log[i])} at index {i + 1}"
+                self.fail(MACHINE_SAFETY, f"{seen}, where {said(self.committed[i][0])} was committed before")
+        if index <= known:
+            return None
+        entry = new.log[index - 1]
+        holders = [one for one, state in self.states.items() if state.log[index - 1 : index] == (entry,)]
+        seen = f"{name}, {new.role} in term {new.current_term}, committed entry {index}, {said(entry)}"
+        if 2 * len(holders) <= len(self.states):
+            self.fail(COMMIT, f"{seen}, which is only on {', '.join(holders)}")
+        elif new.role != "leader":
+            self.fail(COMMIT, f"{seen}, which no leader has committed")
+        elif entry.term != new.current_term:
+            self.fail(OWN_TERM, seen)
+        self.committed += [(one, new.current_term) for one in new.log[known:index]]
+        return None

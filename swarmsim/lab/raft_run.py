@@ -1,0 +1,447 @@
+"""One run of the Raft lab: a student's servers as SimPy processes on the simulated network and disks.
+
+The faults of a scenario come first. When they are over, the servers must agree on a leader, apply one more command,
+answer all clients, and then stay quiet. The run stops at the first failure.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Collection, Generator, Mapping
+from contextlib import nullcontext, redirect_stdout
+from copy import deepcopy
+from functools import partial
+from string import ascii_letters
+from typing import TYPE_CHECKING, Any
+
+from ..api.values import Micros, parse_duration
+from ..machine import DATAGRAM, MILLISECOND, SECOND, Address, Machine, Outbox
+from ..sim import rng
+from ..sim.clock import Clock
+from ..sim.host import Host
+from ..sim.network import Network
+from ..trace.events import FaultEnded, FaultStarted, StepAnswered, StepSent, SwarmReady
+from ..trace.recorder import Trace
+from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RaftServer
+from .raft_clients import LINEARIZABLE, Client, Results
+from .raft_rules import STALE_REPLY, Rules, State
+from .submission import INTERFACE, Failure, Lab, Outcome, Submission, Words
+
+if TYPE_CHECKING:
+    from .raft_animation import Animation
+
+LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
+POLL = 50 * MILLISECOND
+#: How late a delayed message, and the second copy of a message, may be.
+MAX_LATE = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
+#: A leader is established when all servers have been in its term for longer than any election timeout.
+ESTABLISHED = 400 * MILLISECOND
+ELECTION_LIMIT, APPLY_LIMIT, IDLE = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
+#: Messages for each follower while the cluster is idle, and of all servers in a whole run.
+IDLE_BUDGET, RUN_BUDGET = 40, 20_000
+CLIENTS = ("c1", "c2", "c3")
+
+ELECTED = "Progress: once a majority can communicate, it elects a leader and keeps it (§5.2)"
+APPLIED = "Progress: once a majority can communicate, a command is committed and all servers apply it (§5.3)"
+ANSWERED = "Progress: once a majority can communicate, every client gets an answer (§8)"
+BUDGET = "Message budget: an idle leader sends little more than a heartbeat every 50 ms"
+
+_NETWORK = ["partition"] * 4 + ["loss", "delay", "delay", "duplicate"]
+#: The actions of each stage. One that is listed twice is drawn twice as often.
+_VERBS = {
+    "elections": _NETWORK,
+    "replication": _NETWORK + ["propose"] * 8,
+    "persistence": _NETWORK + ["propose"] * 8 + ["crash"] * 6,
+    "key-value": _NETWORK + ["append"] * 8 + ["get"] * 5 + ["crash"] * 3,
+}
+
+
+def scenario(stage: str, seed: int) -> Words:
+    dice = rng.stream(seed, "lab", stage)
+    size = dice.choice((3, 5))
+    names = [f"m{i + 1}" for i in range(size)]
+    timeline = []
+    for at in sorted(dice.randrange(0, 2500, 10) for _ in range(dice.randint(6, 24))):
+        verb = dice.choice(_VERBS[stage])
+        target = dice.choice(("leader", "leader", "follower", dice.choice(names)))
+        lasts = {"for": f"{dice.choice((50, 200, 400, 700, 1000))}ms"}
+        action: dict[str, Any]
+        if verb == "partition":
+            action = {
+                verb: target,
+                **lasts,
+                **dice.choice(({}, {}, *({k: dice.choice(names)} for k in ("with", "from")))),
+            }
+        elif verb == "crash":
+            action = {verb: dice.choice((target, target, target, "all")), **lasts}
+        elif verb == "propose":
+            action = {verb: "leader"}
+        elif verb in ("append", "get"):
+            action = {verb: dice.choice("xxy"), "name": dice.choice(CLIENTS)}
+        else:
+            action = {verb: "all", **lasts}
+        timeline.append({"at": f"{at}ms", **action})
+        if target == "leader" and verb in ("partition", "crash") and stage != "elections" and dice.random() < 0.6:
+            request = {"append": "x", "name": dice.choice(CLIENTS)} if stage == "key-value" else {"propose": "leader"}
+            timeline.append({"at": f"{max(0, at - dice.choice((-10, 5, 20)))}ms", **request})  # so that logs diverge
+    if dice.random() < 0.4:  # a minority never returns
+        timeline += [{"at": f"{dice.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
+    return {"cluster": {"managers": size}, "timeline": sorted(timeline, key=lambda one: parse_duration(one["at"]))}
+
+
+class _LinkFault:
+    """A rule of the network. A partition separates `nodes` from `peers`; the other kinds affect all links."""
+
+    port, protocol, hits = 0, "", 0
+
+    def __init__(self, fault: FaultStarted, cause: int, dice: random.Random) -> None:
+        self.fault, self.entry, self.cause, self.dice = fault, fault.entry, cause, dice
+
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
+        kind = self.fault.kind
+        if kind == "partition":
+            return ("drop", self.entry) if self.blocks(src, dst) else None
+        if kind == "loss":
+            return "lose", 0.3
+        return (kind, self.dice.randrange(MAX_LATE[kind])) if self.dice.random() < 0.5 else None
+
+    def blocks(self, src: str, dst: str) -> bool:
+        _, kind, nodes, peers, *_ = self.fault
+        return kind == "partition" and ((src in nodes and dst in peers) or (src in peers and dst in nodes))
+
+    def touches(self, nodes: Collection[str]) -> bool:
+        return True
+
+
+def _copy(value: Any) -> Any:
+    """Entries cannot change, so a log needs no deep copy."""
+    return list(value) if type(value) is list and set(map(type, value)) <= {Entry} else deepcopy(value)
+
+
+class ServerMachine(Machine):
+    """Calls the handlers of a student's server, performs its effects, and shows the result to the rules."""
+
+    server: Any
+    out: Outbox
+
+    def __init__(self, run: Run, name: str) -> None:
+        self.run, self.name = run, name
+        self.peers = {peer: Address(peer, "raft") for peer in run.names if peer != name}
+        self._sent: list[tuple[str, Message]] = []
+        self._applied: list[int] = []
+
+    def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> None:
+        self.out = out
+        given = {"me": self.name, "peers": list(self.peers), "random": out.rng, "_host": self}
+        try:
+            self.server = self.run.submission.create("Server", RaftServer, **given)
+        except (Exception, SystemExit) as error:
+            self.run.raised(error, self.name)
+            return
+        self._call(out, "on_start", {key: _copy(value) for key, (value,) in saved.items()})
+
+    def on_timer(self, name: Any, out: Outbox) -> None:
+        self._call(out, "on_timer", *name)
+
+    def on_message(self, src: Address, message: Any, out: Outbox) -> None:
+        if type(message) is Command:
+            self._call(out, "on_request", message)
+        elif type(message) is AppendEntries:
+            self._call(out, "on_message", src.node, message._replace(entries=list(message.entries)))
+        else:
+            self._call(out, "on_message", src.node, message)
+
+    def _call(self, out: Outbox, handler: str, *arguments: Any) -> None:
+        run, name, rules = self.run, self.name, self.run.rules
+        if run.failure:
+            return
+        if run.animation:
+            run.animation.calls(name, handler, arguments)
+        self._sent, self._applied = [], []
+        sender, got = arguments if handler == "on_message" else ("", None)
+        try:
+            is_stale = type(got) is AppendEntriesReply and got.term < rules.states[name].current_term
+            before = self.progress(sender) if is_stale else None
+            getattr(self.server, handler)(*arguments)
+            state = self._state()
+        except (Exception, SystemExit) as error:
+            run.raised(error, name)
+            return
+        if state is None:
+            return
+        if run.animation:
+            run.animation.handled(self, state, arguments, self._sent, self._applied)
+        if handler == "on_start":
+            rules.started(name, state, out.now)
+        if before and (after := self.progress(sender)) and after[0] > before[0]:
+            seen = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {after[0]}"
+            run.fail(STALE_REPLY, f"{seen} for a reply of term {got.term}")  # type: ignore[union-attr]
+        rules.handled(name, state, sender, got, self._sent, out.now)
+        for index in self._applied:
+            rules.applied(name, index)
+
+    def progress(self, peer: str) -> list[int] | None:
+        """A leader's match index and next index for a peer, if it keeps them as the handout suggests."""
+        try:
+            server = self.server
+            return [int(server.match_index[peer]), int(server.next_index[peer])] if server.role == "leader" else None
+        except (AttributeError, LookupError, TypeError, ValueError):
+            return None
+
+    def _state(self) -> State | None:
+        role, term, vote, log, commit = (getattr(self.server, field, ...) for field in State._fields)
+        if role not in ("follower", "candidate", "leader"):
+            problem = 'self.role must be "follower", "candidate" or "leader"'
+        elif type(term) is not int or type(commit) is not int or commit < 0:
+            problem = "self.current_term and self.commit_index must be integers from 0"
+        elif vote is not None and vote not in self.run.names:
+            problem = "self.voted_for must be the name of a server, or None"
+        elif type(log) is not list or set(map(type, log)) - {Entry} or (log and log[0].term < 1):
+            problem = "self.log must be a list of Entry that starts empty; the entry with index 1 is self.log[0]"
+        else:
+            return State(role, term, vote, tuple(log), commit)
+        self.run.fail(INTERFACE, f"on {self.name}, {problem}")
+        return None
+
+    # -- what `RaftServer` offers; an exception here is reported with the student's line --
+    def send(self, to: str, message: Message) -> None:
+        if to not in self.peers:
+            raise ValueError(f"{to!r} is not one of self.peers")
+        if not isinstance(message, Message) or type(message.term) is not int:
+            raise TypeError(f"{message!r} is not one of the four messages with an integer term")
+        if type(message) is AppendEntries:
+            message = message._replace(entries=tuple(message.entries))
+            if set(map(type, message.entries)) - {Entry}:
+                raise TypeError("entries must be a list of Entry")
+        self.run.messages += 1
+        if self.run.messages > RUN_BUDGET:
+            self.run.fail(BUDGET, f"the servers have sent more than {RUN_BUDGET:,} messages")
+            return
+        self._sent.append((to, message))
+        self.out.send(self.peers[to], message, DATAGRAM)
+
+    def save(self, values: dict[str, Any]) -> None:
+        self.out.save({key: (_copy(value),) for key, value in values.items()})  # a bare None would delete the key
+
+    def applied(self, index: int) -> None:
+        if type(index) is not int:
+            raise TypeError(f"applied() takes an index, not {index!r}")
+        self._applied.append(index)
+
+    def reply(self, command: Command, result: str) -> None:
+        if type(command) is not Command or type(result) is not str:
+            raise TypeError("reply() takes the client's Command and a string")
+        if command.client in self.run.clients:
+            self.out.send(Address(command.client, "client"), (command, result), DATAGRAM)
+
+
+Process = Generator[Any, Any, None]
+
+
+class Run:
+    def __init__(self, submission: Submission, stage: str, words: Words, seed: int) -> None:
+        self.submission, self.stage, self.seed = submission, stage, seed
+        self.timeline: list[dict[str, Any]] = words["timeline"]
+        self.names = [f"m{i + 1}" for i in range(words["cluster"]["managers"])]
+        self.env, self.trace = Clock(), Trace()
+        self.network = Network(self.env, self.trace, seed, LATENCY)
+        self.rules = Rules(self.names, self.fail)
+        self.results = Results()
+        self.clients = {
+            name: Client(self.names, self.results, self._answered) for name in CLIENTS if stage == "key-value"
+        }
+        self.hosts = {
+            name: Host(self.env, self.trace, self.network, name, seed, (0, 0)) for name in (*self.names, *self.clients)
+        }
+        self.animation: Animation | None = None
+        self.failure: Failure | None = None
+        self.actions: list[str] = []
+        self.messages = 0
+        self._commands: list[Command] = []
+
+    def fail(self, rule: str, seen: str) -> None:
+        self.failure = self.failure or Failure(rule, seen, self.env.now)
+
+    def raised(self, error: BaseException, name: str) -> None:
+        self.failure = self.failure or self.submission.failure(error, name, self.env.now)
+
+    def go(self) -> None:
+        self.trace.record(SwarmReady("", tuple(self.names), ()), 0, 0)
+        for name in self.names:
+            self.hosts[name].boot = partial(self._boot, name)
+            self._boot(name, 0)
+        for name, client in self.clients.items():
+            self.hosts[name].spawn("client", client, None, 0)
+        main = self.env.process(self._main())
+        self.env.process(self._watch_timers())
+        while not self.failure and not main.triggered:
+            self.env.step()
+
+    def _boot(self, name: str, cause: int) -> None:
+        self.hosts[name].spawn("raft", ServerMachine(self, name), None, cause)
+
+    def _up(self) -> dict[str, State]:
+        return {name: state for name, state in self.rules.states.items() if self.hosts[name].up}
+
+    def _watch_timers(self) -> Process:
+        while True:
+            yield self.env.timeout(POLL // 2)
+            for name in self._up():
+                self.rules.check_timer(name, self.env.now)
+
+    # -- the actions --
+    def _note(self, text: str) -> None:
+        self.actions.append(f"{self.env.now / SECOND:6.3f} s  {text}")
+        if self.animation:
+            self.animation.note(text)
+
+    def _targets(self, target: str) -> list[str]:
+        """Without a leader, `leader` is the server with the highest term."""
+        up = self._up()
+        ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
+        return {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}.get(target, [target] * (target in up))
+
+    def _act(self, action: dict[str, Any]) -> Process:
+        yield self.env.timeout(parse_duration(action["at"]))
+        verb, target = next(item for item in action.items() if item[0] != "at")
+        if verb == "propose":
+            self._request("append", "x", "")
+        elif verb in ("append", "get"):
+            self._request(verb, target, action["name"])
+        elif nodes := self._targets(target):
+            yield from self._fault(verb, nodes, action)
+
+    def _fault(self, kind: str, nodes: list[str], action: dict[str, Any]) -> Process:
+        if action.get("with") in self.names:
+            nodes = sorted({*nodes, action["with"]})
+        peers = [name for name in self.names if name not in nodes]
+        peers = [action["from"]] if action.get("from") in peers else peers
+        off, lasts = "power" * (kind == "crash"), parse_duration(action["for"]) if "for" in action else None
+        if lasts is None and sum("for" not in one and "crash" in one for one in self.timeline) * 2 > len(self.names):
+            return  # the scenario was shrunk to fewer servers, and a majority must remain
+        text = {
+            "crash": f"crash {', '.join(nodes)}",
+            "partition": f"cut {', '.join(nodes)} off from {', '.join(peers)}",
+            "loss": "lose 30% of the messages",
+            "delay": "delay half of the messages by up to 300 ms",
+            "duplicate": "repeat half of the messages up to 1.5 s later",
+        }[kind]
+        self._note(text + (f", for {action['for']}" if lasts else ", for good"))
+        if kind not in ("crash", "partition"):
+            nodes = peers = self.names
+        entry = f"{kind} {len(self.actions)}"
+        fault = FaultStarted(entry, kind, tuple(nodes), () if off else tuple(peers), lasts, "", off=off)
+        seq = self.trace.record(fault, self.env.now, 0)
+        rule = _LinkFault(fault, seq, rng.stream(self.seed, kind, action["at"]))
+        if off:
+            for name in nodes:
+                self.hosts[name].crash(off, seq)
+        else:
+            self.network.install(rule)
+        if lasts is None:
+            return
+        yield self.env.timeout(lasts)
+        seq = self.trace.record(FaultEnded(entry, kind, fault.nodes, off), self.env.now, seq)
+        if off:
+            for name in nodes:
+                self.hosts[name].start(seq)
+        else:
+            self.network.remove(rule, seq)
+            yield self.env.timeout(MAX_LATE.get(kind, 0))  # the fault is over when its last message has arrived
+
+    def _request(self, op: str, key: str, client: str) -> Command:
+        """Without a client, every server gets the command once, at once, and no answer is expected."""
+        number = 1 + sum(one.client == (client or "c0") for one in self._commands)
+        command = Command(client or "c0", number, op, key, ascii_letters[len(self._commands)] * (op == "append"))
+        self._commands.append(command)
+        leaders = [name for name, state in self._up().items() if state.role == "leader"]
+        self._note(
+            f"{client} requests {command}" if client else f"propose {command} to {', '.join(leaders) or 'no leader'}"
+        )
+        step = StepSent(str(command), "propose", str(command), "", ", ".join(leaders))
+        seq = self.trace.record(step, self.env.now, 0)
+        if client:
+            self.hosts[client].drivers["client"].serve(self.clients[client].submit, (command,), seq)
+        else:
+            for name in self._up():
+                self.hosts[name].wake("raft", command, seq)
+        return command
+
+    def _answered(self, server: str, command: Command, result: str) -> None:
+        seen = f"{server} answered {command.client}'s {command} with {result!r}"
+        self.trace.record(StepAnswered(str(command), "propose", str(command), ""), self.env.now, 0)
+        if self.animation:
+            self.animation.note(seen)
+        if problem := self.results.problem(command, result):
+            self.fail(LINEARIZABLE, f"{seen}, but {problem}")
+
+    # -- progress --
+    def _main(self) -> Process:
+        yield self.env.all_of([self.env.process(self._act(action)) for action in self.timeline])
+        self._leader: tuple[str, int] | None = None
+        self._since = self.env.now
+        yield from self._wait(ELECTED, ELECTION_LIMIT, self._no_leader)
+        leader = self._leader
+        if self.stage != "elections":
+            yield from self._wait(ANSWERED, APPLY_LIMIT, self._not_answered)
+            command = self._request("append", "x", CLIENTS[0] if self.clients else "")
+            self.actions[-1] += " (the final command of every run)"
+            yield from self._wait(APPLIED, APPLY_LIMIT, partial(self._not_applied, command))
+            yield from self._wait(ANSWERED, APPLY_LIMIT, self._not_answered)
+        before = self.messages
+        yield self.env.timeout(IDLE)
+        sent, allowed = self.messages - before, IDLE_BUDGET * (len(self.names) - 1)
+        if self._no_leader() or self._leader != leader:
+            self.fail(ELECTED, f"the leader lost its role although there was no fault: {self._roles()}")
+        if sent > allowed:
+            self.fail(BUDGET, f"the idle servers sent {sent} messages in 500 ms; the budget is {allowed}")
+
+    def _wait(self, rule: str, limit: Micros, missing: Callable[[], str]) -> Process:
+        deadline = self.env.now + limit
+        while problem := missing():
+            if self.env.now >= deadline:
+                self.fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
+            yield self.env.timeout(POLL)
+
+    def _roles(self) -> str:
+        return ", ".join(f"{name} is {state.role} in term {state.current_term}" for name, state in self._up().items())
+
+    def _no_leader(self) -> str:
+        up = self._up()
+        (name,) = self._targets("leader")
+        term = up[name].current_term
+        followers = sum((state.role, state.current_term) == ("follower", term) for state in up.values())
+        leader = (name, term) if up[name].role == "leader" and followers == len(up) - 1 else None
+        if leader is None or leader != self._leader:
+            self._leader, self._since = leader, self.env.now
+        if self.env.now - self._since >= ESTABLISHED:
+            return ""
+        return f"no leader has been followed by all running servers for 400 ms: {self._roles()}"
+
+    def _not_applied(self, command: Command) -> str:
+        index = next((i for i, (entry, _) in enumerate(self.rules.committed, 1) if entry.command == command), 0)
+        if not index:
+            return f"{command} is not committed"
+        behind = [name for name in self._up() if self.rules.last_applied[name] < index]
+        return f"entry {index} is committed, but not applied on {', '.join(behind)}" if behind else ""
+
+    def _not_answered(self) -> str:
+        waiting = (f"{name} has no answer to {one.waiting[0]}" for name, one in self.clients.items() if one.waiting)
+        return ", ".join(waiting)
+
+
+def run(submission: Submission, stage: str, words: Words, seed: int, record: bool) -> Outcome:
+    one = Run(submission, stage, words, seed)
+    if record:
+        from .raft_animation import Animation
+
+        one.animation = Animation(one.network, one.names)
+    with redirect_stdout(one.animation.log) if one.animation else nullcontext():
+        one.go()
+    actions = [f"{0:6.3f} s  start {len(one.names)} servers", *one.actions]
+    if one.animation is None or one.failure is None:
+        return Outcome(one.failure, actions)
+    return Outcome(one.failure, actions, one.animation.page(one.failure, actions), one.animation.log.getvalue())
+
+
+LAB = Lab(dict.fromkeys(_VERBS, 200), scenario, run, sizes=(3, 5))
