@@ -63,7 +63,8 @@ def check(
     file = file or _only_solution()
     name = _lab_of(file)
     stages = _stages(name, stage)
-    passed, explained = 0, {}
+    passed = 0
+    explained: dict[str, str] = {}  # the first stage that broke each rule
     for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
         say(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
         passed += result.state == "PASS"

@@ -36,6 +36,7 @@ class Animation:
         self._shown: dict[tuple[str, str], Any] = {}
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
+        self._cause = self._handled = 0  # of the latest handler: its last event, and its time
         network.observer = self
         self.trace.listeners.append(self._heard)
 
@@ -84,7 +85,7 @@ class Animation:
         leader = name if new.role == "leader" else self._leaders.get((name, term), "")
         for event in self._events(name, self._states.get(name), new, leader, sent, applied):
             machine.out.emit(event)
-        self._states[name] = new
+        self._states[name], self._cause, self._handled = new, machine.out.cause, self.env.now
         self._show("log", name, 1, _cells(new.log))
         progress = {peer: indexes for peer in machine.peers if (indexes := machine.progress(peer))}
         log = 1, len(new.log), new.commit_index
@@ -114,6 +115,8 @@ class Animation:
 
     def page(self, failure: Failure, actions: list[str]) -> str:
         self.note(f"{failure.rule}: {failure.seen}")
-        self.trace.record(ev.RunEnded(failure.seen), failure.at, 0)
+        self.trace.record(
+            ev.RunEnded("a rule is broken"), failure.at, self._cause if self._handled == failure.at else 0
+        )
         picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
         return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture)

@@ -20,7 +20,7 @@ from ..sim import rng
 from ..sim.clock import Clock
 from ..sim.host import Host
 from ..sim.network import Network
-from ..trace.events import FaultEnded, FaultStarted, StepAnswered, StepSent, SwarmReady
+from ..trace.events import FaultEnded, FaultStarted, SteadyReached, StepAnswered, StepSent, SwarmReady
 from ..trace.recorder import Trace
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RaftServer
 from .raft_clients import LINEARIZABLE, Client, Results
@@ -175,7 +175,7 @@ class ServerMachine(Machine):
             rules.started(name, state, out.now)
         if before and (after := self.progress(sender)) and after[0] > before[0]:
             seen = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {after[0]}"
-            run.fail(STALE_REPLY, f"{seen} for a reply of term {got.term}")  # type: ignore[union-attr]
+            run.fail(STALE_REPLY, f"{seen} for a reply of term {got.term}")
         rules.handled(name, state, sender, got, self._sent, out.now)
         for index in self._applied:
             rules.applied(name, index)
@@ -204,7 +204,7 @@ class ServerMachine(Machine):
         return None
 
     # -- what `RaftServer` offers; an exception here is reported with the student's line --
-    def send(self, to: str, message: Message) -> None:
+    def send(self, to: str, message: Any) -> None:
         if to not in self.peers:
             raise ValueError(f"{to!r} is not one of self.peers")
         if not isinstance(message, Message) or type(message.term) is not int:
@@ -228,7 +228,7 @@ class ServerMachine(Machine):
             raise TypeError(f"applied() takes an index, not {index!r}")
         self._applied.append(index)
 
-    def reply(self, command: Command, result: str) -> None:
+    def reply(self, command: Any, result: Any) -> None:
         if type(command) is not Command or type(result) is not str:
             raise TypeError("reply() takes the client's Command and a string")
         if command.client in self.run.clients:
@@ -266,7 +266,8 @@ class Run:
         self.failure = self.failure or self.submission.failure(error, name, self.env.now)
 
     def go(self) -> None:
-        self.trace.record(SwarmReady("", tuple(self.names), ()), 0, 0)
+        self.trace.record(SwarmReady("nobody", tuple(self.names), ()), 0, 0)
+        self.trace.record(SteadyReached(), 0, 0)
         for name in self.names:
             self.hosts[name].boot = partial(self._boot, name)
             self._boot(name, 0)
@@ -358,18 +359,20 @@ class Run:
         self._note(
             f"{client} requests {command}" if client else f"propose {command} to {', '.join(leaders) or 'no leader'}"
         )
-        step = StepSent(str(command), "propose", str(command), "", ", ".join(leaders))
+        step = StepSent(f"{client} #{number}" if client else "", "propose", str(command), "", ", ".join(leaders))
         seq = self.trace.record(step, self.env.now, 0)
         if client:
             self.hosts[client].drivers["client"].serve(self.clients[client].submit, (command,), seq)
         else:
             for name in self._up():
                 self.hosts[name].wake("raft", command, seq)
+            self.trace.record(StepAnswered(*step[:3], ""), self.env.now, seq)
         return command
 
     def _answered(self, server: str, command: Command, result: str) -> None:
         seen = f"{server} answered {command.client}'s {command} with {result!r}"
-        self.trace.record(StepAnswered(str(command), "propose", str(command), ""), self.env.now, 0)
+        entry = f"{command.client} #{command.number}"
+        self.trace.record(StepAnswered(entry, "propose", str(command), ""), self.env.now, 0)
         if self.animation:
             self.animation.note(seen)
         if problem := self.results.problem(command, result):

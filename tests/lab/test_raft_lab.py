@@ -1,0 +1,131 @@
+"""The Raft lab passes a correct solution and finds typical mistakes."""
+
+import json
+import re
+from itertools import permutations
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from swarmsim.lab import raft_rules, raft_run
+from swarmsim.lab.check import Job, check_stage
+from swarmsim.lab.raft import Command
+from swarmsim.lab.raft_clients import LINEARIZABLE, Results
+from swarmsim.lab.submission import Submission
+
+from . import bugs
+
+STAGES = list(raft_run.LAB.stages)
+
+
+def written(tmp_path, *replacement):
+    path = tmp_path / "raft.py"
+    path.write_text(bugs.source("raft", *replacement))
+    return str(path)
+
+
+def first_failure(file, stage):
+    submission = Submission(file)
+    for seed in range(1, raft_run.LAB.stages[stage] + 1):
+        if failure := raft_run.run(submission, stage, raft_run.scenario(stage, seed), seed, False).failure:
+            return seed, failure
+    raise AssertionError(f"{stage} passes")
+
+
+@pytest.mark.parametrize("stage", STAGES)
+def test_a_correct_solution_passes(tmp_path, stage):
+    result = check_stage(Job("raft", written(tmp_path), stage, range(1, 9), explain=True))
+
+    assert (result.state, result.passed, result.lines) == ("PASS", 8, [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("bug", bugs.RAFT)
+def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path, bug):
+    stage, *replacement = bugs.RAFT[bug]
+    file = written(tmp_path, *replacement)
+    seed, failure = first_failure(file, stage)
+
+    result = check_stage(Job("raft", file, stage, [seed], explain=True))
+
+    assert not failure.rule.startswith("Your code")
+    assert result.lines[0] == failure.rule
+    assert len(result.lines[4:]) <= 6  # after the rule, what happened, the heading and the start
+
+
+@pytest.mark.parametrize(
+    ("stage", "right", "wrong", "rule"),
+    [
+        ("elections", '"heartbeat", 50', '"heartbeat", 10', raft_run.BUDGET),
+        ("elections", "m.term > self.current_term", "m.term > self.current_term + 1", raft_rules.NEWER_TERM),
+        ("elections", "count > len(self.peers) + 1", "count > 2 * len(self.peers)", raft_run.ELECTED),
+        ("replication", "self.applied(self.last_applied)", "self.applied(self.last_applied - 1)", raft_rules.IN_ORDER),
+        ("replication", "self.applied(self.last_applied)", "pass", raft_run.APPLIED),
+        (
+            "replication",
+            "self.log.append(Entry(self.current_term, command))",
+            "self.log = [Entry(self.current_term, command)]",
+            raft_rules.APPEND_ONLY,
+        ),
+        ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.LOG_MATCHING),
+        ("key-value", "self.reply(command, result)", "pass", raft_run.ANSWERED),
+        ("key-value", "self.reply(command, result)", "self.reply(command, command.value)", LINEARIZABLE),
+    ],
+)
+def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rule):
+    assert first_failure(written(tmp_path, right, wrong), stage)[1].rule == rule
+
+
+def test_state_in_the_class_does_not_survive_a_crash(tmp_path):
+    source = bugs.source("raft").replace("self.save(", "Server.disk = dict(")
+    source = source.replace(
+        '        self.role = "follower"\n', '        self.role, saved = "follower", getattr(Server, "disk", {})\n', 1
+    )
+    (tmp_path / "raft.py").write_text(source)
+
+    assert first_failure(str(tmp_path / "raft.py"), "persistence")[1].rule == raft_rules.PERSISTENT
+
+
+def test_the_animation_opens_at_the_mistake_with_the_students_servers(tmp_path):
+    file = written(tmp_path, *bugs.RAFT["votes twice in a term"][1:])
+    seed, _ = first_failure(file, "elections")
+
+    result = check_stage(Job("raft", file, "elections", [seed], explain=True))
+
+    data = json.loads(re.search(r'id="data">(.*?)</script>', result.page)[1])
+    assert data["verdicts"][0]["link"] == f"#e={len(data['events']['at'])}"
+    assert data["raft"]
+    assert {"server", "timer", "message"} <= {row[0] for row in data["picture"]["recording"]["rows"]}
+    assert "on_message('m" in result.log
+
+
+def is_linearizable(calls):
+    """By trying every order. A call is (command, begin, end, result); one without an end may take effect or not."""
+    for order in permutations(calls):
+        values, value = [], ""
+        for command, *_ in order:
+            values.append(value := value + command.value)
+        in_time = all(b[2] is None or b[2] > a[1] for i, a in enumerate(order) for b in order[i + 1 :])
+        if in_time and all(call[2] is None or call[3] == seen for call, seen in zip(order, values, strict=True)):
+            return True
+    return False
+
+
+@settings(derandomize=True, max_examples=150, deadline=None)
+@given(st.data())
+def test_the_prefix_check_agrees_with_a_search_over_all_orders(data):
+    commands = [Command(f"c{i}", 1, "append" if value else "get", "x", value) for i, value in enumerate(["a", "b", ""])]
+    steps = data.draw(st.permutations(commands * 2))[: data.draw(st.integers(4, 6))]
+    results, calls, problems = Results(), {}, []
+
+    for time, command in enumerate(steps):
+        if command in calls:
+            result = data.draw(st.sampled_from(["", "a", "b", "ab", "ba", "aa"]))
+            calls[command] = (*calls[command][:2], time, result)
+            problems.append(results.problem(command, result))
+        else:
+            calls[command] = (command, time, None, None)
+            results.began(command)
+
+    assert is_linearizable(list(calls.values())) == (not any(problems))
