@@ -74,7 +74,9 @@ def test_help_lists_each_command_once_under_its_audience(command: Command) -> No
     out = command("--help").out
 
     assert re.findall(r"(?m)^(\w.*):$", out) == ["Options", *cli.COMMANDS]
-    assert re.findall(r"(?m)^  ([a-z]+)  ", out) == list(OPTIONS_OF)
+    listed = re.findall(r"(?m)^  ([a-z]+)  ", out)
+    assert sorted(listed) == sorted(OPTIONS_OF)
+    assert [name for name in listed if name != "lab"] == list(OPTIONS_OF)[:-1]  # typer registers a group last
 
 
 def test_test_applies_an_override_as_run_does(command: Command) -> None:

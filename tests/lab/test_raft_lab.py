@@ -64,8 +64,8 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
         ("replication", "self.applied(self.last_applied)", "pass", raft_run.APPLIED),
         (
             "replication",
-            "self.log.append(Entry(self.current_term, command))",
-            "self.log = [Entry(self.current_term, command)]",
+            "self.log.append(",
+            "self.log = []; self.log.append(",
             raft_rules.APPEND_ONLY,
         ),
         ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.LOG_MATCHING),
