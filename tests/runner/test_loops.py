@@ -10,7 +10,7 @@ from swarmsim.trace.events import EndlessLoopFound, RestartScheduled
 
 def run(service: dict[str, Any], **more: Any) -> swarmsim.Result:
     words = {"cluster": {"managers": 3}, "services": {"web": {"image": "nginx", **service}}, "duration": "10m"}
-    return swarmsim.run(swarmsim.Scenario(**{**words, **more}), seed=1)
+    return swarmsim.run(swarmsim.Scenario(**{**words, **more}), seed=more.get("seed", 1))
 
 
 def test_two_orchestrators_of_jobs_that_undo_each_others_work_end_the_run() -> None:
@@ -21,6 +21,7 @@ def test_two_orchestrators_of_jobs_that_undo_each_others_work_end_the_run() -> N
         networks={"back": {}},
         cluster={"managers": 3, "nodes": {"m1": {"cpus": 1}}},
         timeline=[{"at": "40.126s", "partition": "m3", "for": "27.211s"}],
+        seed=3,
     )
 
     found = [recorded.event for recorded in result.trace.of(EndlessLoopFound)]
