@@ -2,8 +2,8 @@
 of its tasks is rejected.
 
 moby daemon/cluster/executor/container/validate.go, `validateMounts`. The paths of both operating systems are taken for
-absolute on every node. The source of a bind mount is not looked at: a client makes it absolute (docker/cli
-compose/loader, `resolveVolumePaths`), while here it stays as the stack file has it.
+absolute on every node. A client makes the bind sources of a stack file absolute (docker/cli compose/loader,
+`resolveVolumePaths`), while here they stay relative. So only those that came through the Engine API are refused.
 """
 
 from __future__ import annotations
@@ -14,6 +14,12 @@ from collections.abc import Iterable
 from ..api.specs import Mount
 
 _ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")
+#: The option of a mount whose source no client has made absolute.
+AS_SENT = "source as sent"
+
+
+def is_relative(mount: Mount) -> bool:
+    return mount.type == "bind" and not _ABSOLUTE.match(mount.source)
 
 
 def refused(mounts: Iterable[Mount]) -> str:
@@ -24,6 +30,8 @@ def refused(mounts: Iterable[Mount]) -> str:
 def _refused(mount: Mount) -> str:
     if mount.type != "npipe" and not _ABSOLUTE.match(mount.target):
         return f"invalid mount target, must be an absolute path: {mount.target}"
+    if AS_SENT in mount.options:
+        return f"invalid bind mount source, must be an absolute path: {mount.source}"
     if mount.type == "volume" and _ABSOLUTE.match(mount.source):
         return f"invalid volume mount source, must not be an absolute path: {mount.source}"
     if mount.type == "tmpfs" and mount.source:

@@ -25,6 +25,9 @@ def import_(
         bool, typer.Option("--from-docker", help="Read the swarm that your `docker` CLI is connected to (read-only).")
     ] = False,
     output: Annotated[str | None, output_option("-o", "--output", help="Write a new file instead of printing.")] = None,
+    keep_text: Annotated[
+        bool, typer.Option("--keep-text", help="Also copy commands and all labels, which may hold credentials.")
+    ] = False,
     force: Force = False,
 ) -> int:
     """Turn a real swarm into a scenario: its nodes, services, networks and current task placement."""
@@ -43,7 +46,7 @@ def import_(
     found = Inspected()
     for source, text in inspect_swarm() if from_docker else _read(files or []):
         found.add(text, source)
-    imported = import_swarm(found)
+    imported = import_swarm(found, keep_text)
     if output is None:
         sys.stdout.buffer.write(imported.text.encode())
     else:

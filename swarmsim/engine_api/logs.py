@@ -8,31 +8,55 @@ from datetime import UTC, datetime
 from urllib.parse import quote_plus
 
 from ..api import docker_json as dj
-from ..api.messages import GetService, GetTask
+from ..api.messages import GetService
 from ..api.objects import Task
 from ..api.specs import TaskSpec
+from ..api.states import NodeState, TaskState
 from ..errors import EngineError
 from ..sim.container import Container
 from ..trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted
 from ..trace.recorder import Recorded
 from ..workload.api_filters import flag
+from ..workload.daemon import View
 from .canned import STDOUT, await_exit, frame, output
 from .container_json import command_of
 from .containers import find_container
 from .local_state import Command
 from .protocol import Call, Routes, Stream, unix_time
+from .reads import find_task
 
 _EVENTS = (ContainerStarted, ContainerHealthChanged, ContainerExited)
+_SYSTEM_ERROR = 3  # the stream that a client takes for a failure
+_INCOMPLETE = (
+    "Error grabbing logs: rpc error: code = Unknown desc = warning: incomplete log stream. "
+    "some logs could not be retrieved for the following reasons: "
+)
 
 
 async def service_logs(call: Call) -> Stream:
-    service = (await call.view()).ask(GetService(call.id))
-    return _logs(call, lambda task: task.service_id == service.id, service.spec.task)
+    view = await call.view()
+    service = view.ask(GetService(call.id))
+    started = [one for one in view.all("task", services=(service.id,)) if one.state >= TaskState.RUNNING]
+    return _from_nodes(call, view, started, lambda task: task.service_id == service.id, service.spec.task)
 
 
 async def task_logs(call: Call) -> Stream:
-    found = (await call.view()).ask(GetTask(call.id))
-    return _logs(call, lambda task: task.id == found.id, found.spec)
+    view = await call.view()
+    found = find_task(view, call.id)
+    return _from_nodes(call, view, [found], lambda task: task.id == found.id, found.spec)
+
+
+def _from_nodes(call: Call, view: View, tasks: list[Task], selects: Callable[[Task], bool], spec: TaskSpec) -> Stream:
+    """Unless it is followed, the log ends with an error if a node cannot be asked (SwarmKit manager/logbroker)."""
+    if flag(call.query, "follow"):
+        return _logs(call, selects, spec)
+    hosts = call.daemon.cluster.hosts
+    ready = {one.id for one in view.all("node") if one.status.state is NodeState.READY and hosts[one.hostname].up}
+    absent = dict.fromkeys(one.node_id for one in tasks if one.node_id and one.node_id not in ready)
+    reasons = [f"node {dj.docker_id(id)} is not available" for id in absent]
+    reasons += [f"task {one.id} has not been scheduled" for one in tasks if not one.node_id]
+    error = f"{_INCOMPLETE}{', '.join(reasons)}\n" if reasons else ""
+    return _logs(call, lambda task: selects(task) and task.node_id in ready, spec, error=error)
 
 
 async def container_logs(call: Call) -> Stream:
@@ -58,7 +82,9 @@ def _stream(call: Call, frames: AsyncGenerator[bytes, None], framed: bool) -> St
     return Stream(frames, f"application/vnd.docker.{kind}-stream")
 
 
-def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Callable[[], bool] = bool) -> Stream:
+def _logs(
+    call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Callable[[], bool] = bool, error: str = ""
+) -> Stream:
     """A client that follows the log is served until `ended`."""
     if not flag(call.query, "stdout") and not flag(call.query, "stderr"):
         raise EngineError("Bad parameters: you must choose at least one stream", "Unknown")
@@ -90,6 +116,8 @@ def _logs(call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Ca
             for recorded, container in lines:
                 yield frame(STDOUT, _line(call, recorded, container), framed)
             if is_last or not flag(call.query, "follow"):
+                if error:
+                    yield frame(_SYSTEM_ERROR, error, framed)
                 return
             await call.pacer.until(lambda seen=seen: len(trace) > seen, drives=False)  # type: ignore[misc]
             lines, seen, is_last = select(trace.events[seen:]), len(trace), ended()

@@ -1,4 +1,4 @@
-"""The routes that list and inspect the objects of the swarm, and networks (moby daemon/cluster/filters.go)."""
+"""The routes that list and inspect the objects of the swarm (moby daemon/cluster/filters.go)."""
 
 from __future__ import annotations
 
@@ -10,14 +10,13 @@ from starlette.responses import Response
 
 from ..api import docker_json as dj
 from ..api import messages as m
-from ..api.objects import Network, Task
+from ..api.objects import Task
 from ..api.specs import Global, GlobalJob, Replicated, ReplicatedJob
 from ..api.states import Membership, NodeRole, TaskState
-from ..errors import ApiError, EngineError
+from ..errors import EngineError
 from ..manager.orchestrator.task import is_task_dirty
-from ..workload import local_networks as local
-from ..workload.api_filters import Filters, boolean, invalid
-from ..workload.daemon import STATS_TIMEOUT, View
+from ..workload.api_filters import Filters, boolean
+from ..workload.daemon import View
 from .container_json import task_name
 from .protocol import Call, Routes, encode, json_response
 
@@ -26,10 +25,11 @@ _MODES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated
 
 
 def _members(filters: Filters, key: str, kind: type[IntEnum]) -> tuple[Any, ...]:
-    for value in filters[key]:
+    values = [value for value in filters[key] if value]
+    for value in values:
         if value.upper() not in kind.__members__:
             raise EngineError(f"Invalid {key} filter: '{value}'", "Unknown")
-    return tuple(kind[value.upper()] for value in filters[key])
+    return tuple(kind[value.upper()] for value in values)
 
 
 async def swarm(call: Call) -> Any:
@@ -151,7 +151,14 @@ def _up_to_date(view: View, found: tuple[Task, ...]) -> tuple[Task, ...]:
 
 async def task(call: Call) -> Any:
     view = await call.view()
-    return dj.task_to_json(view.ask(m.GetTask(call.id)), call.clock, view.directory)
+    return dj.task_to_json(find_task(view, call.id), call.clock, view.directory)
+
+
+def find_task(view: View, wanted: str) -> Task:
+    """By its full name, else by its ID or a prefix of that."""
+    named = view.all("task", id_prefixes=(wanted.rpartition(".")[2],)) if "." in wanted else ()
+    found: Task = next((one for one in named if task_name(one) == wanted), None) or view.ask(m.GetTask(wanted))
+    return found
 
 
 # ---- secrets and configs ---------------------------------------------------------------------------------
@@ -178,87 +185,6 @@ async def file(kind: str, call: Call) -> Any:
     return to_json((await call.view()).ask(get(call.id)), call.clock)  # type: ignore[operator]
 
 
-# ---- networks --------------------------------------------------------------------------------------------
-
-
-async def _view_if_possible(call: Call) -> View | None:
-    """Local networks are listed even when the swarm's cannot be."""
-    try:
-        return await call.view(STATS_TIMEOUT)
-    except ApiError:
-        return None
-
-
-async def networks(call: Call) -> Any:
-    filters = Filters(call.query, ("dangling", "driver", "id", "label", "name", "scope", "type"))
-    for value in filters["type"]:
-        if value not in ("builtin", "custom"):
-            raise invalid(f"invalid filter: 'type'='{value}'")
-    dangling = filters["dangling"]
-    if len(dangling) > 1:
-        raise invalid('got more than one value for filter key "dangling"')
-    if dangling and dangling[0] not in ("", "0", "false", "1", "true"):
-        raise invalid('invalid value for filter \'dangling\', must be "true" (or "1") or "false" (or "0")')
-    view = await _view_if_possible(call)
-    used = {one.target for found in view.all("service") for one in found.spec.task.networks} if view else set()
-    listed = []
-    for one in (*local.swarm_networks(call.daemon, view), *local.local_networks(call.daemon)):
-        data = _network_to_json(call, one)
-        built_in = one.name in local.PREDEFINED
-        in_use = built_in or one.spec.ingress or one.name in (*used, local.GATEWAY_BRIDGE)
-        if (
-            filters.exact("driver", data["Driver"])
-            and filters.exact("scope", data["Scope"])
-            and filters.exact("type", "builtin" if built_in else "custom")
-            and filters.exact("dangling", *(("0", "false") if in_use else ("", "1", "true")))
-            and filters.pattern("id", one.id)
-            and filters.pattern("name", one.name)
-            and filters.has_labels(one.spec.labels)
-        ):
-            listed.append(data)
-    return listed
-
-
-async def network(call: Call) -> Any:
-    if not call.id:
-        return await networks(call)
-    verbose, scope = boolean(call.query, "verbose"), call.query.get("scope", "")
-    found = local.local_networks(call.daemon) if scope in ("", "local") else []
-    view = None
-    if scope in ("", "swarm") and not any(call.id in (one.id, one.name) for one in found):
-        view = await _view_if_possible(call)
-        # With the scope, `bridge` and `host` are the swarm's objects that services refer to.
-        found += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)
-    one = local.find_network(found, call.id)
-    data = _network_to_json(call, one)
-    if verbose and view is not None:
-        data["Services"] = _services_on(view, one)
-    return data
-
-
-def _network_to_json(call: Call, network: Network) -> dict[str, Any]:
-    data = dj.network_to_json(network, call.clock)
-    if local.is_local(network):
-        data |= {"Scope": "local", "Containers": {}, "Options": data["Options"] or {}, "Labels": data["Labels"] or {}}
-    return data
-
-
-def _services_on(view: View, network: Network) -> dict[str, Any]:
-    found = {}
-    for one in view.all("service"):
-        vip = dict(one.endpoint.virtual_ips if one.endpoint else ()).get(network.id, "")
-        endpoints = [
-            {"Name": task_name(task), "EndpointID": dj.hex_id(task.id + network.id), "EndpointIP": at.partition("/")[0]}
-            for task in view.all("task", services=(one.id,))
-            for attachment in task.networks
-            if attachment.network_id == network.id and task.state is TaskState.RUNNING
-            for at in attachment.addresses
-        ]
-        if vip or endpoints:
-            found[one.name] = {"VIP": vip.partition("/")[0], "Ports": [], "LocalLBIndex": 0, "Tasks": endpoints}
-    return found
-
-
 ROUTES: Routes = {
     "GET /swarm": swarm,
     "GET /swarm/unlockkey": unlock_key,
@@ -272,6 +198,4 @@ ROUTES: Routes = {
     "GET /secrets/{id}": partial(file, "secret"),
     "GET /configs": partial(files, "config"),
     "GET /configs/{id}": partial(file, "config"),
-    "GET /networks": networks,
-    "GET /networks/{id:path}": network,
 }

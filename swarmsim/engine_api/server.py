@@ -19,11 +19,12 @@ from ..runner.live import Simulation
 from ..scenario.loader import Scenario
 from ..trace.events import HostCrashed
 from ..trace.recorder import Recorded
-from . import canned, containers, events, images, logs, reads, storage, system, writes
+from . import canned, containers, events, images, logs, networks, reads, storage, system, writes
 from .control import Control
 from .discovery import CONTROL, answers, runtime_folder
 from .event_log import EventLog
 from .local_state import LocalState
+from .memory_limit import MemoryLimit
 from .pacer import Pacer
 from .protocol import EngineApi
 from .sockets import Listener, allow_open_files, configure
@@ -36,6 +37,7 @@ T = TypeVar("T")
 
 ROUTES = {
     **reads.ROUTES,
+    **networks.ROUTES,
     **writes.ROUTES,
     **system.ROUTES,
     **events.ROUTES,
@@ -133,7 +135,7 @@ class Server(ServerState):
             link.symlink_to(self.folder)
             cleanup.callback(link.unlink, missing_ok=True)
         self.simulation.trace.listeners.append(self._hear)
-        self.pacer.after_advance.append(self._follow_hosts)
+        self.pacer.after_advance += [self._follow_hosts, MemoryLimit(self.simulation, self.warn)]
         cleanup.callback(self.pacer.after_advance.clear)
 
     def _open_viewer(self, viewer: Viewer) -> None:

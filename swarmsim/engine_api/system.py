@@ -22,6 +22,8 @@ TWO_MANAGERS = (
     "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n"
     "         Swarm for fault-tolerance."
 )
+_HUB = {"Mirrors": [], "Name": "docker.io", "Official": True, "Secure": True}
+_LOOPBACK = ["::1/128", "127.0.0.0/8"]
 KERNEL = "6.8.0-simulated"
 #: Go's names for the architectures that nodes report.
 _GO_ARCH = {"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm"}
@@ -98,14 +100,16 @@ async def info(call: Call) -> Any:
         "OSType": about.platform.os,
         "Architecture": about.platform.architecture,
         "IndexServerAddress": "https://index.docker.io/v1/",
-        "RegistryConfig": {"IndexConfigs": {}, "InsecureRegistryCIDRs": [], "Mirrors": []},
+        "RegistryConfig": {"IndexConfigs": {"docker.io": _HUB}, "InsecureRegistryCIDRs": _LOOPBACK, "Mirrors": None},
         "NCPU": max(about.resources.nano_cpus // 10**9, 1),
         "MemTotal": about.resources.memory_bytes,
         "GenericResources": None,
         "DockerRootDir": "/var/lib/docker",
         "Labels": [f"{key}={value}" for key, value in about.engine_labels.items()],
         "ServerVersion": about.engine_version,
-        "Runtimes": {"runc": {"path": "runc"}},
+        "Runtimes": {name: {"path": "runc"} for name in ("io.containerd.runc.v2", "runc")},
+        "FirewallBackend": {"Driver": "iptables"},
+        "Containerd": {"Address": "", "Namespaces": {"Containers": "moby", "Plugins": "plugins.moby"}},
         "DefaultRuntime": "runc",
         "Swarm": swarm,
         "InitBinary": "docker-init",

@@ -23,6 +23,7 @@ from ..workload.api_filters import Filters, Query, invalid
 from ..workload.api_local import LOCAL_WRITES, PullImage, PushImage
 from ..workload.local_networks import is_local
 from .protocol import Call, Routes, check_content_type, json_response, read_body
+from .versions import adjust
 
 #: An answer is held back this long. Allocation follows a write within milliseconds and changes the object's version,
 #: and a real client is too slow to get in between. Without the delay, its next update would be out of sequence.
@@ -42,10 +43,11 @@ async def write(route: str, call: Call) -> Response:
         body = dj.parse_body(raw)
     if kind is writes.PruneNetworks and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
+    warnings = await adjust(call, kind, body)
     done, answer = await _perform(call, route, call.id, query, body)
     call.connection.removed_a_service |= kind is writes.RemoveService
     await call.pacer.until(bool, SETTLE)
-    return _response(call, done, answer)
+    return _response(call, done, answer, warnings or None)
 
 
 async def perform(call: Call, route: str, id: str = "", query: Query | None = None) -> Any:
@@ -134,14 +136,14 @@ def _new_name(call: Call) -> str:
     return f"{name}{len(simulation.timeline.lives)}" if name in simulation.known.services else name
 
 
-def _response(call: Call, done: writes.Write, answer: Any) -> Response:
+def _response(call: Call, done: writes.Write, answer: Any, warnings: list[str] | None) -> Response:
     match done:
         case writes.InitSwarm():
             return json_response(dj.docker_id(answer.id))
         case writes.CreateService():
-            return json_response({"ID": answer.id, "Warnings": None}, 201)
+            return json_response({"ID": answer.id, "Warnings": warnings}, 201)
         case writes.UpdateService():
-            return json_response({"Warnings": None})
+            return json_response({"Warnings": warnings})
         case writes.CreateSecret():
             return json_response({"ID": answer.id}, 201)
         case writes.RemoveSecret() | writes.RemoveConfig():

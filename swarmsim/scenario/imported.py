@@ -14,6 +14,7 @@ from textwrap import wrap
 from typing import Any
 
 from ..api import docker_json
+from ..api.constraints import parse_constraint
 from ..api.docker_json.formats import given
 from ..api.docker_json.shapes import Json
 from ..api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
@@ -22,11 +23,12 @@ from ..compose.export import escaped, network_keys
 from ..compose.reader import MAX_BYTES, parse_yaml
 from ..errors import ApiError, ScenarioError, SwarmsimError, printable
 from ..manager.allocator.network import free_subnet
+from .failure_cases import PLACES
 from .imported_nodes import Nodes
 from .imported_services import NotImported, ServiceImport, import_service
 from .inspect_output import COMMANDS, Inspected
 from .loader import Scenario
-from .redaction import REDACTED, Redactor
+from .redaction import REDACTED, Redactor, is_plain, needed_labels, needed_options
 from .words import count_of, listed
 from .writer import as_flow
 
@@ -50,15 +52,16 @@ class Imported:
     notes: list[str]
 
 
-def import_swarm(found: Inspected) -> Imported:
-    """Raises `SwarmsimError` if the objects do not describe a swarm that can be simulated."""
+def import_swarm(found: Inspected, keep_text: bool = False) -> Imported:
+    """`keep_text`: also copy commands and all labels. Raises `SwarmsimError` if the swarm cannot be simulated."""
     if not found.objects["node"]:
         raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {COMMANDS['node']}")
-    return _Import(found).result()
+    return _Import(found, keep_text).result()
 
 
 class _Import:
-    def __init__(self, found: Inspected) -> None:
+    def __init__(self, found: Inspected, keep_text: bool) -> None:
+        self.keep_text = keep_text
         self.objects = found.objects
         self.notes: list[str] = []
         self.nodes = Nodes(self.objects["node"], self.notes.append)
@@ -70,6 +73,8 @@ class _Import:
         self.placed = 0
         self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] * bool(self.nodes.down)
         self.services = list(self._services())
+        if not keep_text:
+            self._leave_out_text()
         self._note_what_is_missing(found.other)
 
     def result(self) -> Imported:
@@ -95,6 +100,25 @@ class _Import:
         _check(text)
         return Imported(text, summary, self.notes)
 
+    def _leave_out_text(self) -> None:
+        """Nodes keep the labels that some service is placed by, or that a later one may well be."""
+        placements = [one.spec.task.placement for one in self.services if one.spec.task.placement]
+        used = {parse_constraint(text).key.lower() for one in placements for text in one.constraints}
+        used |= {text.lower() for one in placements for text in one.preferences}
+        lost = self.nodes.keep_labels(
+            lambda key, text: key.lower() in used or PLACES.search(key.split(".", 2)[2]) or is_plain(key, text)
+        )
+        networks = {
+            id: replace(spec, labels=needed_labels(spec.labels), driver_opts=needed_options(spec.driver_opts))
+            for id, spec in self.networks.items()
+        }
+        if lost or networks != self.networks or any(one.lost_text for one in self.services):
+            self.notes.append(
+                "commands, health-check commands and labels that nothing simulated depends on are left out, because "
+                "they may hold credentials; --keep-text copies them"
+            )
+        self.networks = networks
+
     def _swarm(self) -> ClusterSpec:
         if len(self.objects["swarm"]) > 1:
             raise SwarmsimError("the files describe more than one swarm; import one at a time")
@@ -117,6 +141,8 @@ class _Import:
         described |= {one["Id"]: one for one in self.objects["network"] if one["Scope"] != "local"}
         found = {}
         for id, data in described.items():
+            if data.get("Name") == "ingress" and "com.docker.swarm.internal" in (data.get("Labels") or {}):
+                data["Ingress"] = True  # from before Docker 17.05
             try:
                 found[id] = docker_json.network_spec_from_json(data)
             except ApiError:
@@ -173,7 +199,7 @@ class _Import:
             raise SwarmsimError("two services have the same name; import the files of one swarm at one time")
         for name, data in sorted(by_name.items()):
             try:
-                one = import_service(data["Spec"], self.nodes, self._network_name)
+                one = import_service(data["Spec"], self.nodes, self._network_name, self.keep_text)
             except NotImported as error:
                 self.notes.append(f"service {name} is left out: {error}")
                 continue
@@ -187,6 +213,7 @@ class _Import:
             if isinstance(mode, Replicated) and self.objects["task"]:
                 self._place(one, tasks, mode.replicas)
             self._note_failures(one.spec, tasks)
+            self._note_paused(one.spec, tasks)
             yield one
 
     def _place(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
@@ -204,6 +231,13 @@ class _Import:
             missing = f"{replicas - len(nodes)} of {count_of(replicas, 'replica')}"
             self.notes.append(f"service {service.spec.name}: the scheduler places {missing} that had no working node")
 
+    def _note_paused(self, spec: ServiceSpec, tasks: list[Json]) -> None:
+        """A paused node keeps its tasks, but the simulated one has been paused from the start."""
+        running = (task for task in tasks if task["DesiredState"] == "running" and task["Status"]["State"] in _LIVE)
+        if nodes := sorted({name for task in running if (name := self.nodes.name_if_paused(task["NodeID"]))}):
+            fate = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
+            self.notes.append(f"service {spec.name}: its tasks on paused nodes {fate}: {listed(nodes)}")
+
     def _note_failures(self, spec: ServiceSpec, tasks: list[Json]) -> None:
         """Tasks that failed or were rejected, and that nothing has replaced yet."""
 
@@ -217,6 +251,8 @@ class _Import:
         if failed:
             nodes = listed(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
             error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
+            if not self.keep_text:  # the rest may quote a command or the options of a mount
+                error = ": ".join(re.split(r"""[=/"']""", error)[0].split(": ")[:2])
             self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
 
     def _section(self, key: str) -> Json:

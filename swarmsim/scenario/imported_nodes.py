@@ -102,6 +102,19 @@ class Nodes:
     def name_if_up(self, id: str) -> str | None:
         return self.names[id] if id in self._nodes and not _is_off(self._nodes[id]) else None
 
+    def keep_labels(self, is_needed: Callable[[str, str], object]) -> bool:
+        """Drop the other labels, named as in a constraint. Returns whether there were any."""
+        dropped = False
+        for node in self._nodes.values():
+            for kind, owner in (("node", node["Spec"]), ("engine", node["Description"].get("Engine", {}))):
+                labels = owner.get("Labels") or {}
+                owner["Labels"] = {key: text for key, text in labels.items() if is_needed(f"{kind}.labels.{key}", text)}
+                dropped |= owner["Labels"] != labels
+        return dropped
+
+    def name_if_paused(self, id: str) -> str | None:
+        return self.name_if_up(id) if self._nodes.get(id, {}).get("Spec", {}).get("Availability") == "pause" else None
+
     def cluster(self) -> Json:
         """The most common hardware goes into `defaults`."""
         each = {self.names[id]: node_keys(node) for id, node in self._nodes.items()}

@@ -17,7 +17,7 @@ from ..compose.export import escaped, service_keys, volume_keys
 from ..errors import ApiError, ScenarioError
 from ..manager import validation
 from .imported_nodes import Nodes
-from .redaction import REDACTED, Redactor
+from .redaction import REDACTED, Redactor, needed_labels, needed_options
 
 #: Fields that differ on purpose, or whose value is history and not configuration.
 _NOT_COMPARED = ("Env", "Secrets", "Configs", "Platforms", "ForceUpdate", "MaxConcurrent")
@@ -36,9 +36,10 @@ class ServiceImport:
     sections: dict[str, Json]
     platforms: dict[str, list[str]]
     notes: list[str]
+    lost_text: bool
 
 
-def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str]) -> ServiceImport:
+def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str], keep_text: bool) -> ServiceImport:
     """Raises `NotImported`."""
     try:
         spec = docker_json.service_spec_from_json(data)
@@ -48,7 +49,8 @@ def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str])
     if spec.task.runtime is not None:
         raise NotImported("it runs a plugin, not a container")
     notes: list[str] = []
-    spec = _for_simulation(spec, nodes, network_name, notes)
+    whole = _for_simulation(spec, nodes, network_name, notes)
+    spec = whole if keep_text else _without_text(whole)
     container, keys = spec.task.container, service_keys(spec)
     if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in of_labels({**spec.labels, **container.labels}):
         keys["x-sim"] = {"run": format_duration(JOB_RUN)}
@@ -67,7 +69,7 @@ def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str])
     restricted = (
         {container.image: list(dict.fromkeys(map(_platform, platforms)))} if nodes.excluded_by(platforms) else {}
     )
-    return ServiceImport(spec, keys, sections, restricted, notes)
+    return ServiceImport(spec, keys, sections, restricted, notes, spec != whole)
 
 
 def _for_simulation(
@@ -85,6 +87,24 @@ def _for_simulation(
     networks = tuple(replace(one, target=network_name(one.target)) for one in task.networks)
     task = replace(task, container=container, placement=placement, networks=networks)
     return replace(spec, task=task, unsimulated="")
+
+
+def _without_text(spec: ServiceSpec) -> ServiceSpec:
+    """Without the commands, labels and options that do not affect orchestration. A health check keeps its times."""
+    container, check = spec.task.container, spec.task.container.healthcheck
+    if check is not None and check.test and check.test[0] != "NONE":
+        check = replace(check, test=("CMD", "true"))
+    mounts = tuple(
+        replace(one, options={**one.options, "labels": needed_labels(one.options["labels"])})
+        if "labels" in one.options
+        else one
+        for one in container.mounts
+    )
+    labels = needed_labels(container.labels)
+    container = replace(container, command=(), args=(), healthcheck=check, labels=labels, mounts=mounts)
+    networks = tuple(replace(one, driver_opts=needed_options(one.driver_opts)) for one in spec.task.networks)
+    task = replace(spec.task, container=container, networks=networks)
+    return replace(spec, task=task, labels=needed_labels(spec.labels))
 
 
 def _platform(platform: Platform) -> str:

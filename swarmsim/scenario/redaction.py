@@ -1,5 +1,6 @@
-"""Replaces credentials in the text that `swarmsim import` copies from a real swarm.
+"""Keeps credentials out of the text that `swarmsim import` copies from a real swarm.
 
+By default it copies only the labels that the simulation reads. In what the user asks to keep, it has to guess.
 A credential is recognised by its value, if an environment variable of the service has it too, or by the text around it.
 """
 
@@ -15,6 +16,7 @@ _NAME = (
     r"(?:passw(?:or)?d|passphrase|secret|token|credentials?|requirepass|masterauth|auth\.users|basic\.users"
     r"|(?:api|access|secret|private|master|auth|license|encryption)[-_]?key|(?<![a-z])(?:pass|pwd|auth))"
 )
+_SECRET_NAME = "pass|pwd|secret|token|key|auth|credential|^$"
 #: The arguments of a command are joined with NUL, so that one pattern covers both the list form and the shell form.
 _GAP = r"[\s\0]"
 #: Paths and references to shell variables are not credentials.
@@ -34,6 +36,29 @@ _PATTERNS = [
     r"(https?://)[^\s\0/:@]{1,500}(?=@)",  # a token in place of the user
     r"()\$(?:2[abxy]|apr1)\$[^\s\0,]+",  # a password hash from htpasswd
 ]
+
+
+#: Labels that are copied whole, and those of reverse proxies, which are copied with a value that is plainly harmless.
+_OWN_LABEL = r"com\.docker\.stack\.(namespace|image)|x-sim(\..*)?"
+_PROXY_LABEL = r"traefik\..*(enable|swarm|\.rule|\.port)|caddy(_\d+)?|com\.df\.service(Domain|Path)(\.\d+)?"
+_HARMLESS = r"(?i:true|false)|\d{1,5}|Host\(`[a-z0-9.-]+`\)"
+
+
+def needed_labels(labels: Mapping[str, str]) -> dict[str, str]:
+    """Those that affect the simulation."""
+    proxy = {name: text for name, text in labels.items() if re.fullmatch(_PROXY_LABEL, name)}
+    own = {name: text for name, text in labels.items() if re.fullmatch(_OWN_LABEL, name)}
+    return own | {name: text if re.fullmatch(_HARMLESS, text) else "" for name, text in proxy.items()}
+
+
+def is_plain(name: str, text: str) -> bool:
+    """Is the label's value a short word or number, under a name that suggests no credential?"""
+    return bool(re.fullmatch(r"[a-z]{0,10}|\d{1,3}", text)) and not re.search(_SECRET_NAME, name, re.IGNORECASE)
+
+
+def needed_options(options: Mapping[str, str]) -> dict[str, str]:
+    """Of a network's driver: those of Docker's own drivers."""
+    return {name: text for name, text in options.items() if name.startswith(("encrypted", "com.docker.network."))}
 
 
 class Redactor:
@@ -72,6 +97,6 @@ def _may_be_secret(name: str, value: str) -> bool:
     """Short values and plain words are too likely to occur by chance, unless the name suggests a credential."""
     if len(value) < 4 or value.startswith("/") or value.lower() in ("true", "false"):
         return False
-    if re.search("pass|pwd|secret|token|key|auth|credential|^$", name, re.IGNORECASE):
+    if re.search(_SECRET_NAME, name, re.IGNORECASE):
         return True
     return len(value) >= 8 and not value.isalpha()

@@ -12,8 +12,10 @@ from dataclasses import replace
 from typing import Any, ClassVar, NamedTuple
 from urllib.parse import parse_qsl, unquote
 
+from ..agent.mounts import AS_SENT, is_relative
 from ..api import docker_json as dj
 from ..api import messages as m
+from ..api.ipam_checks import check_pools
 from ..api.objects import Service
 from ..api.specs import ClusterSpec, Replicated, ReplicatedJob, ServiceSpec
 from ..api.states import Availability, NodeRole
@@ -272,7 +274,24 @@ class ServiceWrite(Write):
             view.all("network"), view.all("secret"), view.all("config"), local.local_networks(daemon)
         )
         spec = dj.service_spec_from_json(self.request.body, directory, current, self.request.images)
-        return with_credentials(daemon.cluster, spec, self.request.with_registry_auth)
+        return with_credentials(daemon.cluster, _with_sources_as_sent(spec, current), self.request.with_registry_auth)
+
+
+def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> ServiceSpec:
+    """Marks relative bind sources, which a node rejects. Those that came from a stack file stand for absolute ones."""
+    container = spec.task.container
+    from_file = [one.source for one in (current.task.container.mounts if current else ()) if AS_SENT not in one.options]
+    mounts = tuple(
+        replace(one, options={**one.options, AS_SENT: True})
+        if is_relative(one) and one.source not in from_file
+        else one
+        for one in container.mounts
+    )
+    return (
+        spec
+        if mounts == container.mounts
+        else replace(spec, task=replace(spec.task, container=replace(container, mounts=mounts)))
+    )
 
 
 class CreateService(ServiceWrite):
@@ -281,6 +300,8 @@ class CreateService(ServiceWrite):
 
     def run(self, daemon: Daemon) -> Asking:
         spec = self.resolved(daemon, (yield from daemon.await_view()))
+        if spec.task.runtime is not None:
+            raise EngineError('runtime type "plugin" only supported in experimental', "Unknown")
         return (yield from daemon.ask(m.CreateService(spec)))
 
 
@@ -427,6 +448,7 @@ class CreateNetwork(Write):
         view = (yield from daemon.await_view()) if in_swarm else _view_now(daemon)
         if any(one.name == spec.name for one in (*local.local_networks(daemon), *local.swarm_networks(daemon, view))):
             raise EngineError(f"network with name {spec.name} already exists", "AlreadyExists")
+        check_pools(spec)
         if not in_swarm:
             return local.create_local(daemon, spec)
         return (yield from daemon.ask(m.CreateNetwork(replace(spec, driver=spec.driver or "bridge"))))

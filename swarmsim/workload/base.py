@@ -13,7 +13,16 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, WithJsonSchema, model_validator
 
-from ..api.messages import CreateService, GetNetwork, GetNode, GetService, ListObjects, UpdateNode, UpdateService
+from ..api.messages import (
+    CreateNetwork,
+    CreateService,
+    GetNetwork,
+    GetNode,
+    GetService,
+    ListObjects,
+    UpdateNode,
+    UpdateService,
+)
 from ..api.objects import Service
 from ..api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from ..api.values import Micros, parse_duration
@@ -219,7 +228,12 @@ def call(cluster: Cluster, order: Order, request: Any) -> Asking:
 
     The engine looks up each network that a service names before it passes the service on, and refuses the service when
     there is no such network (moby daemon/cluster/services.go `populateNetworkID`). SwarmKit itself would take it.
+    It also checks the subnets of a new network.
     """
+    if isinstance(request, CreateNetwork) and request.spec is not None and request.spec.ipam:
+        from ..api.ipam_checks import check_pools
+
+        check_pools(request.spec)
     if isinstance(request, CreateService | UpdateService) and request.spec is not None:
         for attachment in request.spec.task.networks:
             yield from cluster.ask(order.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, order.cause)

@@ -23,12 +23,12 @@ from .conftest import Command
 from .real_swarm import id_of, network, node, service, swarm, task
 
 
-def imported(command: Command, **changes: Any) -> tuple[Scenario, str]:
+def imported(command: Command, options: str = "", **changes: Any) -> tuple[Scenario, str]:
     """The scenario, and the list of what was changed or left out."""
     Path("dump").mkdir()
     for kind, objects in {**swarm(), **changes}.items():
         Path(f"dump/{kind}.json").write_text(json.dumps(objects, indent=4))
-    ran = command("import dump -o swarm.yaml")
+    ran = command(f"import dump -o swarm.yaml {options}")
     assert ran.code == 0, ran.err
     return load("swarm.yaml"), " ".join(ran.err.split())
 
@@ -117,7 +117,7 @@ def test_no_credential_reaches_the_scenario(command: Command) -> None:
     info = [{"ID": "s", "Spec": {"Raft": {}}, "JoinTokens": {"Worker": "leak9"}}]
 
     _, notes = imported(
-        command, services=[service("web", 1, container, log, Labels=labels)], configs=configs, info=info
+        command, "--keep-text", services=[service("web", 1, container, log, Labels=labels)], configs=configs, info=info
     )
 
     text = Path("swarm.yaml").read_text()
@@ -170,6 +170,7 @@ def test_no_credential_comes_from_task_errors_or_from_labels_of_volumes_and_netw
 
     _, notes = imported(
         command,
+        "--keep-text",
         services=[service("web", 1, {"Mounts": [mount]}), service("bad", 1, {"Env": ["A={{leak}}"]})],
         tasks=[failed],
         networks=[network("back", "10.0.7.0/24", Labels={"dns.password": "leak"})],
@@ -177,6 +178,62 @@ def test_no_credential_comes_from_task_errors_or_from_labels_of_volumes_and_netw
 
     assert "leak" not in Path("swarm.yaml").read_text() + notes
     assert "failed to mount local volume" in notes
+
+
+def test_text_that_does_not_affect_orchestration_is_left_out_by_default(command: Command) -> None:
+    mount = {"Type": "volume", "Source": "share", "Target": "/share", "VolumeOptions": {"Labels": {"a": "leak"}}}
+    check = {"Test": ["CMD", "probe", "leak"], "Interval": 7 * 10**9}
+    container = {
+        "Command": ["leak"],
+        "Args": ["leak"],
+        "Labels": {"a": "leak"},
+        "Healthcheck": check,
+        "Mounts": [mount],
+    }
+    kept = {"com.docker.stack.namespace": "shop", "x-sim.start": "3s", "traefik.enable": "true"}
+    labels = {**kept, "note": "leak", "traefik.http.routers.a.rule": "Header(`a`, `leak`)"}
+    placed = {"Placement": {"Constraints": ["node.labels.Disk == ssd"]}}
+    host, failed = node("gamma", "manager"), task("web", 1, "gamma", "failed", "shutdown")
+    host["Spec"]["Labels"] = {"Disk": "ssd", "zone": "a", "ipmi": "me:leak", "pass": "leak", "tier": "db"}
+    failed["Status"]["Err"] = 'starting container failed: exec: "leak": not found'
+
+    scenario, notes = imported(
+        command,
+        nodes=[host],
+        services=[service("web", 1, container, placed, Labels=labels)],
+        tasks=[failed],
+        networks=[network("back", "10.0.7.0/24", Labels={"a": "leak"}, Options={"a": "leak"})],
+    )
+
+    web = scenario.services["web"]
+    assert "leak" not in Path("swarm.yaml").read_text() + notes
+    assert "--keep-text copies them" in notes
+    assert web.labels == {**kept, "traefik.http.routers.a.rule": ""}
+    assert (web.task.container.healthcheck.interval, web.task.container.healthcheck.test) == (
+        7 * 10**6,
+        ("CMD", "true"),
+    )
+    assert scenario.hosts[0].labels == {"Disk": "ssd", "zone": "a", "tier": "db"}
+
+
+def test_the_ingress_network_of_an_old_swarm_is_known_by_its_label(command: Command) -> None:
+    old = network("ingress", "10.255.0.0/16", Ingress=False, Labels={"com.docker.swarm.internal": "true"})
+
+    scenario, _ = imported(command, services=[service("web", 1)], tasks=[], networks=[old])
+
+    assert "networks" not in scenario.words
+
+
+def test_tasks_on_paused_nodes_are_listed_as_changed(command: Command) -> None:
+    paused = node("w1")
+    paused["Spec"]["Availability"] = "pause"
+    services = [service("web", 1), service("agent", 1, Mode={"Global": {}})]
+    tasks = [task("web", 1, "w1"), task("agent", 0, "w1")]
+
+    _, notes = imported(command, nodes=[node("gamma", "manager"), paused], services=services, tasks=tasks)
+
+    assert "service agent: its tasks on paused nodes are lost: w1" in notes
+    assert "service web: its tasks on paused nodes start elsewhere" in notes
 
 
 def test_nodes_that_run_tasks_but_were_not_saved_are_reported(command: Command) -> None:
@@ -235,7 +292,7 @@ def test_text_stays_text(command: Command) -> None:
     texts = ["${HOME}", "$$", "a: b # c", "yes", "1.0", "line\nbreak", "\x1b[2J", "é\u2028", ""]
     labels = {f"k{index}$": text for index, text in enumerate(texts)}
 
-    scenario, _ = imported(command, services=[service("web", 1, {"Args": texts}, Labels=labels)])
+    scenario, _ = imported(command, "--keep-text", services=[service("web", 1, {"Args": texts}, Labels=labels)])
 
     assert (scenario.services["web"].task.container.args, scenario.services["web"].labels) == (tuple(texts), labels)
 
@@ -245,7 +302,9 @@ def test_text_stays_text(command: Command) -> None:
 def test_the_services_of_a_stack_come_back_as_the_real_client_sent_them(command: Command, name: str) -> None:
     sent = json.loads((RECORDED / f"{name}.json").read_text())["services"]
 
-    scenario, notes = imported(command, services=[{"ID": body["Name"], "Spec": body} for body in sent], tasks=[])
+    scenario, notes = imported(
+        command, "--keep-text", services=[{"ID": body["Name"], "Spec": body} for body in sent], tasks=[]
+    )
 
     for body in sent:
         for kind in ("Secret", "Config"):

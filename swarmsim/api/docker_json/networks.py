@@ -116,6 +116,7 @@ def attached_network_to_json(network: Network, clock: Clock) -> Json:
         given(Subnet=one.get("Subnet"), Range=one.get("IPRange"), Gateway=one.get("Gateway"))
         for one in data["IPAM"]["Config"] or ()
     ]
+    asked = [given(Subnet=one.subnet, Range=one.range, Gateway=one.gateway) for one in spec.ipam]
     return {
         **meta(network, clock),
         "Spec": {
@@ -124,6 +125,7 @@ def attached_network_to_json(network: Network, clock: Clock) -> Json:
             "DriverConfiguration": given(Name=spec.driver, Options=dict(spec.driver_opts)),
             **given(IPv6Enabled=spec.enable_ipv6, Internal=spec.internal),
             **given(Attachable=spec.attachable, Ingress=spec.ingress),
+            "IPAMOptions": {"Driver": {} if spec.ingress else {"Name": data["IPAM"]["Driver"]}, **given(Configs=asked)},
             "Scope": "swarm",
         },
         "DriverState": given(Name=data["Driver"], Options=data["Options"]),

@@ -59,6 +59,11 @@ def _status_to_json(task: Task, clock: Clock) -> Json:
     if TaskState.READY <= status.state <= TaskState.RUNNING or status.exit_code is not None:
         id, pid = container_id(task.id), process_id(task.id) * running
         data["ContainerStatus"] = {"ContainerID": id, "PID": pid, "ExitCode": status.exit_code or 0}
+    elif status.state is TaskState.FAILED:  # its container did not start; 127 is for a command that is not found
+        code = 127 if task.spec.container.behaviour.fail == "start" else 128
+        data["ContainerStatus"] = {"ContainerID": container_id(task.id), "PID": 0, "ExitCode": code}
+    elif status.state is TaskState.REJECTED and task.node_id:
+        data["ContainerStatus"] = {"ContainerID": "", "PID": 0, "ExitCode": 0}
     ports = task.endpoint.ports if running and task.endpoint is not None else ()
     own = [port for port in ports if port.publish_mode is PublishMode.HOST]
     data["PortStatus"] = given(Ports=[port_to_json(port) | {"PublishedPort": host_port(task, port)} for port in own])

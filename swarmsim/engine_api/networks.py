@@ -1,0 +1,142 @@
+"""The routes that list and inspect networks (moby api/server/router/network, daemon/network.go)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..api import docker_json as dj
+from ..api.objects import Network, Node
+from ..api.states import TaskState
+from ..errors import ApiError
+from ..workload import local_networks as local
+from ..workload.api_filters import Filters, boolean, invalid
+from ..workload.daemon import STATS_TIMEOUT, View
+from .container_json import mac_address, name_of, networks_of, task_name
+from .protocol import Call, Routes
+
+_BRIDGE_OPTIONS = {
+    "bridge": {
+        **dict.fromkeys(("bridge.default_bridge", "bridge.enable_icc", "bridge.enable_ip_masquerade"), "true"),
+        **{"bridge.host_binding_ipv4": "0.0.0.0", "bridge.name": "docker0", "driver.mtu": "1500"},
+    },
+    local.GATEWAY_BRIDGE: {
+        "bridge.enable_icc": "false",
+        "bridge.enable_ip_masquerade": "true",
+        "bridge.name": local.GATEWAY_BRIDGE,
+    },
+}
+
+
+async def _view_if_possible(call: Call) -> View | None:
+    """Local networks are listed even when the swarm's cannot be."""
+    try:
+        return await call.view(STATS_TIMEOUT)
+    except ApiError:
+        return None
+
+
+async def networks(call: Call) -> Any:
+    filters = Filters(call.query, ("dangling", "driver", "id", "label", "name", "scope", "type"))
+    for value in filters["type"]:
+        if value not in ("builtin", "custom"):
+            raise invalid(f"invalid filter: 'type'='{value}'")
+    dangling = filters["dangling"]
+    if len(dangling) > 1:
+        raise invalid('got more than one value for filter key "dangling"')
+    if dangling and dangling[0] not in ("", "0", "false", "1", "true"):
+        raise invalid('invalid value for filter \'dangling\', must be "true" (or "1") or "false" (or "0")')
+    view = await _view_if_possible(call)
+    used = {one.target for found in view.all("service") for one in found.spec.task.networks} if view else set()
+    listed = []
+    for one in (*local.swarm_networks(call.daemon, view), *local.local_networks(call.daemon)):
+        data = _network_to_json(call, one)
+        built_in = one.name in local.PREDEFINED
+        in_use = built_in or one.spec.ingress or one.name in (*used, local.GATEWAY_BRIDGE)
+        if (
+            filters.exact("driver", data["Driver"])
+            and filters.exact("scope", data["Scope"])
+            and filters.exact("type", "builtin" if built_in else "custom")
+            and filters.exact("dangling", *(("0", "false") if in_use else ("", "1", "true")))
+            and filters.pattern("id", one.id)
+            and filters.pattern("name", one.name)
+            and filters.has_labels(one.spec.labels)
+        ):
+            listed.append(data)
+    return listed
+
+
+async def network(call: Call) -> Any:
+    if not call.id:
+        return await networks(call)
+    verbose, scope = boolean(call.query, "verbose"), call.query.get("scope", "")
+    found = local.local_networks(call.daemon) if scope in ("", "local") else []
+    view = None
+    if scope in ("", "swarm") and not any(call.id in (one.id, one.name) for one in found):
+        view = await _view_if_possible(call)
+        # With the scope, `bridge` and `host` are the swarm's objects that services refer to.
+        found += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)
+    one = local.find_network(found, call.id)
+    data = _network_to_json(call, one) | _attached(call, one)
+    if verbose and view is not None:
+        data["Services"] = _services_on(view, one)
+    return data
+
+
+def _network_to_json(call: Call, network: Network) -> dict[str, Any]:
+    data = dj.network_to_json(network, call.clock)
+    if local.is_local(network):
+        own = {f"com.docker.network.{key}": value for key, value in _BRIDGE_OPTIONS.get(network.name, {}).items()}
+        data |= {"Scope": "local", "Containers": {}, "Options": data["Options"] or own, "Labels": data["Labels"] or {}}
+    return data
+
+
+def _attached(call: Call, network: Network) -> dict[str, Any]:
+    """The endpoints of an overlay network on this host, and the hosts that have it. Empty if this one does not."""
+    cluster, addresses = call.daemon.cluster, {}
+    for name, host in cluster.nodes.items():
+        node = cluster.chronicle.told(Node, host.identity.node_id) if host.identity and host.host.up else None
+        for one in node.attachments if node else ():
+            if one.network_id == network.id and one.addresses:
+                addresses[name] = one.addresses[0]
+    if call.daemon.name not in addresses:
+        return {}
+
+    def endpoint(owner: str, name: str, address: str) -> dict[str, str]:
+        found = {"Name": name, "EndpointID": dj.hex_id(owner + network.id), "MacAddress": mac_address(address)}
+        return found | {"IPv4Address": address, "IPv6Address": ""}
+
+    endpoints = {
+        dj.container_id(container.task): endpoint(container.task, name_of(container), address)
+        for container in call.local.engine.running()
+        for one, address in networks_of(cluster, container)
+        if one.id == network.id
+    }
+    balancer = f"{network.name}-sbox" if network.spec.ingress else f"lb-{network.name}"
+    endpoints[balancer] = endpoint(call.daemon.name, f"{network.name}-endpoint", addresses[call.daemon.name])
+    peers = [{"Name": dj.hex_id(f"peer {name}")[:12], "IP": cluster.nodes[name].addr} for name in addresses]
+    return {"Containers": endpoints, "Peers": peers, "Labels": dict(network.spec.labels)}
+
+
+def _services_on(view: View, network: Network) -> dict[str, Any]:
+    found, hosts = {}, {node.id: node.status.addr for node in view.all("node")}
+    for one in view.all("service"):
+        vip = dict(one.endpoint.virtual_ips if one.endpoint else ()).get(network.id, "")
+        endpoints = [
+            {"Name": task_name(task), "EndpointID": dj.hex_id(task.id + network.id), "EndpointIP": at.partition("/")[0]}
+            | {"Info": {"Host IP": hosts.get(task.node_id, "")}}
+            for task in view.all("task", services=(one.id,))
+            for attachment in task.networks
+            if attachment.network_id == network.id and task.state is TaskState.RUNNING
+            for at in attachment.addresses
+        ]
+        if vip or endpoints:
+            found[one.name] = {
+                "VIP": vip.partition("/")[0] or "<nil>",
+                "Ports": [],
+                "LocalLBIndex": 0,
+                "Tasks": endpoints,
+            }
+    return found
+
+
+ROUTES: Routes = {"GET /networks": networks, "GET /networks/{id:path}": network}

@@ -1,0 +1,76 @@
+"""What a daemon changes in the request of a client with an older API version (moby api/server/router/swarm)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..errors import ApiError
+from ..sim.registry import PATIENCE
+from ..workload import api_writes as writes
+from ..workload.api_filters import invalid
+from ..workload.local_images import image_name
+from ..workload.resolve import NO_DIGEST
+from .protocol import Call
+
+_CONTAINER = "TaskTemplate.ContainerSpec"
+#: For each kind of request: the minor version of the API that added a field, and the field's path.
+_ADDED: dict[type[writes.Write], tuple[tuple[int, str], ...]] = {
+    writes.ServiceWrite: (
+        (40, "TaskTemplate.Placement.MaxReplicas"),
+        *((40, f"{_CONTAINER}.{key}") for key in ("Sysctls", "Privileges.CredentialSpec.Config", "Configs.Runtime")),
+        *((41, f"{_CONTAINER}.{key}") for key in ("CapabilityAdd", "CapabilityDrop", "Ulimits")),
+        *((41, key) for key in ("TaskTemplate.Resources.Limits.Pids", "Mode.ReplicatedJob", "Mode.GlobalJob")),
+        *((44, f"{_CONTAINER}.Privileges.{key}") for key in ("Seccomp", "AppArmor", "NoNewPrivileges")),
+        (44, f"{_CONTAINER}.Healthcheck.StartInterval"),
+        *((46, f"{_CONTAINER}.{key}") for key in ("Mounts.TmpfsOptions.Options", "OomScoreAdj")),
+    ),
+    writes.InitSwarm: ((39, "DefaultAddrPool"), (39, "SubnetSize"), (40, "DataPathPort")),
+    writes.CreateNetwork: ((48, "EnableIPv4"),),
+}
+
+
+def _find(data: Any, path: str) -> list[tuple[dict[str, Any], str]]:
+    """Each object that has the field, with its spelling of the name. A list stands for its items."""
+    name, _, rest = path.partition(".")
+    owners = [one for one in (data if isinstance(data, list) else [data]) if isinstance(one, dict)]
+    found = [(owner, key) for owner in owners for key in owner if key.lower() == name.lower()]
+    return [one for owner, key in found for one in _find(owner[key], rest)] if rest else found
+
+
+async def adjust(call: Call, kind: type[writes.Write], body: Any) -> list[str]:
+    """Changes `body` in place, and returns the warnings for the client."""
+    for base, fields in _ADDED.items():
+        for minor, path in fields if issubclass(kind, base) else ():
+            for owner, key in _find(body, path) if call.version < (1, minor) else ():
+                del owner[key]
+    if (
+        issubclass(kind, writes.CreateSecret)
+        and call.version < (1, 37)
+        and writes.field(body, "Templating") is not None
+    ):
+        version = ".".join(map(str, call.version))
+        raise invalid(f"{kind.kind} templating is not supported on the specified API version: {version}")
+    warnings = []
+    if issubclass(kind, writes.ServiceWrite) and call.version < (1, 30):
+        for owner, key in _find(body, f"{_CONTAINER}.Image"):
+            if isinstance(owner[key], str):
+                pinned = await _pinned(call, owner[key])
+                warnings += [] if pinned else [NO_DIGEST.format(image=owner[key])]
+                owner[key] = pinned or owner[key]
+    return warnings
+
+
+async def _pinned(call: Call, text: str) -> str:
+    """The image with its digest, which newer clients look up themselves; "" if the registry does not tell."""
+    registry, host = call.daemon.cluster.image_registry, call.daemon.name
+    try:
+        image = image_name(text)
+    except ApiError:
+        return ""
+    if "@" in image:
+        return image
+    if not registry.reaches(host):
+        await call.pacer.until(bool, PATIENCE)
+        return ""
+    denied = registry.denies(host, image, call.local.now if call.has_credentials else None)
+    return f"{image}@{registry.digest(image)}" if registry.has(image) and not denied else ""
