@@ -301,12 +301,14 @@ class Suiting:
 
     def room(self, found: Sequence[Wish]) -> None:
         """As many cpus and as much memory as the reservations need, even with one node less and during an update."""
+        limit = 0.0  # an engine rejects a limit of more CPUs than it has
         cpus, memory = dict.fromkeys(self.hosts, 0.0), dict.fromkeys(self.hosts, 0)
         for wish in found:
             resources = wish.spec.task.resources
             fitting = self.fits(wish)
             if resources is None or not fitting:
                 continue
+            limit = max(limit, resources.limits.nano_cpus / 1e9)
             replicas = wish.spec.mode.replicas if isinstance(wish.spec.mode, Replicated) else 1
             each = -(-replicas // max(1, len(fitting) - 1)) + 1
             for name in fitting:
@@ -314,7 +316,7 @@ class Suiting:
                 memory[name] += each * resources.reservations.memory_bytes
         for name, host in self.hosts.items():
             if "cpus" not in self.given:
-                host = replace(host, cpus=_doubled(host.cpus, max(cpus.values())))
+                host = replace(host, cpus=_doubled(host.cpus, max(limit, *cpus.values())))
             if "memory" not in self.given:
                 host = replace(host, memory=int(_doubled(host.memory, max(memory.values()))))
             self.hosts[name] = host

@@ -37,6 +37,7 @@ def all_run(scenario: Scenario) -> bool:
 
 MEDIA = "\nvolumes: {data: {driver: 'rexray/ebs'}}\n"
 STACKS: dict[str, tuple[list[str], str]] = {
+    "a limit of many CPUs": (["{image: 'nginx:1', deploy: {resources: {limits: {cpus: '12'}}}}"], ""),
     "a hostname": ([service("node.hostname == nas")], ""),
     "a manager by its name": ([service("node.hostname == boss", "node.role == manager")], ""),
     "five hostnames": ([service(f"node.hostname == pi{i}") for i in range(5)], ""),
