@@ -112,7 +112,7 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "lost-leave-never-repaired": (Slip(push_pull, "everything", "dict(db.left)", "{}"),),
     "draw-among-hosts-to-come": (Slip(targets, "_group", " if name in cluster.hosts]", "]"),),
     "join-through-a-demoted-manager": (
-        Slip(Cluster, "join", "    self.nodes[", "    self.store(remote); self.nodes["),
+        Slip(Cluster, "join", "    node = self.nodes[", "    self.store(remote); node = self.nodes["),
     ),
     "node-id-taken-for-a-host": (Slip(dispatcher, "_host", 'else ""', "else node.id"),),
     "spare-server-cut-off": (Slip(Nodes, "_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),),
