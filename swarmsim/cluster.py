@@ -231,7 +231,7 @@ class Cluster:
         differences = of_raft(self.spec.differences)
         keys = {name: self.nodes[name].keys() for name in managers}
         group = form({name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences)
-        leader = managers[0]
+        leader = managers[0] if self.spec.swarm.raft.elected else ""
         recorder = RecordingOutbox(Address("", "form"))
         recorder.emit = lambda event: self.trace.record(event, 0, recorder.cause)  # type: ignore[method-assign]
         recorder.emit(

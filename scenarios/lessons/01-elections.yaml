@@ -4,10 +4,13 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms..15ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, elected: false}
 duration: 1s
 timeline:
-  - {at: 200ms, crash: m1, for: 500ms}
+  - {at: 0s, set_timer: m1, left: 50ms}
+  - {at: 200ms, crash: m1, for: 500ms, name: leader-down}
+  - {at: 200ms, crash: m5, name: follower-down}
+  - {at: 200ms, set_timer: m4, left: 120ms, name: m4-first}
 expect:
   - {leader: any}
   - {convergence: waived}
@@ -16,6 +19,7 @@ x-lesson:
   title: Elections
   summary: How five servers agree on one leader, and what they do when it fails.
   view: raft
+  hide: [logs, lanes]
   terms:
     server: One of the computers that run Raft. In a Docker swarm, these are the managers.
     leader: The one server that accepts changes and passes them to the others.
@@ -26,14 +30,23 @@ x-lesson:
     term: A numbered period that begins with an election and has at most one leader.
     majority: More than half of all servers, including those that are down.
   steps:
-    - title: One leader, four followers
+    - title: Five servers and no leader
+      intro: true
+      hide: [terms, logs, lanes]
       text: |
         These five **servers** must keep identical copies of some data, even if a few of them fail. **Raft** is the
-        algorithm that makes this work.
+        algorithm that makes this work. First, they need one server to decide the order of all changes: a **leader**.
 
-        One server, m1, is the **leader**: it decides the order of all changes. The others are **followers**.
-
-        The ring around each follower is its **election timer**. Watch the rings as messages arrive. The table is for the next lesson.
+        They all start as **followers**. The ring around each is its **election timer**. Watch the one of m1 run out.
+      highlight: [{node: m1}]
+      until: 85ms
+      result: |
+        m1 had heard from no leader, so it became a **candidate** and asked the others to vote for it. They did, and now it leads.
+      facts: [{event: BecameCandidate, count: 1}, {event: BecameLeader, node: m1}]
+    - title: One leader, four followers
+      hide: [terms, logs, lanes]
+      text: The timers of the four followers keep running. Why does none of them start another election? Watch the rings as messages arrive.
+      highlight: [{message: Heartbeat}]
       until: 190ms
       result: |
         Every 50 ms the leader sends each follower a **heartbeat**, a message that means "I am still here".
@@ -41,10 +54,11 @@ x-lesson:
         Each heartbeat restarts the follower's timer. As long as heartbeats arrive, no timer runs out.
       facts: [{leader: m1}, {event: BecameCandidate, count: 0}]
     - title: The leader crashes
-      text: The leader is about to lose power. It has no time to send a last message.
+      hide: [terms, logs, lanes]
+      text: The leader is about to lose power, and so is m5. They have no time to send a last message.
       ask: How do the followers find out?
-      choices: [The network tells them at once, They only notice that the heartbeats have stopped, An operator must tell them]
-      answer: 2
+      choices: [They only notice that the heartbeats have stopped, The network tells them at once, An operator must tell them]
+      answer: 1
       until: 300ms
       seconds: 5
       result: |
@@ -58,9 +72,10 @@ x-lesson:
         most one leader. It votes for itself and asks the others for their votes.
 
         Each timer has a random length between 150 and 300 ms, so one server is usually well ahead.
-      ask: Four servers are running. How many votes does a candidate need, counting its own?
-      choices: [2, 3, 4, 5]
-      answer: 2
+      ask: Three of the five servers are running. How many votes does a candidate need, counting its own?
+      choices: [1, 2, 3, 5]
+      answer: 3
+      feedback: {2: Two are a majority of the running servers. But nobody can tell whether the others are down or holding their own election.}
       until: 450ms
       seconds: 10
       result: |
@@ -72,8 +87,9 @@ x-lesson:
     - title: The old leader returns
       text: m1 is about to restart. Its disk says that the current term is 2, the term in which it was the leader.
       ask: What does m1 do?
-      choices: [It takes the leadership back, It forces a new election, It follows m4]
-      answer: 3
+      choices: [It follows m4, It takes the leadership back, It forces a new election]
+      answer: 1
+      highlight: [{node: m1}]
       start: 650ms
       until: 850ms
       result: |
@@ -83,14 +99,15 @@ x-lesson:
       facts: [{event: BecameFollower, node: m1, term: 3, leader: m4}, {event: BecameCandidate, count: 0}]
     - title: A split vote
       scenario:
+        cluster: &elected {raft: {elected: true}}
         timeline:
           - {at: 20ms, crash: [m1, m5]}
           - {at: 100ms, campaign: [m2, m3]}
       start: 80ms
       text: Here is a fresh cluster in which m1 and m5 are down. This time we make m2 and m3 time out at the same instant.
       ask: Who wins this election?
-      choices: [The candidate that gets the vote of m4, Both candidates, Nobody]
-      answer: 3
+      choices: [The candidate that gets the vote of m4, Nobody, Both candidates]
+      answer: 2
       until: 160ms
       result: |
         Both candidates voted for themselves, and m4 voted for the one whose request arrived first. Two votes against one
@@ -117,6 +134,7 @@ x-lesson:
       Make m3 win an election without crashing a server, and without the help of m1 and m2.
 
       Click a server to time it out. Click the line between two servers to cut that link. Press Play to let time pass.
+    scenario: {cluster: *elected}
     start: 100ms
     allow: [campaign, partition, drop_message, end]
     wait: 300ms

@@ -7,7 +7,7 @@ cluster:
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 1200ms
 timeline:
-  - {at: 60ms, propose: m1, value: x=1}
+  - {at: 80ms, propose: m1, value: x=1}
   - {at: 210ms, crash: [m4, m5], for: 640ms, name: two-down}
   - {at: 260ms, propose: m1, value: x=2}
   - {at: 410ms, crash: m3, for: 440ms, name: three-down}
@@ -20,6 +20,7 @@ x-lesson:
   title: Log replication
   summary: How a change is copied to the servers, and when it becomes permanent.
   view: raft
+  hide: [indexes, lanes]
   terms:
     log: A server's numbered list of changes.
     entry: One change in a log, with the term in which a leader received it.
@@ -33,17 +34,18 @@ x-lesson:
     - title: The log
       text: |
         Each server keeps a **log**: a list of changes, called **entries**. An entry's position is its **index**. Servers
-        that apply the same entries in the same order end up with the same data.
+        that apply the same entries in the same order end up with the same **data**.
 
         In the table, `snap` is the starting state, and `no-op` is an empty entry that every new leader adds.
         Now a client **proposes** the change `x=1` to the leader, m1.
-      start: 40ms
-      until: 66ms
+      highlight: [{index: 3}]
+      start: 77ms
+      until: 86ms
       seconds: 4
       result: |
         The leader added `x=1` to its own log and is sending it to the followers in **AppendEntries** messages.
 
-        The entry is not safe yet. If m1 and its messages were lost now, no other server would know of it.
+        The entry is not safe yet. If m1 and its messages were lost now, no other server would know of it. So the client is still waiting.
       facts: [{entry: x=1, stored: 1, committed: 0}]
     - title: Committing
       text: |
@@ -52,19 +54,20 @@ x-lesson:
       ask: How many of the five servers must have the entry before it is committed?
       choices: [Only the leader, Three, All five]
       answer: 2
+      highlight: [{index: 3}]
       until: 200ms
       seconds: 10
       result: |
-        The leader committed `x=1` after the second reply. With its own copy that makes three, a **majority**.
+        The leader committed `x=1` after the second reply. With its own copy that makes three, a **majority**. It applied the entry to its data and answered the client.
 
-        The followers learned of the commit a little later, because the leader's messages say up to which index the log is
-        committed.
+        The followers did the same a little later, because the leader's messages say up to which index the log is committed.
       facts: [{entry: x=1, committed: 5}]
     - title: Two servers down
       text: m4 and m5 are about to crash. Then the client proposes `x=2`.
       ask: Can `x=2` be committed?
       choices: ["Yes", "No, not until m4 and m5 are back"]
       answer: 1
+      highlight: [{index: 4}]
       until: 400ms
       result: |
         m1, m2 and m3 are still a majority. A cluster of five keeps working with two servers down, and it never has to wait
@@ -73,9 +76,9 @@ x-lesson:
     - title: Three servers down
       text: Now m3 crashes as well, and the client proposes `x=3`.
       ask: What happens to `x=3`?
-      choices: [The leader refuses it, It is stored but not committed, "It is committed, because all running servers have it"]
-      answer: 2
-      select: m1
+      choices: [The leader refuses it, "It is committed, because all running servers have it", It is stored but not committed]
+      answer: 3
+      highlight: [{index: 5}]
       until: 650ms
       result: |
         m1 and m2 store the entry, but two of five are not a majority. The entry stays uncommitted, and the client has to wait.
@@ -84,21 +87,21 @@ x-lesson:
       facts: [{entry: x=3, stored: 2, committed: 0}]
     - title: Catching up
       text: |
-        All three servers are about to restart. m3 has missed one entry, and m4 and m5 have missed two.
-
-        For each follower, the leader remembers a **match index**, the last entry that it is known to have, and a
-        **next index**, the next entry to send. The table marks them with ● and ▲.
+        All three servers are about to restart. For each follower, the leader remembers a **match index** (●), the last
+        entry that it is known to have, and a **next index** (▲), the next entry to send.
+      hide: [lanes]
       ask: How do the three get the entries that they missed?
-      choices: [The client proposes them again, They copy them from each other, The leader sends them]
-      answer: 3
+      choices: [The leader sends them, The client proposes them again, They copy them from each other]
+      answer: 1
       start: 820ms
       until: 1100ms
       seconds: 10
       result: |
-        Entries only flow from the leader to the followers. The leader moves a next index forward when it sends an entry,
-        and back when the follower reports a gap.
+        Entries only flow from the leader to the followers. Once a third server had confirmed `x=3`, the leader committed it.
 
-        Once a third server had confirmed `x=3`, the leader committed it. Now all five logs are identical.
+        **Two differences from the paper.** In its Figure 2, ▲ moves forward only after a successful reply, and a heartbeat is an
+        empty AppendEntries. These servers follow etcd, as Docker does: ▲ moves when an entry is sent, and back if the follower
+        reports a gap, and a heartbeat is a message of its own.
       facts: [{entry: x=2, committed: 5}, {entry: x=3, committed: 5}, {event: BecameLeader, count: 0}]
   challenge:
     title: Commit with as few servers as possible

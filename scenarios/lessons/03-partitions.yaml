@@ -19,6 +19,7 @@ x-lesson:
   title: Partitions and quorum
   summary: Why a cluster that is split in two never commits two different histories.
   view: raft
+  hide: [indexes, lanes]
   terms:
     partition: A network failure that separates running servers from each other.
     quorum: The number of servers needed to elect a leader or commit an entry. In Raft it is a majority.
@@ -33,8 +34,8 @@ x-lesson:
         All five servers have committed `x=1`. Now m1 and m2 are about to be cut off from the other three. Right after that,
         a client proposes `x=2` to m1, the leader.
       ask: What does m1 do with `x=2`?
-      choices: [It refuses it because of the partition, It stores it but cannot commit it, It commits it together with m2]
-      answer: 2
+      choices: [It stores it but cannot commit it, It refuses it because of the partition, It commits it together with m2]
+      answer: 1
       start: 170ms
       until: 290ms
       result: |
@@ -72,8 +73,9 @@ x-lesson:
     - title: The partition heals
       text: The network is about to be repaired. The logs on the two sides have different entries at index 4.
       ask: What happens to `x=2`?
-      choices: [It is added after `x=3`, It is overwritten and lost, It replaces `x=3`]
-      answer: 2
+      choices: ["It is added after `x=3`", "It replaces `x=3`", It is overwritten and lost]
+      answer: 3
+      highlight: [{index: 4}]
       start: 1070ms
       until: 1300ms
       seconds: 10

@@ -4,15 +4,15 @@ cluster:
   managers: [s1, s2, s3]
   only: raft
   probes: exact
-  network: {latency: 50ms}
-  raft: {check_quorum: false, fsync: 0s}
-duration: 3s
+  network: {latency: 10ms}
+  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+duration: 600ms
 timeline:
-  - {at: 100ms, partition: s3, for: 700ms}
-  - {at: 200ms, propose: s1, value: x=1}
-  - {at: 600ms, crash: s1}
-  - {at: 1100ms, campaign: s3, name: behind}
-  - {at: 1600ms, campaign: s2, name: complete}
+  - {at: 20ms, partition: s3, for: 110ms}
+  - {at: 30ms, propose: s1, value: x=1}
+  - {at: 100ms, crash: s1}
+  - {at: 145ms, campaign: s3, name: behind}
+  - {at: 190ms, campaign: s2, name: complete}
 expect:
   - {leader: s2}
   - {convergence: waived}
@@ -21,6 +21,7 @@ x-lesson:
   title: Why Raft's rules exist
   summary: Disable a rule and watch a committed entry get lost, as in Figure 8 of the Raft paper.
   view: raft
+  hide: [indexes, lanes]
   terms:
     committed: Permanent. Every future leader must have the entry.
     safety: The promise that nothing wrong ever happens, such as losing a committed entry.
@@ -30,14 +31,14 @@ x-lesson:
   steps:
     - title: A candidate that is behind
       text: |
-        Raft's main promise, its **safety**, is that a committed entry is never lost. Two rules protect it.
+        Raft's main promise, its **safety**, is that a committed entry is never lost. Majorities are not enough for that. This lesson is about two more rules, and lessons 11 and 12 add the consistency check and the disk.
 
         s1 and s2 committed `x=1` while s3 was cut off. Then s1 crashed. Now we make s3 time out. It has never seen `x=1`.
       ask: Does s2 vote for s3?
       choices: ["Yes, because s3 asks first", "No, because the log of s3 is behind"]
       answer: 2
-      start: 1s
-      until: 1400ms
+      start: 135ms
+      until: 175ms
       seconds: 6
       result: |
         This is the **voting rule**: a server votes only for a candidate whose log is at least as **up to date** as its own.
@@ -50,26 +51,28 @@ x-lesson:
         without: [commit-own-term, empty-entry]
         cluster: &five {managers: [s1, s2, s3, s4, s5]}
         timeline: &figure-8
-          - {at: 900ms, partition: s1, peers: [s3, s4, s5], for: 1s}
-          - {at: 1s, propose: s1, value: x=1}
-          - {at: 1200ms, crash: s1, how: process, for: 800ms}
-          - {at: 1300ms, campaign: s5}
-          - {at: 1450ms, partition: s5, direction: out, for: 400ms}
-          - {at: 1600ms, propose: s5, value: x=2}
-          - {at: 1800ms, crash: s5, how: process, for: 2s}
-          - {at: 2100ms, campaign: s1}
-          - {at: 2400ms, campaign: s1}
-          - {at: 2770ms, partition: s1, direction: out}
-          - {at: 3500ms, crash: s1}
-          - {at: 4s, campaign: s5}
-          - {at: 4300ms, campaign: s5}
+          - &a1 {at: 20ms, partition: s1, peers: [s3, s4, s5], for: 40ms}
+          - &a2 {at: 30ms, propose: s1, value: x=1}
+          - &a3 {at: 55ms, crash: s1, how: process, for: 85ms}
+          - &b1 {at: 70ms, campaign: s5}
+          - &b2 {at: 104ms, partition: s5, for: 20ms}
+          - &b3 {at: 105ms, propose: s5, value: x=2}
+          - &b4 {at: 120ms, crash: s5, how: process, for: 150ms}
+          - &c1 {at: 150ms, campaign: s1}
+          - &c2 {at: 180ms, campaign: s1}
+          - &c3 {at: 235ms, partition: s1, direction: out}
+          - &d1 {at: 260ms, crash: s1}
+          - &d2 {at: 280ms, campaign: s5}
+          - &d3 {at: 310ms, campaign: s5}
       text: |
-        The second rule is less obvious, so we have disabled it. We have also disabled the empty entry that a new leader
-        normally adds. This story is Figure 8 of the Raft paper.
+        The **commit rule** says: a leader counts copies only for entries of its own term. Why? We disable it, and also the
+        empty entry that a new leader normally adds. This story is Figure 8 of the Raft paper.
 
-        s1 copies `x=1` only to s2, and crashes. s5 is elected by s3 and s4, accepts `x=2`, and crashes before anyone hears of it.
-      start: 850ms
-      until: 1950ms
+        Three links of s1 fail, so `x=1` reaches only s2. Then s1 crashes. s5 is elected by s3 and s4, and is cut off just as
+        it accepts `x=2`. It crashes too.
+      highlight: [{index: 2}]
+      start: 10ms
+      until: 135ms
       seconds: 14
       result: |
         Index 2 now holds `x=1` from term 2 on s1 and s2, and `x=2` from term 3 on s5. Neither entry is committed, so
@@ -79,10 +82,13 @@ x-lesson:
       text: |
         s1 restarts and wins the election of term 4. It continues to copy its old entry `x=1`.
 
-        Without the second rule, a leader commits any entry as soon as a majority has it.
-      until: 3s
+        Without the commit rule, a leader commits any entry as soon as a majority has it. Just then, the links of s1 fail
+        again, so it cannot tell the others.
+      highlight: [{index: 2}]
+      hide: [indexes, violations, lanes]
+      until: 255ms
       seconds: 12
-      result: Four of the five servers have `x=1`, and s1 has marked it as committed. A client would now be told that the change is permanent.
+      result: Four of the five servers have `x=1`, and s1 has marked it as committed. It has applied the entry to its data, and may tell any client that the change is permanent.
       facts: [{event: BecameLeader, node: s1, term: 4}, {entry: x=1, stored: 4, committed: 1}]
     - title: "Figure 8: s5 returns"
       text: |
@@ -91,8 +97,7 @@ x-lesson:
       ask: Can s5 win an election?
       choices: ["No, because it lacks a committed entry", "Yes, because its last entry has a higher term"]
       answer: 2
-      start: 3400ms
-      until: 5s
+      until: 420ms
       seconds: 14
       result: |
         s5 lost term 4, in which the others had already voted, but it won term 5. By the voting rule, its log is the most up to date.
@@ -109,15 +114,33 @@ x-lesson:
       ask: What is different this time?
       choices: [s5 cannot win, "`x=1` is overwritten, but it was never committed", "`x=1` survives"]
       answer: 2
-      start: 2350ms
-      until: 5s
+      highlight: [{index: 2}]
+      start: 175ms
+      until: 420ms
       seconds: 16
       result: |
-        `x=1` is overwritten again, but no server ever called it committed, so no promise is broken.
-
-        Had s1 copied an entry of term 4 to a majority, s5 could not have won. That is why a new leader normally adds an
-        empty entry at once: committing it also commits everything before it.
+        `x=1` is overwritten again, but no server ever called it committed, so no promise is broken. The commit rule alone
+        keeps Raft safe.
       facts: [{event: BecameLeader, node: s5, term: 5}, {entry: x=1, stored: 1, committed: 0}]
+    - title: "Figure 8: an entry of the new term"
+      scenario:
+        without: [empty-entry]
+        cluster: *five
+        timeline: [*a1, *a2, *a3, *b1, *b2, *b3, *b4, *c1, *c2, {at: 202ms, propose: s1, value: x=3}, *c3, *d1, *d2, *d3]
+      text: This is the other ending, panel (e) of the figure. Before s1 crashes, it also copies `x=3`, an entry of its own term 4, to a majority.
+      ask: Can s5 win this time?
+      choices: ["No", "Yes"]
+      answer: 1
+      highlight: [{index: 3}]
+      start: 195ms
+      until: 340ms
+      seconds: 14
+      result: |
+        Committing `x=3` also committed `x=1`. Three voters now have a log that ends in term 4, so they refuse s5.
+
+        A new leader normally adds an empty entry instead of waiting for a client. Safety does not need that. It lets the
+        leader commit old entries at once, and so learn which are committed (section 8 of the paper).
+      facts: [{entry: x=1, stored: 4, committed: 1}, {event: VoteRefused, candidate: s5, term: 5, count: 3}, {leader: none}]
   challenge:
     title: Break Raft
     text: |
@@ -127,7 +150,7 @@ x-lesson:
     scenario: {without: [up-to-date]}
     start: 100ms
     allow: [propose, partition, crash, campaign, drop_message, end]
-    wait: 1s
+    wait: 500ms
     goals:
       - text: Raft's safety is violated, because a leader lacks a committed entry.
         check: [{violates: raft safety}]
@@ -136,9 +159,9 @@ x-lesson:
       Isolate s3 and propose a value to s1, which commits it with s2. Reconnect s3 and time it out at once. Without the
       voting rule it is elected, although it lacks the committed entry.
     solution:
-      - {at: 100ms, partition: s3, for: 500ms}
-      - {at: 200ms, propose: s1, value: x=1}
-      - {at: 600ms, campaign: s3}
+      - {at: 100ms, partition: s3, for: 80ms}
+      - {at: 110ms, propose: s1, value: x=1}
+      - {at: 180ms, campaign: s3}
     mistakes:
-      - [{at: 100ms, propose: s1, value: x=1}, {at: 500ms, campaign: s3}]
-      - [{at: 100ms, partition: s1}, {at: 200ms, propose: s1, value: x=1}, {at: 500ms, campaign: s3}]
+      - [{at: 100ms, propose: s1, value: x=1}, {at: 180ms, campaign: s3}]
+      - [{at: 100ms, partition: s1}, {at: 110ms, propose: s1, value: x=1}, {at: 180ms, campaign: s3}]

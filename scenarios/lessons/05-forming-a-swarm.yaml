@@ -18,7 +18,12 @@ x-lesson:
   title: Forming a swarm
   summary: Join tokens, certificates, and how a worker becomes a manager.
   view: cluster
+  hide: [indexes, lanes]
   terms:
+    Docker: A program that runs other programs in containers.
+    image: A program, packaged with all files that it needs.
+    container: A running copy of an image, kept apart from the other programs on its host.
+    port: The number at which a program on a host accepts network connections.
     swarm: A group of Docker hosts that act as one cluster.
     node: A host that belongs to a swarm.
     manager: A node that stores the swarm's state with Raft. One manager is the leader.
@@ -28,6 +33,19 @@ x-lesson:
     join token: A password with which a host gets its first certificate.
     quorum: More than half of the managers.
   steps:
+    - title: Docker in four words
+      intro: true
+      text: |
+        The next lessons are about a system that is built on Raft. They use four words:
+
+        - An **image** is a program, packaged with all files that it needs.
+        - A **container** is a running copy of an image, kept apart from the other programs on its computer.
+        - **Docker** is the program that starts and stops containers on one computer, or host.
+        - A **port** is the number at which a program accepts network connections, such as 80 for a web server.
+      until: 500ms
+      seconds: 1
+      result: Each box is a host that runs Docker. If one fails, its containers are gone, and no other host takes over. A swarm changes that.
+      facts: [{leader: none}]
     - title: The first node
       text: |
         These four hosts run Docker but know nothing of each other. A **swarm** joins hosts into one cluster, in which each
@@ -65,8 +83,8 @@ x-lesson:
 
         w1 has joined with the old token, and w2 is about to try the same.
       ask: What is the effect of the rotation?
-      choices: [w1 is thrown out and w2 is refused, w1 stays and w2 is refused, w1 stays and w2 joins]
-      answer: 2
+      choices: [w1 is thrown out and w2 is refused, w1 stays and w2 joins, w1 stays and w2 is refused]
+      answer: 3
       until: 24s
       seconds: 6
       result: |
@@ -78,8 +96,8 @@ x-lesson:
     - title: Promotion
       text: w2 and w3 join with the new token. Then we **promote** w1 from worker to manager with `docker node promote w1`.
       ask: What does w1 need in order to act as a manager?
-      choices: [The manager token, A new certificate, A restart]
-      answer: 2
+      choices: [A new certificate, The manager token, A restart]
+      answer: 1
       until: 36s
       seconds: 7
       result: |

@@ -18,6 +18,7 @@ x-lesson:
   title: The five stages
   summary: Follow a service from the command to its running containers.
   view: pipeline
+  hide: [lanes]
   terms:
     service: A description of what should run, such as two copies of an image.
     replica: One of the copies that a service asks for.
@@ -33,13 +34,13 @@ x-lesson:
   steps:
     - title: "Stage 1: the API"
       text: |
-        A **service** describes what should run. We ask for two copies, or **replicas**, of a web server:
+        A **service** describes what should run. We ask for two copies, or **replicas**, of the image `web:1`, reachable on port 8080:
         `docker service create --name web --replicas 2 -p 8080:80 web:1`.
 
         The request passes five stages on the leading manager. The first is the **API**, which checks it.
       ask: What exists when the API has accepted the request?
-      choices: [Two running containers, Two containers that are starting, Only a record of the service]
-      answer: 3
+      choices: [Two running containers, Only a record of the service, Two containers that are starting]
+      answer: 2
       start: 990ms
       until: 1060ms
       seconds: 5
@@ -71,8 +72,8 @@ x-lesson:
         The **scheduler** first rules out the nodes that cannot take a task. Here the three managers are **drained**, which
         means that they accept no tasks. That leaves w1 and w2, and each has room for both tasks.
       ask: Where do the two tasks go?
-      choices: [Both to the same worker, One to each worker]
-      answer: 2
+      choices: [One to each worker, Both to the same worker]
+      answer: 1
       until: 1320ms
       seconds: 5
       result: |
@@ -86,8 +87,8 @@ x-lesson:
         The **dispatcher** sends each node its tasks. On the node, the **agent** downloads the image, starts the container
         and reports its progress. The dispatcher writes these reports to the store.
       ask: Which part of the whole journey takes longest?
-      choices: [The Raft commits, The scheduler's decision, The work on the node]
-      answer: 3
+      choices: [The work on the node, The Raft commits, The scheduler's decision]
+      answer: 1
       until: 4500ms
       seconds: 9
       result: |
@@ -102,7 +103,7 @@ x-lesson:
       The task db.1 is stuck. Its service has a **constraint**: it may only run on nodes with the label `disk=ssd`. It also **reserves** 4 GiB of memory.
       w1 has 2 GiB, and w2 and w3 have 8 GiB each.
 
-      Read the scheduler's reasons, and get db running by changing only the nodes. The commands are under **More…**. Write a label as `disk: ssd`.
+      Read the scheduler's reasons, and get db running by changing only the nodes. The commands are under **More…**.
     scenario:
       cluster: {managers: 1, workers: 3, nodes: {m1..m3: null, m1: {availability: drain}, w1: {memory: 2GiB}, w2..w3: {availability: drain}}}
       services:
@@ -116,7 +117,7 @@ x-lesson:
         check: [{service: db, running: 1}]
     hint: "One node must pass all three filters: it is active rather than drained, it has enough memory, and it has the label."
     explanation: |
-      w1 is too small, so use w2 or w3: activate it and give it the label `disk: ssd`. The scheduler looks at pending tasks
+      w1 is too small, so use w2 or w3: activate it and give it the label `disk=ssd`. The scheduler looks at pending tasks
       again whenever a node changes, so you do not have to create the service again.
     solution:
       - {at: 2s, activate: w2}

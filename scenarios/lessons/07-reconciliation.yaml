@@ -15,6 +15,7 @@ x-lesson:
   title: Reconciliation
   summary: How a swarm notices that reality differs from what you asked for, and repairs it.
   view: cluster
+  hide: [lanes]
   terms:
     desired state: What you asked for, such as six replicas.
     actual state: What is really running.
@@ -31,8 +32,8 @@ x-lesson:
 
         Each replica is a **task**, the order to run one container. The manager m1 is **drained**, so it gets no tasks. The container of web.1 is about to be killed.
       ask: What does the swarm do?
-      choices: [It restarts the same container, It creates a new task, It waits for an operator]
-      answer: 2
+      choices: [It restarts the same container, It waits for an operator, It creates a new task]
+      answer: 3
       start: 4s
       until: 13s
       result: |
@@ -45,6 +46,7 @@ x-lesson:
       ask: Five seconds later, how many replicas does the manager believe to be running?
       choices: [4, 6]
       answer: 2
+      highlight: [{node: w1}]
       until: 20s
       seconds: 6
       result: |
@@ -55,7 +57,8 @@ x-lesson:
     - title: Detecting the failure
       text: |
         Every node sends the manager a **heartbeat** about every 5 s. After three times that long without one, the manager
-        marks the node as `Down` and replaces its tasks.
+        marks the node as `Down` and replaces its tasks. The bar of each node shows the time that is left.
+      highlight: [{node: w1}]
       ask: How long after the power failure are six containers running again?
       choices: [About 6 seconds, About 20 seconds, About 2 minutes]
       answer: 2

@@ -15,6 +15,7 @@ x-lesson:
   title: Rolling updates
   summary: Replace a version while it is serving, and recover from a bad release.
   view: cluster
+  hide: [lanes]
   terms:
     image: The packaged program that a container runs. `web:2` is version 2 of `web`.
     rolling update: Replacing the tasks of a service a few at a time.
@@ -99,8 +100,8 @@ x-lesson:
     allow: [update, scale, rollback]
     wait: 30s
     goals:
-      - text: The update to `api:2` is complete.
-        check: [{event: TaskChanged, image: "api:2", now: RUNNING}, {event: ServiceChanged, image: "api:2", update: COMPLETED}, {service: api, update: completed}]
+      - text: The update is complete, and only `api:2` runs.
+        check: [{image: "api:2", running: 1..}, {image: "api:1", running: 0}, {service: api, update: completed}]
       - text: At least one container of `api` was running at all times.
         check: [{service: api, running: 1.., from: 4s}]
     hint: With the default order, the old container stops first. Change the order, or make sure that it is not the only one.
@@ -111,3 +112,4 @@ x-lesson:
       - {at: 4s, update: api, image: "api:2", deploy: {update_config: {order: start-first}}}
     mistakes:
       - [{at: 4s, update: api, image: "api:2"}]
+      - [{at: 4s, update: api, image: "api:2", deploy: {update_config: {order: start-first}}}, {at: 20s, update: api, image: "api:1"}]

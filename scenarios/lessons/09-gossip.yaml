@@ -3,7 +3,7 @@ cluster: {managers: 1, workers: 4, probes: exact, nodes: {m1: {availability: dra
 services:
   web: {image: "web:1", ports: ["8080:80"], deploy: {replicas: 2, placement: {constraints: [node.labels.web==true]}}}
 duration: 60s
-timeline:
+timeline: &story
   - {at: 5s, request: web, rate: 10/s, to: w4, for: 3s, name: first-client}
   - {at: 10s, partition: w3, peers: w4, for: 14s}
   - {at: 25s, crash: w1}
@@ -16,6 +16,7 @@ x-lesson:
   title: Gossip and the routing mesh
   summary: How nodes spread news and detect failures without asking a manager.
   view: gossip
+  hide: [lanes]
   terms:
     routing mesh: Every node accepts requests on a published port and forwards them to a container of the service.
     gossip: Spreading news by passing it to a few random nodes, which pass it on.
@@ -25,21 +26,26 @@ x-lesson:
     dispatcher: The part of the leading manager that receives the nodes' heartbeats, on port 2377.
   steps:
     - title: Spreading the news
+      scenario: {cluster: {workers: 19}, services: {web: {deploy: {replicas: 1}}}}
+      hide: [probes, detectors, lanes]
       text: |
-        Two containers of `web` are about to start on w1 and w2. Every node needs to know their addresses, but the manager
-        does not announce them.
+        In this swarm of 20 nodes, a container of `web` is about to start. Every node needs to know its address, but the
+        manager does not announce it.
 
         Instead, nodes use **gossip**: five times a second, a node that has news passes it to a few random nodes, which pass it on.
-      start: 2500ms
-      until: 3s
+      start: 2600ms
+      until: 3100ms
       seconds: 10
       result: |
-        In less than a second, every node knew of both containers.
+        In less than half a second, every node knew of the container.
 
         The number of informed nodes multiplies with each round, so gossip stays fast in large clusters, and no single node has to tell everyone.
-      facts: [{event: ContainerStarted, count: 2}, {event: EndpointLearned, count: 10}]
+      facts: [{event: ContainerStarted, count: 1}, {event: EndpointLearned, count: 20}]
     - title: The routing mesh
-      text: The service publishes port 8080. A client is about to send requests to that port on w4, which runs no container of `web`.
+      scenario: {timeline: *story}
+      hide: [probes, detectors, lanes]
+      start: 4500ms
+      text: This smaller swarm runs `web` on w1 and w2, and publishes port 8080. A client is about to send requests to that port on w4, which runs no container of `web`.
       ask: What happens to the requests?
       choices: [They are refused, w4 forwards them to w1 and w2, w4 asks the manager where to send them]
       answer: 2

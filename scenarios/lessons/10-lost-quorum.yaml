@@ -19,6 +19,7 @@ x-lesson:
   title: Recovering from a lost quorum
   summary: What stops and what keeps running when most managers are gone, and the way back.
   view: cluster
+  hide: [lanes]
   terms:
     quorum: More than half of the managers. Without it there is no leader, and nothing can be changed.
     control plane: The managers' work of accepting commands, placing tasks and repairing services.
@@ -42,8 +43,8 @@ x-lesson:
     - title: The quorum is lost
       text: Now m2 fails for good as well. m1, the leader, is the only manager left.
       ask: What happens to the seven containers?
-      choices: [They are stopped, They keep running]
-      answer: 2
+      choices: [They keep running, They are stopped]
+      answer: 1
       until: 43s
       result: |
         m1 stepped down when it no longer heard from a quorum, and it cannot win an election alone.
@@ -82,6 +83,7 @@ x-lesson:
 
       To force a new cluster, choose **More…**, then `init_swarm`, and set **force new cluster**. Click a node to **promote** it to a manager. Press Play to let time pass.
     scenario:
+      cluster: {nodes: {m1..m3: null, m1..m2: {availability: drain}}}  # m3 can take new tasks before the workers find it again
       timeline: [{at: 5s, crash: [m1, m2]}]
     start: 30s
     allow: [init_swarm, promote, demote, remove_node, scale]

@@ -531,6 +531,7 @@ class RaftSpec(Spec):
     check_quorum: bool = True
     behind: Mapping[str, int] = field(default_factory=dict)  # how many of the last entries a member's log lacks
     spare: tuple[str, ...] = ()  # servers that are on and no members yet
+    elected: bool = True  # False: the group starts without a leader
     datagrams: bool = False  # each message of Raft's travels by itself, may be lost and overtake others
     batch: bool = True  # False: one entry in each message
     empty_probes: bool = False  # no entries for a peer until it is known where its log agrees

@@ -55,7 +55,7 @@ class Client:
         self.lost_when_idle = 0
         self.misdirected = 0  # lost because the client, outside of the swarm, sent them to a node that had failed
         self.killed = 0  # cut because the container was killed at the end of its stop grace period
-        self._lost: list[Span] = []
+        self.losses: list[tuple[Span, int]] = []  # when requests were not served, and how many
         self._overheard: dict[int, Overheard] = {}
 
     @property
@@ -66,7 +66,7 @@ class Client:
     def lost(self) -> list[Span]:
         """The times in which requests were not served."""
         found: list[Span] = []
-        for span in sorted(self._lost):
+        for span, _ in sorted(self.losses):
             if found and span.since - found[-1].until <= APART:
                 span = Span(found[-1].since, max(span.until, found.pop().until))
             found.append(span)
@@ -75,7 +75,7 @@ class Client:
     def add(self, fate: Fate, count: int, span: Span) -> None:
         self.counts[fate] += count
         if fate is not SERVED:
-            self._lost.append(span)
+            self.losses.append((span, count))
 
     @property
     def overheard(self) -> list[Overheard]:

@@ -93,7 +93,7 @@ class Elections(Monitor):
         e: SwarmReady = recorded.event
         self._groups = dict.fromkeys(e.managers, e.managers)
         self._latest = 0, e.managers
-        self._leads = {e.leader: (0, recorded.at)}
+        self._leads = {e.leader: (0, recorded.at)} if e.leader else {}
         self._follows = dict.fromkeys(e.managers, e.leader)
 
     def _changed(self, recorded: Recorded) -> None:

@@ -1,7 +1,8 @@
 """The session behind `swarmsim learn` and the static site. It adds these operations to `session.Session`:
 
     lesson      name, step    open a step; the number after the last step is the challenge
-    check                     let the challenge's `wait` pass; returns `goals`, a boolean for each, and `passed`
+    check                     let the challenge's `wait` pass; returns `goals`, a boolean for each, `passed`,
+                              what was `seen` for each goal that is not met, and the `limitations` that the run ended in
     solve                     start the challenge again and take the actions of its solution
     playground  text          leave the lessons and play this scenario file, which may contain data only;
                               `example: raft` or `swarm` instead of `text` plays a default, and returns its `text`
@@ -17,6 +18,7 @@ from typing import Any
 
 from ..api.values import Micros, format_duration
 from ..checks import FAIL, Timeline
+from ..checks.outcome import Outcome
 from ..errors import Problem, SwarmsimError, said
 from ..scenario.words import VERBS, listed
 from ..scenario.writer import as_file
@@ -28,7 +30,13 @@ from .session import EXAMPLE, RAFT, Branch, Session, with_heartbeats
 from .viewer import Answer, Request, error_text, required
 
 CHALLENGE = -1
+MODULES = ("typed.js", "progress.js", "playground.js", "lessons.js")
 LOCAL_START = 'openClassroom(LESSONS, httpTransport("api"));'
+
+
+def _verbs(words: Mapping[str, Any]) -> list[str]:
+    """In an `update`, `deploy` is a key of Compose."""
+    return [key for key in words if key in VERBS and not (key == "deploy" and "update" in words)]
 
 
 class Classroom(Session):
@@ -55,9 +63,9 @@ class Classroom(Session):
     def open(self, name: str, step: int) -> None:
         """A step continues the current simulation if it can. A challenge always starts over."""
         lesson = self.read(name)
-        if not 0 <= step <= len(lesson.steps):
+        if not 0 <= step < len(lesson.steps) + bool(lesson.challenge):
             raise SwarmsimError(f"the lesson {said(name)} has no step {step + 1}")
-        if step == len(lesson.steps):
+        if lesson.challenge and step == len(lesson.steps):
             scenario, scene, start = lesson.challenge.scenario, CHALLENGE, lesson.challenge.keys.start
         else:
             scenario, scene, start = lesson.steps[step].scenario, lesson.steps[step].scene, lesson.steps[step].start
@@ -75,8 +83,8 @@ class Classroom(Session):
     # -- what a lesson permits --
     @property
     def challenge(self) -> Challenge:
-        if self.lesson is None or self.scene != CHALLENGE:
-            raise SwarmsimError("This step is for watching. You can act in the challenge at the end of the lesson.")
+        if self.lesson is None or self.lesson.challenge is None or self.scene != CHALLENGE:
+            raise SwarmsimError("This step is for watching. You can act in a lesson's challenge and in the playground.")
         return self.lesson.challenge
 
     def _permit(self, verbs: list[str], at: Micros) -> None:
@@ -90,8 +98,7 @@ class Classroom(Session):
             raise SwarmsimError(f"the challenge begins at {format_duration(keys.start)}; go to a later time")
 
     def act(self, at: Micros, words: Mapping[str, Any]) -> None:
-        # In an `update`, `deploy` is a key of Compose.
-        self._permit([key for key in words if key in VERBS and not (key == "deploy" and "update" in words)], at)
+        self._permit(_verbs(words), at)
         super().act(at, words)
 
     def end(self, index: int, at: Micros) -> None:
@@ -101,6 +108,14 @@ class Classroom(Session):
     def op_end(self, request: Request) -> None:
         self._permit(["end"], self._time(request))
         super().op_end(request)
+
+    def resume(self, branch: Branch) -> None:
+        self._permit([], branch.now)
+        for one in branch.done:
+            self._permit(_verbs(one.words) + ["end"] * (one.ended is not None), one.at)
+        for at, _ in branch.lifted:
+            self._permit(["end"], at)
+        super().resume(branch)
 
     def op_configure(self, request: Request) -> None:
         if self.lesson is not None:
@@ -145,8 +160,11 @@ class Classroom(Session):
         self.open(required(request, "name", str), required(request, "step", int))
 
     def op_check(self, request: Request) -> Answer:
-        goals = [not seen for seen in self.unmet()]
-        return {"goals": goals, "passed": all(goals)}
+        seen = self.unmet()
+        findings = self.simulation.result().judgement.findings if any(seen) else ()
+        limitations = {one.name: one.reason for one in findings if one.outcome is Outcome.LIMITATION}
+        goals = [not text for text in seen]
+        return {"goals": goals, "passed": all(goals), "seen": seen, "limitations": list(limitations.items())}
 
     def op_solve(self, request: Request) -> None:
         self.attempt(self.challenge.solution)
@@ -168,7 +186,7 @@ def static(name: str) -> str:
 def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str = "connect-src 'self'") -> Extension:
     """The lessons' part of the page. `start` is code that calls `openClassroom` with `LESSONS` and a transport."""
     texts = embedded([lesson.for_page() for lesson in lessons])
-    code = "\n".join([*map(static, ("typed.js", "playground.js", "lessons.js")), f"const LESSONS = {texts};", start])
+    code = "\n".join([*map(static, MODULES), f"const LESSONS = {texts};", start])
     return Extension(code, static("lessons.css"), policy)
 
 
@@ -182,9 +200,11 @@ def verify(name: str, file: str) -> list[Problem]:
         seen = room.evidence(step.start)
         wrong = filter(None, (fact(seen) for fact in step.facts))
         failed = [one.seen for one in seen.result.verdicts if one.name == Timeline.name and one.state is FAIL]
-        found += [Problem(file, step.line, f"the story fails by step {index + 1}: {text}") for text in failed]
-        found += [Problem(file, step.line, f"a fact of step {index + 1} does not hold: {text}") for text in wrong]
+        found += [Problem(file, step.line, f"the story fails by step {step.number}: {text}") for text in failed]
+        found += [Problem(file, step.line, f"a fact of step {step.number} does not hold: {text}") for text in wrong]
     challenge = lesson.challenge
+    if challenge is None:
+        return found
     room.open(name, len(lesson.steps))
     attempts = {"the solution": challenge.solution, "doing nothing": []}
     attempts |= {f"mistake {number}": one for number, one in enumerate(challenge.mistakes, 1)}

@@ -4,7 +4,8 @@
     {event: BecameLeader, node: m3, count: 1..}   how many such events happened since the step or challenge began
     {entry: x=1, stored: 3.., committed: 0}       on how many Raft servers a proposed value is
     {message: IndirectPing, count: 1..}           the same for the messages that the picture shows
-    {members: 3}                                  how many running managers the leader counts as voters
+    {members: 3, of: 3}                           how many of the leader's voters are running, and how many it has
+    {image: "api:2", running: 1..}                how many containers of that image are running
 
 All are decided from the trace and from the recorded state of the Raft servers.
 """
@@ -91,11 +92,20 @@ def _entry(text: str, wanted: Mapping[str, Counts], seen: Evidence) -> str:
     )
 
 
-def _members(counts: Counts, seen: Evidence) -> str:
+def _members(counts: Counts, total: Counts, seen: Evidence) -> str:
     leaders = [server for server in seen.running.values() if server.role == "leader"]
     voters = max(leaders, key=lambda server: server.term).voters if leaders else []
     found = sum(name in seen.running for name in voters)
+    if not in_counts(len(voters), total):
+        return f"{len(voters)} members in all, expected {counts_said(total)}"
     return "" if in_counts(found, counts) else f"{found} running members, expected {counts_said(counts)}"
+
+
+def _image(image: str, counts: Counts, seen: Evidence) -> str:
+    history = seen.result.history
+    running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
+    found = sum(image in (one, one.partition("@")[0]) for one in running)
+    return "" if in_counts(found, counts) else f"running containers of {image}: {found}, expected {counts_said(counts)}"
 
 
 def _messages(kind: str, counts: Counts, seen: Evidence) -> str:
@@ -121,6 +131,11 @@ def _expected(expectation: Expectation, seen: Evidence) -> str:
     return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
 
 
+def check_message(kind: Any, path: Path, problems: Problems) -> None:
+    if kind not in MESSAGES:
+        problems.add(path, f"unknown message {said(kind)}; there are {listed(MESSAGES, len(MESSAGES))}")
+
+
 def read_condition(words: Mapping[str, Any], scenario: Scenario, path: Path, problems: Problems) -> Condition | None:
     """None, with the problems noted, if the condition is not valid."""
 
@@ -143,13 +158,14 @@ def read_condition(words: Mapping[str, Any], scenario: Scenario, path: Path, pro
         return partial(_entry, str(words["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in words})
     if "message" in words:
         allow("message", "count")
-        if words["message"] not in MESSAGES:
-            text = f"unknown message {said(words['message'])}; there are {listed(MESSAGES, len(MESSAGES))}"
-            problems.add((*path, "message"), text)
+        check_message(words["message"], (*path, "message"), problems)
         return partial(_messages, words["message"], counts("count", "1.."))
+    if "image" in words:
+        allow("image", "running")
+        return partial(_image, str(words["image"]), counts("running", "1.."))
     if "members" in words:
-        allow("members")
-        return partial(_members, counts("members"))
+        allow("members", "of")
+        return partial(_members, counts("members"), counts("of", "0.."))
     if "convergence" in words:
         problems.add(path, "`convergence` cannot be a condition of a lesson; use `service` or `node`")
         return None

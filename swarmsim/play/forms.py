@@ -31,7 +31,7 @@ _CHOICES = {"mode": ["replicated", "global"], "order": ["stop-first", "start-fir
 _EXAMPLES = {
     "for": "30s", "by": "50ms", "share": "30%", "peers": "m1, m2", "replicas": "3", "image": "nginx:1.28",
     "ports": "8080:80", "constraints": "node.role==worker", "memory": "512M", "parallelism": "2", "value": "x=1",
-    "labels": "disk: ssd", "port": "7946", "left": "80ms", "apart": "40ms",
+    "labels": "disk=ssd", "port": "7946", "left": "80ms", "apart": "40ms",
 }  # fmt: skip
 
 

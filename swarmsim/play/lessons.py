@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictInt, StringConstraints
+from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, StrictInt, StringConstraints
 
 from ..api.values import Micros, format_duration, parse_duration
 from ..compose.reader import line_in, parse_yaml, read_text
@@ -21,7 +21,7 @@ from ..scenario import loader, problems
 from ..scenario.loader import Scenario
 from ..scenario.shipped import FOLDER
 from ..scenario.words import VERBS, did_you_mean, listed
-from .conditions import Condition, read_condition
+from .conditions import Condition, check_message, read_condition
 
 KEY = "x-lesson"
 SHIPPED = FOLDER / "scenarios" / "lessons"
@@ -42,11 +42,19 @@ Time = Annotated[int, BeforeValidator(_time)]
 Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
 Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
 View = Literal["raft", "cluster", "pipeline", "gossip"]
+#: What a lesson can leave out of the picture.
+Part = Literal["lanes", "terms", "logs", "indexes", "violations", "probes", "detectors"]
 Words = dict[str, Any]
 
 
 class _Keys(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class HighlightKeys(_Keys):
+    node: Text | None = None
+    index: Annotated[StrictInt, Field(ge=1)] | None = None
+    message: Text | None = None
 
 
 class StepKeys(_Keys):
@@ -57,7 +65,11 @@ class StepKeys(_Keys):
     ask: Text | None = None
     choices: list[Choice] = []
     answer: StrictInt | None = None
+    feedback: dict[int, Text] = {}
+    intro: StrictBool = False
     view: View | None = None
+    hide: list[Part] | None = None
+    highlight: list[HighlightKeys] = []
     select: Text | None = None
     seconds: Annotated[float, Field(ge=1, le=120)] = 8
     scenario: Words | None = None
@@ -81,6 +93,7 @@ class ChallengeKeys(_Keys):
     solution: Annotated[list[Words], Field(min_length=1)]
     mistakes: list[list[Words]] = []
     view: View | None = None
+    hide: list[Part] | None = None
     scenario: Words | None = None
     start: Time = 0
 
@@ -89,9 +102,10 @@ class LessonKeys(_Keys):
     title: Text
     summary: Text
     view: View
+    hide: list[Part] = []
     terms: dict[Text, Text] = {}
     steps: Annotated[list[StepKeys], Field(min_length=1)]
-    challenge: ChallengeKeys
+    challenge: ChallengeKeys | None = None
 
 
 #: A time, and an action or `{"end": NAME}`.
@@ -103,6 +117,7 @@ class Step:
     """`scene` counts the scenarios of the lesson: steps with the same one continue each other."""
 
     keys: StepKeys
+    number: int  # in addresses and messages; an introduction is step 0
     scenario: Scenario
     scene: int
     start: Micros
@@ -126,18 +141,24 @@ class Lesson:
     file: str
     keys: LessonKeys
     steps: list[Step]
-    challenge: Challenge
+    challenge: Challenge | None
 
     def for_page(self) -> Words:
         """The texts and times that the browser needs."""
-        lesson, challenge = self.keys, self.challenge.keys
+        lesson = self.keys
+
+        def picture(keys: StepKeys | ChallengeKeys) -> Words:
+            return {"view": keys.view or lesson.view, "hide": lesson.hide if keys.hide is None else keys.hide}
+
         steps = [
-            step.keys.model_dump(exclude={"scenario", "facts"})
-            | {"start": step.start, "scene": step.scene, "view": step.keys.view or lesson.view}
+            step.keys.model_dump(exclude={"scenario", "facts", "intro"})
+            | {"number": step.number, "start": step.start, "scene": step.scene, **picture(step.keys)}
             for step in self.steps
         ]
-        shown = challenge.model_dump(include={"title", "text", "allow", "hint", "explanation", "start"})
-        shown |= {"view": challenge.view or lesson.view, "goals": [goal.text for goal in challenge.goals]}
+        shown = None
+        if challenge := lesson.challenge:
+            shown = challenge.model_dump(include={"title", "text", "allow", "hint", "explanation", "start"})
+            shown |= {"goals": [goal.text for goal in challenge.goals], **picture(challenge)}
         head = {"name": self.name, "title": lesson.title, "summary": lesson.summary}
         return head | {"terms": list(lesson.terms.items()), "steps": steps, "challenge": shown}
 
@@ -167,7 +188,8 @@ def load_lesson(file: str) -> Lesson:
     keys = found.model(LessonKeys, scenario.words[KEY], (KEY,), f"`{KEY}`")
     found.stop()
     reader = _Reader(scenario, found)
-    lesson = Lesson(Path(file).stem, file, keys, reader.steps(keys.steps), reader.challenge(keys.challenge))
+    steps = reader.steps(keys.steps)
+    lesson = Lesson(Path(file).stem, file, keys, steps, keys.challenge and reader.challenge(keys.challenge))
     found.stop()
     return lesson
 
@@ -202,16 +224,33 @@ class _Reader:
             if keys.until <= start:
                 text = f"`until` must be after {format_duration(start)}, where this step begins"
                 self.problems.add((*path, "until"), text)
-            if keys.select is not None and keys.select not in scenario.nodes:
-                text = f"unknown node {said(keys.select)}; the cluster has {listed(scenario.nodes)}"
-                self.problems.add((*path, "select"), text)
+            if keys.intro and index:
+                self.problems.add((*path, "intro"), "only the first step can be the `intro`")
+            self._check_node(keys.select, scenario, (*path, "select"))
+            for i, highlight in enumerate(keys.highlight):
+                self._check_highlight(highlight, scenario, (*path, "highlight", i))
             self._check_question(keys, path)
             facts = self._conditions(keys.facts, scenario, (*path, "facts"))
-            steps.append(Step(keys, scenario, scene, start, facts, self.problems.line(path)))
+            number = index if items[0].intro else index + 1
+            steps.append(Step(keys, number, scenario, scene, start, facts, self.problems.line(path)))
             now = keys.until
         return steps
 
+    def _check_node(self, name: str | None, scenario: Scenario, path: problems.Path) -> None:
+        if name is not None and name not in scenario.nodes:
+            self.problems.add(path, f"unknown node {said(name)}; the cluster has {listed(scenario.nodes)}")
+
+    def _check_highlight(self, keys: HighlightKeys, scenario: Scenario, path: problems.Path) -> None:
+        self._check_node(keys.node, scenario, path)
+        if keys.message is not None:
+            check_message(keys.message, path, self.problems)
+        if not (keys.node or keys.index or keys.message) or (keys.index and keys.message):
+            self.problems.add(path, "a highlight names a `node`, a log `index` or a `message`, such as {index: 4}")
+
     def _check_question(self, keys: StepKeys, path: problems.Path) -> None:
+        for number in keys.feedback:
+            if not 1 <= number <= len(keys.choices):
+                self.problems.add((*path, "feedback"), f"`feedback` is for choice {number}, which does not exist")
         if keys.ask is None and not keys.choices and keys.answer is None:
             return
         if keys.ask is None or len(keys.choices) < 2 or keys.answer is None:

@@ -9,7 +9,9 @@
     end        at, entry              end the fault with that label
     undo       index                  remove an action
     restore    index                  switch to one of the `branches`
-    configure  without, heartbeats    simulate again with these rules disabled, and with or without every heartbeat
+    resume     done, lifted, now      repeat a run from the `journal` of an earlier answer, after a reload
+    configure  without, heartbeats    simulate again with these rules disabled, and with or without every heartbeat;
+                                      `rules` instead of `without` lists all that are to be in force
     reset                             start over
     details                           the data of the whole run
     save                              `file`, its `name`, the `command` that runs it, and the `digest` of that run
@@ -21,6 +23,8 @@ from collections.abc import Mapping
 from contextlib import suppress
 from functools import cached_property
 from typing import Any, NamedTuple
+
+from pydantic import NonNegativeInt, TypeAdapter, ValidationError
 
 from ..ablation import RULES
 from ..api.values import Micros, format_duration, parse_duration
@@ -43,6 +47,9 @@ PARTS, ENOUGH = 50, 3_000
 ANSWER_WAIT: Micros = 50_000
 #: Sending every heartbeat and probe is too slow in larger clusters.
 MAX_NODES_WITH_HEARTBEATS = 30
+
+#: Rules that are in force only with this key of `cluster.raft`.
+RULE_SETTINGS = {"pre-vote": "pre_vote", "check-quorum": "check_quorum", "lease": "check_quorum"}
 
 #: The name of the download.
 SAVED_AS = "scenario.yaml"
@@ -70,6 +77,15 @@ RAFT = {
         },
     }
 }
+
+
+_JOURNAL = TypeAdapter(
+    tuple[
+        list[tuple[NonNegativeInt, dict[str, Any], NonNegativeInt | None]],
+        list[tuple[NonNegativeInt, str]],
+        NonNegativeInt,
+    ]
+)
 
 
 class Done(NamedTuple):
@@ -123,7 +139,7 @@ def _changed(scenario: Scenario, **words: Any) -> Scenario:
 class Session(Viewer):
     """`done` lists the actions of the current run, and `branches` the runs that it has replaced."""
 
-    guarded = (*Viewer.guarded, "undo", "restore", "configure", "reset", "save")
+    guarded = (*Viewer.guarded, "undo", "restore", "resume", "configure", "reset", "save")
 
     def __init__(self, scenario: Scenario, seed: int | None = None) -> None:
         self.read_only = False
@@ -215,18 +231,27 @@ class Session(Viewer):
         except SwarmsimError as error:
             raise SwarmsimError(f"a later action depends on this one; undo that first ({error})") from None
 
+    def resume(self, branch: Branch) -> None:
+        self._switch(branch, keep=False)
+
     def _one(self, index: int) -> Done:
         if not 0 <= index < len(self.done):
             raise SwarmsimError("that was undone already")
         return self.done[index]
 
     # -- operations --
+    @property
+    def _rules(self) -> list[str]:
+        return list(RAFT_RULES if self.scenario.cluster.only else RULES)
+
+    @property
+    def _unset_rules(self) -> list[str]:
+        """Those that the cluster's settings leave off."""
+        return [name for name, key in RULE_SETTINGS.items() if not getattr(self.scenario.cluster.raft, key)]
+
     def setup(self) -> Answer:
-        rules = RAFT_RULES if self.scenario.cluster.only else RULES
-        return super().setup() | {
-            "driven": False,
-            "rules": [[name, RULES[name].said] for name in rules],
-        }
+        rules = [[name, RULES[name].said] for name in self._rules]
+        return super().setup() | {"driven": False, "rules": rules, "unset": self._unset_rules}
 
     def actions(self) -> Answer:
         def described(branch: Branch) -> Answer:
@@ -234,7 +259,8 @@ class Session(Viewer):
             return {"count": len(branch.done), "now": branch.now, "last": last}
 
         actions = [{"at": one.at, "text": as_flow(one.action)[1:-1], "entry": one.label} for one in self.done]
-        return {"actions": actions, "branches": list(map(described, self.branches))}
+        journal = {"done": [[one.at, one.words, one.ended] for one in self.done], "lifted": self._lifted}
+        return {"actions": actions, "branches": list(map(described, self.branches)), "journal": journal}
 
     def _size(self) -> int:
         return len(self.simulation.trace) + len(self.recording.rows)
@@ -298,12 +324,26 @@ class Session(Viewer):
         self._switch(self.branches[index])
         del self.branches[index]
 
+    def op_resume(self, request: Request) -> None:
+        try:
+            done, lifted, now = _JOURNAL.validate_python([request.get(key) for key in ("done", "lifted", "now")])
+        except ValidationError:
+            raise SwarmsimError("`done`, `lifted` and `now` are not the journal of a run") from None
+        self.resume(Branch(self.scenario, tuple(Done(*one) for one in done), tuple(lifted), now))
+
     def op_configure(self, request: Request) -> None:
         words: dict[str, Any] = {}
+        if "rules" in request:
+            wanted, unset = required(request, "rules", list), self._unset_rules
+            settings = {RULE_SETTINGS[name]: True for name in unset if name in wanted}
+            stay_off = [name for name in unset if RULE_SETTINGS[name] not in settings]
+            words["without"] = [name for name in self._rules if name not in (*wanted, *stay_off)] or None
+            words |= {"cluster": {"raft": settings}} if settings else {}
         if "without" in request:
             words["without"] = required(request, "without", list) or None
         if "heartbeats" in request:
-            words["cluster"] = {"probes": "exact" if required(request, "heartbeats", bool) else "lazy"}
+            probes = "exact" if required(request, "heartbeats", bool) else "lazy"
+            words.setdefault("cluster", {})["probes"] = probes
         branch = self._branch._replace(scenario=_changed(self.scenario, **words))
         with suppress(SwarmsimError):
             self._switch(branch, keep=False)

@@ -18,7 +18,7 @@ from ..history.stages import Action, Change
 from ..trace import events as ev
 
 SENTENCES: dict[type, str] = {
-    ev.SwarmReady: "the cluster is ready; {leader} is the leader",
+    ev.SwarmReady: "the cluster is ready[; {leader} is the leader]",
     ev.HostsReady: "the hosts are on, and none is in a swarm yet: {hosts}",
     ev.SteadyReached: "steady: every service has converged",
     ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s} and never ran",

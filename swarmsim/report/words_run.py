@@ -45,7 +45,7 @@ from .words_services import NOTICED, attached, level_said
 def ready(group: Group[SwarmReady], history: History) -> list[str]:
     e = group.first
     if history.only_raft:
-        return [f"{e.leader} is the leader; the members are {', '.join(e.managers)}"]
+        return [f"{e.leader or 'nobody'} is the leader; the members are {', '.join(e.managers)}"]
     nodes = len(e.managers) + len(e.workers)
     all_ = "its only node is READY" if nodes == 1 else f"all {nodes} nodes are READY"
     return [f"swarm ready: {e.leader} is the leader, {all_}" + _idle(history)]

@@ -170,6 +170,7 @@ class RaftWords(Physics):
         dict[str, int], BeforeValidator(_behind), WithJsonSchema({"type": "object", "description": "manager: entries"})
     ] = Field(default_factory=dict)
     spare: StaticNodes = None
+    elected: StrictBool = True
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -180,6 +181,8 @@ class RaftWords(Physics):
         if self.rules != "refloated" and (self.candidate is not None or self.backoff):
             key = "backoff" if self.candidate is None else "candidate"
             raise ValueError(f"`{key}` requires `rules: refloated`; add that, or remove `{key}`")
+        if self.behind and not self.elected:
+            raise ValueError("`behind` needs a leader at 0s; remove it, or remove `elected: false`")
         for key in ("election", "heartbeat", "candidate"):
             self._whole_ticks(key)
         return self
@@ -216,6 +219,7 @@ class RaftWords(Physics):
             empty_probes=self.empty_probes,
             behind=behind,
             spare=spare,
+            elected=self.elected,
             datagrams=self.transport == "datagrams",
         )
 

@@ -340,6 +340,8 @@ class ClusterWords(Words):
         for tick, time in (("election_tick", "election"), ("heartbeat_tick", "heartbeat")):
             if tick in said and getattr(self.raft, time) is not None:
                 raise ValueError(f"`swarm.{tick}` and `raft.{time}` set the same value; keep only one")
+        if not (self.raft.elected or self.only):
+            raise ValueError("`elected: false` requires a Raft-only cluster; write only: raft")
         beat, election = numbers(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
         if beat >= election:
             times = [format_duration(ticks * self.raft.unit) for ticks in (beat, election)]

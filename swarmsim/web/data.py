@@ -52,6 +52,9 @@ from ..trace.recorder import Recorded, Trace
 T = TypeVar("T")
 Plain = dict[str, Any]
 
+#: How many violations of one check the picture can name.
+MAX_BROKEN = 20
+
 #: Fields that the picture needs besides those in an event's sentence.
 _PICTURED: Mapping[type, tuple[str, ...]] = {
     ev.TaskChanged: ("template",),
@@ -254,6 +257,7 @@ def _client(client: Client) -> Plain:
         "sent": client.sent,
         "served": client.counts[SERVED],
         "lost": [[span.since, span.until] for span in client.lost],
+        "losses": [[span.since, span.until, count] for span, count in client.losses],
     }
 
 
@@ -319,6 +323,7 @@ def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
             "name": v.name,
             "seen": v.seen,
             "quiet": v.is_quiet,
+            "broken": [[one.at, one.text] for one in v.broken[:MAX_BROKEN]],
             "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
             "link": wrong.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
             "more": [[text, wrong.get(text, "")] for text in v.details],

@@ -32,8 +32,9 @@ from .recording import Recording
 
 #: The browser's code that every page has, each module after those that it imports.
 SHARED = (
-    "dom.js", "model.js", "docker.js", "state.js", "recording.js", "lanes.js", "ring.js", "view_raft.js",
-    "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js", "inspector.js", "details.js", "page.js",
+    "dom.js", "model.js", "docker.js", "state.js", "recording.js", "captions.js", "lanes.js", "ring.js", "raft_logs.js",
+    "raft_clients.js", "view_raft.js", "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js",
+    "inspector.js", "details.js", "page.js",
 )  # fmt: skip
 MODULES = (*SHARED, "main.js")
 LIVE_MODULES = (*SHARED, "actions.js", "shortcuts.js", "live.js")

@@ -9,6 +9,9 @@ list of rows that only grows. Each row begins with its type and its time:
     timer      node, the deadline of its election timer (None: it does not run), and the timer's full length
     log        node, first index, [term, text] for each entry from there on
     suspects   node, and the nodes that its gossip suspects; the trace has only suspicions from its own probes
+    expiry     node, when the dispatcher will mark it as down if it stays silent (None: never), and the grace period
+    addresses  task, and the addresses that the allocator gave it
+    audience   task and network, and the nodes on that network when the task's endpoint was first learned
 """
 
 from __future__ import annotations
@@ -18,6 +21,8 @@ from heapq import heappop, heappush
 from typing import Any, NamedTuple
 
 from ..api.messages import HeartbeatRequest, KeepAlive, RaftEnvelope
+from ..api.objects import Task
+from ..api.states import TaskState
 from ..api.values import Micros
 from ..cluster import Cluster
 from ..gossip import Gossip
@@ -29,12 +34,14 @@ from ..raft.messages import AppendEntries, Entry, InstallSnapshot
 from ..raft.state import LEADER
 from ..sim.network import ANSWER, Packet
 from ..store.actions import Proposal
-from ..trace.events import HostCrashed, NodeLeft, PeerDeclaredDead, PeerRecovered, PeerSuspected, RaftRestarted
+from ..trace import events as ev
 
 #: How many entries or statements of one message are listed.
 MAX_PARTS = 6
 #: The limit for an HTML report: about 1.3 MB.
 MAX_REPORT_ROWS = 15_000
+#: The Cluster view shows no more nodes, and each `expiry` and `audience` row costs a look at all of them.
+MAX_NODES_WATCHED = 48
 
 
 class Server(NamedTuple):
@@ -65,6 +72,9 @@ class Recording:
         self._known_events = len(cluster.trace)
         self._gossip_due: list[tuple[Micros, str]] = []  # a heap
         self._suspects: dict[str, list[str]] = {}
+        self._expiries: dict[str, Micros] = {}
+        self._dispatcher_acted = True
+        self._endpoints: set[str] = set()
         self._states: dict[str, Any] = {}
         self._timers: dict[str, Micros | None] = {}
         self._logs: dict[str, dict[int, tuple[int, int]]] = {}  # by index: the term, and which data it holds
@@ -81,6 +91,7 @@ class Recording:
 
     # -- messages --
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
+        self._dispatcher_acted |= packet.src.machine == "dispatcher"
         described = _describe(packet) if self.until is None else None
         if described is not None:
             protocol, kind, fields = described
@@ -101,6 +112,8 @@ class Recording:
         cluster = self._cluster
         if self._known_events != len(cluster.trace):
             self._look_at_events()
+        if self._dispatcher_acted and not cluster.spec.only and len(cluster.hosts) <= MAX_NODES_WATCHED:
+            self._look_at_dispatchers()
         while self._gossip_due and self._gossip_due[0][0] <= min(cluster.env.now, cluster.env.peek() - 1):
             self._look_at_gossip(heappop(self._gossip_due)[1])
         for name in self._managers:
@@ -123,11 +136,44 @@ class Recording:
         trace = self._cluster.trace
         for recorded in trace.events[self._known_events :]:
             event = recorded.event
-            if type(event) is RaftRestarted:
+            if type(event) is ev.RaftRestarted:
                 self._managers[event.node] = None
-            elif type(event) in (PeerSuspected, PeerDeclaredDead, PeerRecovered, HostCrashed, NodeLeft):
+            elif type(event) in (ev.PeerSuspected, ev.PeerDeclaredDead, ev.PeerRecovered, ev.HostCrashed, ev.NodeLeft):
                 self._look_at_gossip(event.node)
+            elif type(event) is ev.TaskChanged and event.was is TaskState.NEW:
+                self._look_at_task(event.task)
+            elif type(event) is ev.EndpointLearned:
+                self._look_at_audience(f"{event.task} {event.network}", event.network)
         self._known_events = len(trace)
+        self._dispatcher_acted = True
+
+    def _look_at_task(self, id: str) -> None:
+        task = self._cluster.chronicle.told(Task, id)
+        addresses = [address for attachment in task.networks for address in attachment.addresses] if task else []
+        if addresses:
+            self._add("addresses", id, [address.partition("/")[0] for address in addresses])
+
+    def _look_at_audience(self, endpoint: str, network: str) -> None:
+        if endpoint in self._endpoints or len(self._cluster.hosts) > MAX_NODES_WATCHED:
+            return
+        self._endpoints.add(endpoint)
+        drivers = {name: host.drivers.get("gossip") for name, host in self._cluster.hosts.items()}
+        machines = {name: driver.machine for name, driver in drivers.items() if driver}
+        on = [name for name, one in machines.items() if isinstance(one, Gossip) and network in one.state.db.own]
+        self._add("audience", endpoint, on)
+
+    def _look_at_dispatchers(self) -> None:
+        self._dispatcher_acted = False
+        expiries, graces = {}, {}
+        for name in self._managers:
+            driver = self._cluster.hosts[name].drivers.get("dispatcher")
+            for id, session in getattr(driver.machine, "sessions", {}).items() if driver else ():
+                if driver and session.id and (deadline := driver.deadline(("node", id))):
+                    expiries[session.host], graces[session.host] = deadline, session.grace
+        for name in self._expiries | expiries:
+            if expiries.get(name) != self._expiries.get(name):
+                self._add("expiry", name, expiries.get(name), graces.get(name, 0))
+        self._expiries = expiries
 
     def _look_at_gossip(self, name: str) -> None:
         driver = self._cluster.hosts[name].drivers.get("gossip")

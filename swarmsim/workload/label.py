@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 
 def _labels(value: Any) -> dict[str, str | None]:
+    pairs = value if isinstance(value, list) else [value]
+    if all(isinstance(pair, str) and "=" in pair for pair in pairs):  # Docker's spelling
+        value = dict(map(str.strip, pair.split("=", 1)) for pair in pairs)
     if not isinstance(value, dict) or not value:
         raise ValueError("labels must be a mapping; write labels: {zone: b}, or {zone: null} to remove one")
     for key, text in value.items():
@@ -31,7 +34,14 @@ def _labels(value: Any) -> dict[str, str | None]:
 Labels = Annotated[
     dict[str, str | None],
     BeforeValidator(_labels),
-    WithJsonSchema({"type": "object", "additionalProperties": {"type": ["string", "number", "boolean", "null"]}}),
+    WithJsonSchema(
+        {
+            "type": ["object", "string", "array"],
+            "additionalProperties": {"type": ["string", "number", "boolean", "null"]},
+            "pattern": "=",
+            "items": {"type": "string", "pattern": "="},
+        }
+    ),
 ]
 
 

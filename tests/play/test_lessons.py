@@ -62,8 +62,9 @@ def in_challenge(file: str) -> Classroom:
 # ---- the shipped lessons ----
 
 
-def test_there_are_ten_lessons() -> None:
-    assert len(FILES) == 10
+def test_lessons_keep_their_numbers() -> None:
+    assert [int(name[:2]) for name in FILES] == list(range(1, 16))
+    assert (list(FILES)[4], list(FILES)[9]) == ("05-forming-a-swarm", "10-lost-quorum")
 
 
 @pytest.mark.parametrize("name", FILES)
@@ -74,7 +75,7 @@ def test_a_lesson_states_true_facts_and_only_its_solution_passes(name: str) -> N
     assert verify(name, FILES[name]) == []
     assert all(step.facts for step in lesson.steps)
     assert sum(step.keys.ask is not None for step in lesson.steps) >= 3
-    assert lesson.challenge.mistakes
+    assert lesson.challenge and lesson.challenge.mistakes
     assert lesson.keys.terms
 
 
@@ -166,7 +167,7 @@ def test_a_broken_lesson_is_reported_with_its_line(old: str, new: str, line: int
 
 
 def test_an_unknown_lesson_is_refused_with_the_names(capsys: pytest.CaptureFixture[str]) -> None:
-    assert cli.main(["learn", "11"]) == 2
+    assert cli.main(["learn", "16"]) == 2
     assert "01-elections, 02-log-replication" in capsys.readouterr().err
 
 

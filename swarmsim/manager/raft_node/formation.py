@@ -69,12 +69,13 @@ def form(
     found = Recovered(0, snapshot, (), state)
     group = {name: recover(found, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}
     leader = group[next(iter(hosts))]
-    leader.campaign()
-    _settle(group, disks)
-    leader.heartbeat_elapsed = leader.election_elapsed = spec.heartbeat_tick - 1
-    leader.tick()  # a heartbeat, so that all know what is committed
-    _settle(group, disks)
-    _lengthen(group, disks, leader, spec.raft.behind)
+    if spec.raft.elected:
+        leader.campaign()
+        _settle(group, disks)
+        leader.heartbeat_elapsed = leader.election_elapsed = spec.heartbeat_tick - 1
+        leader.tick()  # a heartbeat, so that all know what is committed
+        _settle(group, disks)
+        _lengthen(group, disks, leader, spec.raft.behind)
     for name, host in hosts.items():
         host.disk.preload("raft", disks[name].content)
     store.index = leader.commit_index

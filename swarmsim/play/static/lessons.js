@@ -1,11 +1,11 @@
 // @ts-check
 // The lessons: a panel beside the picture that plays a story step by step, and ends with a challenge.
 
-import { find, h, inlineMarkup, patch, prefersReducedMotion } from "../../web/static/dom.js";
+import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../web/static/dom.js";
 import { openLive } from "../../web/static/live.js";
 import { Playground } from "./playground.js";
+import { StepProgress, keepRun, passedLessons, resumeRun, showAddress } from "./progress.js";
 
-const PASSED_KEY = "swarmsim-passed-lessons";
 /** The scene of a lesson's challenge, in `setup.place`. */
 const CHALLENGE_SCENE = -1;
 
@@ -22,19 +22,14 @@ export async function openClassroom(lessons, transport, links = []) {
   return classroom;
 }
 
-function paragraphs(text) {
-  return text.split(/\n\s*\n/).map((paragraph) => h("p", null, inlineMarkup(paragraph)));
+/** The steps of a lesson, and its challenge if it has one. */
+function partsOf(lesson) {
+  return lesson.challenge ? [...lesson.steps, lesson.challenge] : lesson.steps;
 }
 
-/** The names of the lessons whose challenge was passed in this browser; `add` is one more. */
-function passedLessons(add = "") {
-  try {
-    const names = new Set(JSON.parse(localStorage.getItem(PASSED_KEY) ?? "[]"));
-    if (add) localStorage.setItem(PASSED_KEY, JSON.stringify([...names.add(add)]));
-    return names;
-  } catch {
-    return new Set(); // storage is disabled
-  }
+/** `verdict` is the answer to the latest check, until the student acts again. */
+function newAttempt() {
+  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false, isSolved: false };
 }
 
 class Classroom {
@@ -48,17 +43,18 @@ class Classroom {
     this.index = 0;
     /** Whether the simulation shows the step that the panel shows. */
     this.isReady = false;
-    /** The choice made in each step that was watched, by lesson and step; 0 where there is no question. */
-    this.predictions = new Map();
-    /** The steps that were watched to their end. */
-    this.watched = new Set();
-    this.challenge = { goals: /** @type {boolean[] | null} */ (null), failures: 0, isChecking: false, isSolved: false };
+    this.progress = new StepProgress();
+    this.challenge = newAttempt();
+    /** The address under which the actions of the current run are kept; "" while none are. */
+    this.keptAs = "";
     this.visits = 0;
-    this.playground = new Playground(page, () => this.leave());
+    this.playground = new Playground(page, (address) => this.leave(address));
     this.menu = find("top").insertBefore(document.createElement("nav"), find("top").querySelector(".tools"));
     this.menu.id = "classroom";
     page.addEventListener("time", () => this.keepToStep());
     page.addEventListener("action", (event) => this.acted(/** @type {CustomEvent} */ (event).detail));
+    page.addEventListener("stop", () => this.keep());
+    window.addEventListener("pagehide", () => this.keep());
   }
 
   get step() {
@@ -69,54 +65,72 @@ class Classroom {
     return `${this.lesson.name} ${this.index}`;
   }
 
+  /** The student's choice in this step, and whether it was watched to its end. */
+  get state() {
+    return this.progress.of(this.lesson, this.step);
+  }
+
+  /** A solution that was only shown is not kept. */
+  keep() {
+    const { keptAs, lesson, page } = this;
+    const isCurrent = (page.setup.place?.lesson ?? null) === (lesson?.name ?? null);
+    if (keptAs && isCurrent && !(lesson && this.challenge.isSolved)) keepRun(page, keptAs);
+  }
+
   // ---- moving between steps ----
 
   async followAddress() {
     const asked = new URLSearchParams(window.location.hash.slice(1));
     const name = asked.get("lesson") ?? this.page.setup.place?.lesson;
     if (asked.has("scenario") || asked.has("play") || !name) {
+      this.keep();
+      this.keptAs = "";
       if (!this.lesson) this.leave();
       return this.playground.follow(asked);
     }
     const lesson = this.lessons.find((one) => one.name === name);
-    const step = asked.get("step") === "challenge" ? Infinity : Math.floor(Number(asked.get("step"))) || 1;
-    if (lesson) return this.open(lesson, Math.max(0, Math.min(step - 1, lesson.steps.length)), true);
-    await this.open(this.lessons[0], 0);
+    const step = asked.get("step") === "challenge" ? Infinity : Math.floor(Number(asked.get("step"))) || 0;
+    const index = lesson && Math.max(0, Math.min(step - lesson.steps[0].number, partsOf(lesson).length - 1));
+    this.page.actions.leaveDialog();
+    if (lesson) return this.open(lesson, index, true);
+    await this.open(this.lessons[0], 0, true);
     this.page.notify(
       `This link names the lesson “${name.slice(0, 60)}”, which does not exist here. This is the first lesson.`,
       true,
     );
   }
 
-  /** With `resumes`, a simulation that is already at this place is kept, such as a challenge after a reload. */
-  async open(lesson, index, resumes = false) {
+  /** With `follows`, the address names this place already. A challenge continues with the actions taken in this tab. */
+  async open(lesson, index, follows = false) {
     const { page } = this;
     const visit = ++this.visits;
     const step = lesson.steps[index];
-    const { start, view } = step ?? lesson.challenge;
+    const { start, view, hide, highlight = [] } = step ?? lesson.challenge;
     const { place } = page.setup;
     const isThere =
       place?.lesson === lesson.name && place.scene === (step?.scene ?? CHALLENGE_SCENE) && page.model.end >= start;
+    const address = `#${new URLSearchParams({ lesson: lesson.name, step: step?.number ?? "challenge" })}`;
+    this.keep();
+    this.keptAs = "";
     this.isReady = false;
     this.lesson = lesson;
     this.index = index;
-    this.challenge = { goals: null, failures: 0, isChecking: false, isSolved: false };
+    this.challenge = newAttempt();
     page.stop();
     page.notify("");
     page.allow([]);
     page.hideFuture(true);
-    window.history.replaceState(
-      null,
-      "",
-      `#${new URLSearchParams({ lesson: lesson.name, step: step ? index + 1 : "challenge" })}`,
-    );
+    page.setFocus({ hide, highlight, start });
+    showAddress(address, follows);
     this.render();
-    if (window.scrollY > 0) page.panel.scrollIntoView({ block: "nearest" });
-    if (!(isThere && (step || resumes))) {
+    if (window.scrollY > 0) window.scrollTo(0, 0);
+    if (!(isThere && step)) {
       const answer = await page.request({ op: "lesson", name: lesson.name, step: index });
       if (visit !== this.visits) return;
       if (!answer.ok) return page.notify(answer.error, true);
     }
+    if (!step) await resumeRun(page, address);
+    if (visit !== this.visits) return;
     page.actions.resumes = false;
     page.dismiss();
     page.setView(view);
@@ -126,13 +140,17 @@ class Classroom {
     page.lanes.show(0, Math.min(length || Infinity, page.setup.pace.window));
     if (step?.select) page.select({ kind: "node", name: step.select });
     if (!step) page.allow([...lesson.challenge.allow, "reset", "undo"]);
+    this.keptAs = step ? "" : address;
     this.isReady = true;
     this.render();
+    if (step && this.state.isWatched) await this.skip(visit);
   }
 
   /** The playground takes over. */
-  leave() {
+  leave(address = "") {
     this.visits++;
+    this.keptAs = address;
+    this.page.setFocus();
     this.lesson = null;
     this.page.allow(null);
     this.page.hideFuture(false);
@@ -145,14 +163,14 @@ class Classroom {
   keepToStep() {
     const { page, step } = this;
     if (!step || !this.isReady) return;
-    const isOpen = step.ask && !this.predictions.has(this.key);
+    const isOpen = step.ask && this.state.choice === undefined;
     const limit = isOpen ? step.start : step.until;
     if (page.time > limit) {
       page.go(limit);
       page.stop();
       if (isOpen) page.notify("Make a prediction first. Then the simulation goes on.");
-    } else if (page.time === step.until && !this.watched.has(this.key)) {
-      this.watched.add(this.key);
+    } else if (page.time === step.until && !this.state.isWatched) {
+      this.progress.set(this.lesson, step, this.state.choice ?? 0, true);
       this.render();
       this.reveal();
     }
@@ -160,7 +178,7 @@ class Classroom {
 
   async watch(choice = 0) {
     const { page, step, visits } = this;
-    if (!this.predictions.has(this.key)) this.predictions.set(this.key, choice);
+    if (this.state.choice === undefined) this.progress.set(this.lesson, step, choice, false);
     page.notify("");
     page.stop();
     page.go(step.start);
@@ -194,9 +212,9 @@ class Classroom {
   // ---- the challenge ----
 
   acted({ op }) {
-    if (!this.lesson || this.step) return;
-    this.challenge.goals = null;
+    this.challenge.verdict = null;
     if (op === "reset") this.challenge.isSolved = false;
+    this.keep();
     this.render();
   }
 
@@ -205,7 +223,7 @@ class Classroom {
     const { page, challenge, visits } = this;
     page.stop();
     page.notify("");
-    challenge.goals = null;
+    challenge.verdict = null;
     challenge.isChecking = true;
     this.render();
     const answer = await page.request({ op: "check" });
@@ -220,7 +238,7 @@ class Classroom {
     else page.notify(answer.error, true);
     challenge.isChecking = false;
     if (answer.ok && revision === page.revision) {
-      challenge.goals = answer.goals;
+      challenge.verdict = answer;
       if (!answer.passed) challenge.failures++;
       else if (!challenge.isSolved) passedLessons(this.lesson.name);
     }
@@ -258,45 +276,47 @@ class Classroom {
     document.title = `${lesson?.title ?? "Playground"} · swarmsim`;
     page.panel.classList.toggle("lesson", Boolean(lesson));
     page.panel.setAttribute("aria-busy", String(Boolean(lesson) && !this.isReady));
-    patch(page.panel, lesson && [this.progress(), this.step ? this.stepBody() : this.challengeBody()]);
+    patch(page.panel, lesson && [this.stepList(), this.step ? this.stepBody() : this.challengeBody()]);
   }
 
-  progress() {
+  stepList() {
     const { lesson } = this;
-    const dot = ({ title }, i) => {
+    const dot = (part, i) => {
+      const { title, number } = part;
       const isChallenge = i === lesson.steps.length;
-      const label = isChallenge ? `Challenge: ${title}` : `Step ${i + 1}: ${title}`;
-      const done = isChallenge ? passedLessons().has(lesson.name) : this.watched.has(`${lesson.name} ${i}`);
+      const label = isChallenge ? `Challenge: ${title}` : `Step ${number}: ${title}`;
+      const done = isChallenge ? passedLessons().has(lesson.name) : this.progress.of(lesson, part).isWatched;
       const attributes = {
         class: done ? "done" : "",
         title: label,
         "aria-label": label,
         "aria-current": i === this.index && "step",
       };
-      return h("button", { ...attributes, onclick: () => this.open(lesson, i) }, isChallenge ? "★" : i + 1);
+      return h("button", { ...attributes, onclick: () => this.open(lesson, i) }, isChallenge ? "★" : number);
     };
     return h(
       "nav.steps",
       { "aria-label": "Steps" },
-      [...lesson.steps, lesson.challenge].map(dot),
+      partsOf(lesson).map(dot),
       lesson.terms.length > 0 && h("button.terms", { onclick: () => this.terms() }, "Terms"),
     );
   }
 
   stepBody() {
     const { lesson, step, index, isReady } = this;
-    const choice = this.predictions.get(this.key);
-    const isWatched = this.watched.has(this.key);
+    const { choice, isWatched } = this.state;
     const option = (text, i) =>
       h("button.choice", { disabled: !isReady, onclick: () => this.watch(i + 1) }, inlineMarkup(text));
     const isRight = choice === step.answer;
-    const [mine, right] = [step.choices[choice - 1], step.choices[step.answer - 1]];
+    const [mine, right] = [step.choices[(choice ?? 0) - 1], step.choices[step.answer - 1]];
     const line = (state, label, text) => h("p", null, h("b", { class: state }, `${label}: `), inlineMarkup(text));
     const verdict = () => {
       if (!isWatched) return line("", "You predict", mine);
+      const own = step.feedback[choice ?? 0];
+      const feedback = own && h("p.feedback", null, inlineMarkup(own));
       return isRight
-        ? line("good", "✓ Right", right)
-        : [line("bad", "✗ You predicted", mine), line("good", "The answer", right)];
+        ? [line("good", "✓ Right", right), feedback]
+        : [line("bad", "✗ You predicted", mine), feedback, line("good", "The answer", right)];
     };
     const question =
       step.ask &&
@@ -313,18 +333,18 @@ class Classroom {
         label,
       );
     const next = isWatched
-      ? forward(index + 1 < lesson.steps.length ? "Next" : "To the challenge", () => this.open(lesson, index + 1))
+      ? forward(...this.onward())
       : choice !== undefined
         ? forward("Skip to the result", () => this.skip(), false)
         : !step.ask && forward("Watch", () => this.watch());
     return [
       h(
         "div.body",
-        { key: this.key },
+        { key: this.key, class: isWatched ? "watched" : "" },
         h("h2", null, step.title),
-        h("div.text", null, paragraphs(step.text)),
+        h("div.text", null, blockMarkup(step.text)),
         question,
-        h("div.result-text", { role: "status" }, isWatched && paragraphs(step.result)),
+        h("div.result-text", { role: "status" }, isWatched && blockMarkup(step.result)),
       ),
       h(
         "footer",
@@ -336,10 +356,25 @@ class Classroom {
     ];
   }
 
+  /**
+   * The label and the action of the button that leads on from here.
+   * @returns {[string, () => void]}
+   */
+  onward() {
+    const { lesson, lessons, index } = this;
+    if (index + 1 < partsOf(lesson).length)
+      return [index + 1 < lesson.steps.length ? "Next" : "To the challenge", () => this.open(lesson, index + 1)];
+    const following = lessons[lessons.indexOf(lesson) + 1];
+    return following
+      ? ["Next lesson", () => this.open(following, 0)]
+      : ["To the playground", () => this.playground.choose()];
+  }
+
   challengeBody() {
-    const { lesson, lessons, isReady } = this;
+    const { lesson, isReady } = this;
     const { title, text, goals: texts, hint, explanation } = lesson.challenge;
-    const { goals, failures, isChecking, isSolved } = this.challenge;
+    const { verdict, failures, isChecking, isSolved } = this.challenge;
+    const { goals, seen = [], limitations = [] } = verdict ?? {};
     const isPassed = goals?.every(Boolean);
     const goal = (words, i) => {
       const [state, mark, label] = !goals
@@ -351,27 +386,30 @@ class Classroom {
         "li",
         null,
         h("span", { class: state, role: "img", "aria-label": label }, mark),
-        h("span", null, inlineMarkup(words)),
+        h("span", null, inlineMarkup(words), seen[i] && h("small.seen", null, `Seen: ${seen[i]}`)),
       );
     };
     const outcome = isSolved
-      ? [h("p", null, h("b", null, "One solution")), paragraphs(explanation)]
+      ? [h("p", null, h("b", null, "One solution")), blockMarkup(explanation)]
       : isPassed
-        ? [h("p.good", null, h("b", null, "Challenge passed")), paragraphs(explanation)]
-        : goals && h("p", null, h("b.bad", null, "Not yet. "), "You can go on from here, or press Start over.");
-    const following = lessons[lessons.indexOf(lesson) + 1];
-    const onward = following
-      ? ["Next lesson", () => this.open(following, 0)]
-      : ["To the playground", () => this.playground.choose()];
-    const [label, onclick] = isPassed ? onward : [isChecking ? "Checking…" : "Check", () => isChecking || this.check()];
+        ? [h("p.good", null, h("b", null, "Challenge passed")), blockMarkup(explanation)]
+        : goals && [
+            h("p", null, h("b.bad", null, "Not yet. "), "You can go on from here, or press Start over."),
+            limitations.map(([name, reason]) =>
+              h("p.limitation", null, "The run ended in a known limitation, ", h("code", null, name), `: ${reason}`),
+            ),
+          ];
+    const [label, onclick] = isPassed
+      ? this.onward()
+      : [isChecking ? "Checking…" : "Check", () => isChecking || this.check()];
     return [
       h(
         "div.body",
-        { key: this.key },
+        { key: this.key, class: isPassed ? "watched" : "" },
         h("h2", null, `Challenge: ${title}`),
-        h("div.text", null, paragraphs(text)),
+        h("div.text", null, blockMarkup(text)),
         h("ul.goals", null, texts.map(goal)),
-        !isPassed && !isSolved && h("details", null, h("summary", null, "Hint"), paragraphs(hint)),
+        !isPassed && !isSolved && h("details", null, h("summary", null, "Hint"), blockMarkup(hint)),
         h("div.result-text", { role: "status" }, outcome),
       ),
       h(
@@ -393,7 +431,8 @@ class Classroom {
         this.page.actions.leaveDialog();
         this.open(lesson, 0);
       };
-      const mark = passed.has(lesson.name)
+      const isWatched = lesson.steps.every((step) => this.progress.of(lesson, step).isWatched);
+      const mark = (lesson.challenge ? passed.has(lesson.name) : isWatched)
         ? h("span.number.done", { role: "img", "aria-label": "passed" }, "✓")
         : h("span.number", null, i + 1);
       return h(
@@ -403,7 +442,15 @@ class Classroom {
         h("span", null, h("b", null, lesson.title), h("small", null, lesson.summary)),
       );
     };
-    this.page.actions.openList("Lessons", this.lessons.map(item));
+    const forget = () => {
+      this.progress.forget();
+      this.page.actions.leaveDialog();
+      if (this.step) this.open(this.lesson, this.index);
+    };
+    this.page.actions.openList("Lessons", [
+      h("div.examples", null, this.lessons.map(item)),
+      h("button", { type: "button", onclick: forget }, "Forget my predictions"),
+    ]);
   }
 
   terms() {

@@ -3,6 +3,7 @@
 // A link holds the text of a scenario file. It is only ever sent to the session, which accepts data and no code.
 
 import { find, h, prefersReducedMotion } from "../../web/static/dom.js";
+import { resumeRun, showAddress } from "./progress.js";
 import { keepTypedTexts, typedTexts } from "./typed.js";
 
 const PLAYGROUND_EXAMPLES = [
@@ -34,7 +35,7 @@ function scenarioHash(text) {
 export class Playground {
   /**
    * @param {import("../../web/static/live.js").LivePage} page
-   * @param {() => void} entered is called when a scenario has been loaded
+   * @param {(address: string) => void} entered is called when a scenario has been loaded
    */
   constructor(page, entered) {
     this.page = page;
@@ -61,12 +62,12 @@ export class Playground {
   /** Open what the address names: `#play=raft`, `#play=swarm` or a shared scenario. */
   async follow(asked) {
     this.page.actions.leaveDialog();
-    if (!asked.has("scenario")) return this.replace({ example: asked.get("play") ?? "raft" });
+    if (!asked.has("scenario")) return this.replace({ example: asked.get("play") ?? "raft" }, "follows");
     const text = decodeScenario(asked.get("scenario"), asked.get("length"));
-    const answer = text === null ? null : await this.replace({ text });
+    const answer = text === null ? null : await this.replace({ text }, "follows");
     if (answer?.ok) return;
     const { hash } = window.location;
-    await this.replace({ example: "raft" }, false);
+    await this.replace({ example: "raft" }, "stands in");
     window.history.replaceState(null, "", hash);
     if (text === null)
       return this.page.notify("This link is incomplete or damaged. Copy all of it, or ask for it again.", true);
@@ -76,8 +77,8 @@ export class Playground {
   }
 
   /** Play an example or the scenario of a link, and put it into the editor. */
-  async replace(request, plays = true) {
-    const answer = await this.run(request, plays);
+  async replace(request, reason = "chosen") {
+    const answer = await this.run(request, reason);
     const isOpen = document.querySelector("dialog[open] #scenario"); // Python may have taken a while to start
     const wasTyped = this.editing >= 0;
     if (!answer.ok || (isOpen && wasTyped)) return answer;
@@ -87,18 +88,21 @@ export class Playground {
     return answer;
   }
 
-  async run(request, plays = true) {
+  /** `reason`: it was "chosen" here, it "follows" the address, or it "stands in" for a link that cannot be played. */
+  async run(request, reason = "chosen") {
     const { page } = this;
     page.stop();
     const answer = await page.request({ op: "playground", ...request });
     if (!answer.ok) return answer;
-    window.history.replaceState(null, "", request.example ? `#play=${request.example}` : scenarioHash(answer.text));
-    this.entered();
+    const address = request.example ? `#play=${request.example}` : scenarioHash(answer.text);
+    showAddress(address, reason !== "chosen");
     page.notify("");
+    const isResumed = reason === "follows" && (await resumeRun(page, address));
+    this.entered(address);
     page.setView("cluster");
     page.setSpeed(page.setup.pace.speed);
-    page.go(0);
-    if (plays && !prefersReducedMotion()) page.play();
+    page.go(isResumed ? page.model.end : 0);
+    if (reason !== "stands in" && !isResumed && !prefersReducedMotion()) page.play();
     return answer;
   }
 

@@ -1,6 +1,7 @@
 // @ts-check
 // The controls that change a live run: menus in the picture, forms, and the lists of actions and branches.
 
+import { plainVerb } from "./captions.js";
 import { find, h, inlineMarkup, patch } from "./dom.js";
 import { clock } from "./model.js";
 import { concerns } from "./ring.js";
@@ -134,6 +135,7 @@ export class Actions {
     }
     if (kind !== "node") return [];
     const { on, role, state, availability } = model.node(model.byName.get(name), time);
+    const leader = model.leader.at(time);
     const own = active.filter((act) => act.nodes.includes(name));
     const isIsolated = own.some((act) => act.kind === "partition" && act.peers.length > 1);
     const ending = (act) => {
@@ -149,6 +151,11 @@ export class Actions {
       on && action("Crash", { crash: name }),
       on && role && role !== "L" && action("Time out now", { campaign: name }),
       on && role === "L" && ["propose", "Propose a value", () => this.propose(name)],
+      on && role && action("Read from it", { read: name }),
+      leader &&
+        (model.members.at(time).includes(name)
+          ? action("Remove from the members", { change_members: leader, drop: name })
+          : action("Add to the members", { change_members: leader, add: name })),
       !isIsolated && action("Cut off from all others", { partition: name }),
       state &&
         (availability === "ACTIVE" ? command("Drain", { drain: name }) : command("Activate", { activate: name })),
@@ -303,7 +310,7 @@ export class Actions {
         { label },
         offered
           .filter((one) => one.fault === isFault)
-          .map((one) => h("option", { selected: one.verb === verb }, one.verb)),
+          .map((one) => h("option", { value: one.verb, selected: one.verb === verb }, plainVerb(one.verb))),
       );
     const onchange = (event) => {
       this.lastVerb = event.target.value;
@@ -346,7 +353,7 @@ export class Actions {
 
   openRules() {
     const { page } = this;
-    const { rules, without, heartbeats } = page.setup;
+    const { rules, without, unset, heartbeats } = page.setup;
     const box = (name, value, checked, title, text) =>
       h(
         "label.rule",
@@ -358,12 +365,12 @@ export class Actions {
       h(
         "p.hint",
         null,
-        "Untick a rule to see what it is for. The run is simulated again from the start, with your actions.",
+        "The ticked rules are in force. Untick one to see what it is for. The run is simulated again from the start, with your actions.",
       ),
       h(
         "div.rules",
         null,
-        rules.map(([name, text]) => box("rule", name, !without.includes(name), name, text)),
+        rules.map(([name, text]) => box("rule", name, ![...without, ...unset].includes(name), name, text)),
       ),
       box(
         "heartbeats",
@@ -375,8 +382,10 @@ export class Actions {
     ];
     this.openDialog("Rules", body, "Apply", (form) => {
       const filled = new FormData(form);
-      const off = rules.map(([name]) => name).filter((name) => !filled.getAll("rule").includes(name));
-      return page.change({ op: "configure", without: off, heartbeats: filled.has("heartbeats") }, false);
+      return page.change(
+        { op: "configure", rules: filled.getAll("rule"), heartbeats: filled.has("heartbeats") },
+        false,
+      );
     });
   }
 

@@ -2,6 +2,8 @@
 // Describes elements as plain objects, and updates the page to match. Text is never parsed as markup.
 
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
+const MARKUP =
+  /(\*\*[^*]+\*\*|`[^`]+`|(?<![\w*])\*[^\s*](?:[^*`]*[^\s*])?\*(?![\w*])|\[[^[\]]+\]\(https?:\/\/[^\s)]+\))/;
 
 /**
  * @typedef {{ tag: string, attributes: Record<string, any>, children: Child[] }} Described
@@ -118,11 +120,16 @@ export function find(id) {
   return document.getElementById(id);
 }
 
-/** `**bold**` and `` `code` ``. Everything else stays text, and a number stays on one line with its unit. */
+/** `**bold**`, `*italic*`, `` `code` `` and links. All else stays text, and a number stays on one line with its unit. */
 export function inlineMarkup(text) {
   const part = (piece, i) => {
     if (i % 2 === 0) return piece.replace(/(\d)\s(m?s|[MG]iB)\b/g, "$1\u00a0$2");
-    if (piece[0] !== "`") return h("b", null, piece.slice(2, -2));
+    if (piece.startsWith("**")) return h("b", null, piece.slice(2, -2));
+    if (piece[0] === "*") return h("em", null, piece.slice(1, -1));
+    if (piece[0] === "[") {
+      const [label, href] = piece.slice(1, -1).split("](");
+      return h("a", { href, target: "_blank", rel: "noopener noreferrer" }, label);
+    }
     const words = piece.slice(1, -1).split(/(\s+)/); // an option must not break at its hyphens
     return h(
       "code",
@@ -130,7 +137,21 @@ export function inlineMarkup(text) {
       words.map((word, place) => (place % 2 ? word : h("span.word", null, word))),
     );
   };
-  return text.split(/(\*\*[^*]+\*\*|`[^`]+`)/).map(part);
+  return text.split(MARKUP).map(part);
+}
+
+/** Paragraphs between empty lines, and lists whose items begin with `-`, `*` or `1.`. */
+export function blockMarkup(text) {
+  return text.split(/\n\s*\n/).flatMap((block) => {
+    const [first, ...rest] = block.split(/^[ \t]*([-*]|\d{1,2}\.) /m);
+    // A sentence may wrap before a number, so only `1.` starts a numbered list.
+    if (rest.length && !/^([-*]|1\.)$/.test(rest[0])) return h("p", null, inlineMarkup(block));
+    const items = rest.filter((_, i) => i % 2).map((item) => h("li", null, inlineMarkup(item.trim())));
+    return [
+      first.trim() && h("p", null, inlineMarkup(first)),
+      items.length > 0 && h(rest[0] === "1." ? "ol.listed" : "ul.listed", null, items),
+    ];
+  });
 }
 
 export function prefersReducedMotion() {

@@ -1,5 +1,6 @@
 // The lanes, on a canvas: faults and steps, managers, nodes, services, over one axis of time.
 
+import { plainAct } from "./captions.js";
 import { after } from "./model.js";
 import { make } from "./state.js";
 
@@ -10,7 +11,7 @@ const [MAX_ACT_ROWS, FEW_ACT_ROWS] = [8, 2];
 const MAX_LANES = 20; // of one kind
 const MAX_ARROWS = 300;
 const LEAST_WAY = 25; // pixels that most messages take, for them to be drawn
-const LEAST_WORDS = 30; // pixels that the words of a fault or command need, for them to be drawn
+const LEAST_WORDS = 60; // pixels that the words of a fault or command need, for them to be drawn
 const MAX_SPANS = 1500; // of a lane that are drawn one by one
 
 export class Lanes {
@@ -117,7 +118,7 @@ export class Lanes {
       if (until < this.from || act.at > this.last) continue;
       const start = Math.max(this.left, this.x(act.at));
       const end = Math.min(this.width - RIGHT, this.x(until));
-      const said = act.text + (act.error && act.until <= this.limit ? " (refused)" : "");
+      const said = plainAct(act) + (act.error && act.until <= this.limit ? " (refused)" : "");
       const [behind, ahead] = [this.width - RIGHT - start, start - this.left];
       const words = this.context.measureText(said).width + 20;
       let before = words > behind && ahead > behind; // its words stand before it

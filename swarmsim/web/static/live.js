@@ -66,6 +66,8 @@ export class LivePage extends Page {
     /** @type {Promise<any>} */
     this.queue = Promise.resolve();
     this.pending = 0;
+    /** What has been done in this run, as the operation `resume` takes it. */
+    this.journal = { done: [], lifted: [] };
     this.scaling = Promise.resolve();
     this.polled = 0;
     this.detailsOf = "";
@@ -116,6 +118,7 @@ export class LivePage extends Page {
     this.revision = answer.revision;
     if (setup) this.startOver(setup);
     if (answer.actions) this.actions.list(answer.actions, answer.branches);
+    if (answer.journal) this.journal = answer.journal;
     if (answer.stopped) this.stop();
     if (answer.stopped) this.notify(`The simulation has stopped because of ${answer.stopped}.`, true);
     this.lanes.end = Math.max(answer.now + this.setup.pace.window / 2, this.setup.pace.window);
@@ -149,13 +152,19 @@ export class LivePage extends Page {
 
   /** The details need a pass over the whole run, so they are fetched only while that is cheap or they are looked at. */
   async refreshDetails() {
-    const state = String(this.position?.slice(0, 2));
-    const isWanted = this.details.isVisible || this.setup.without?.length || (this.model.raft && this.detailsCost < 40);
+    const progress = () => String([this.position?.slice(0, 2), this.model.clients.length && this.model.end]);
+    const state = progress();
+    const countsRequests = this.view === "gossip" && this.model.byKind.has("ClientStarted");
+    const isWanted =
+      this.details.isVisible ||
+      this.setup.without?.length ||
+      countsRequests ||
+      (this.model.raft && this.detailsCost < 40);
     const began = performance.now();
     if (!this.position || state === this.detailsOf || !isWanted || began < this.detailsDue) return;
     this.detailsDue = Infinity;
     await this.request({ op: "details" });
-    this.detailsOf = String(this.position?.slice(0, 2));
+    this.detailsOf = progress();
     this.detailsCost = performance.now() - began;
     this.detailsDue = began + Math.max(700, 10 * this.detailsCost);
   }

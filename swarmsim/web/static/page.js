@@ -1,6 +1,7 @@
 // @ts-check
 // One cursor for everything: the picture, the side panel, the lanes and the details all show the same moment.
 
+import { captions } from "./captions.js";
 import { Details } from "./details.js";
 import { find, h, patch } from "./dom.js";
 import { inspect, recentEvents } from "./inspector.js";
@@ -12,6 +13,10 @@ import { Recording } from "./recording.js";
 const SPEEDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 500, 1000];
 /** Milliseconds on the wall: how long playing waits at a stage, and between two updates of the clock and lanes. */
 const [STAGE_WAIT, CLOCK_PAUSE] = [800, 100];
+
+const PRESENTING_KEY = "swarmsim-presenting";
+/** What a lesson leaves out of the picture and points at, and when its captions begin. */
+const NO_FOCUS = { hide: /** @type {string[]} */ ([]), highlight: /** @type {any[]} */ ([]), start: 0 };
 
 /** Which events make a lane, or a thing in the picture, what it is. */
 const OF_LANE = {
@@ -40,6 +45,7 @@ export class Page extends EventTarget {
     this.playing = false;
     this.hidesFuture = false;
     this.sendsHeartbeats = false;
+    this.focus = NO_FOCUS;
     /** Playing stops at this time. */
     this.goal = Infinity;
     this.frame = 0;
@@ -275,6 +281,25 @@ export class Page extends EventTarget {
     this.redraw();
   }
 
+  /** Without an argument, the whole picture is shown. */
+  setFocus(focus = {}) {
+    this.focus = { ...NO_FOCUS, ...focus };
+    document.body.classList.toggle("hides-lanes", this.focus.hide.includes("lanes"));
+    this.redraw();
+  }
+
+  /** Large type and few controls. Without an argument, as it was before the page was reloaded. */
+  present(isOn = /** @type {boolean | null} */ (null)) {
+    try {
+      isOn ??= sessionStorage.getItem(PRESENTING_KEY) === "true";
+      sessionStorage.setItem(PRESENTING_KEY, String(isOn));
+    } catch {
+      // storage is disabled
+    }
+    document.body.classList.toggle("presenting", Boolean(isOn));
+    find("present").setAttribute("aria-pressed", String(Boolean(isOn)));
+  }
+
   /** Show the fields of something in the picture, such as `{ kind: "node", name: "m1" }`; null selects nothing. */
   select(selection) {
     this.selected = selection;
@@ -314,6 +339,8 @@ export class Page extends EventTarget {
   controls() {
     const on = (id, heard, type = "click") => find(id).addEventListener(type, heard);
     on("play", () => this.toggle());
+    on("present", () => this.present(!document.body.classList.contains("presenting")));
+    this.present();
     on("back", () => this.step(-1));
     on("next", () => this.step(1));
     on("leap-back", () => this.leap(-1));
@@ -358,6 +385,8 @@ export class Page extends EventTarget {
       0: () => this.lanes.show(0, this.lanes.end),
       "[": () => this.changeSpeed(SPEEDS[SPEEDS.indexOf(this.speed) - 1]),
       "]": () => this.changeSpeed(SPEEDS[SPEEDS.indexOf(this.speed) + 1]),
+      p: () => find("present").click(),
+      P: () => find("present").click(),
       "/": () => find("search").focus(),
       ...Object.fromEntries(Object.keys(VIEWS).map((name, i) => [i + 1, () => this.setView(name)])),
     };
@@ -406,6 +435,7 @@ export class Page extends EventTarget {
     if (hasChanged || !this.playing) {
       slider.setAttribute("aria-valuetext", `${clock(time)} s. ${this.picture.explanation}`);
       patch(find("explanation"), this.picture.explanation);
+      patch(find("captions"), captions(this.picture.scene(this.recording), this.view));
       patch(find("recent"), recentEvents(model, time, VIEWS[this.view].notable, this.seq));
     }
     this.details.show();

@@ -10,9 +10,11 @@ import { raftView } from "./view_raft.js";
 
 /**
  * What a view draws from. `width` is in em. `pick` gives the attributes that make an element select something. `still`
- * returns what `build` returned last time, unless an event has happened since or `more` has changed.
+ * returns what `build` returned last time, unless an event has happened since or `more` has changed. `hides` tells which parts
+ * a lesson leaves out, and `since` when its step began.
  * @typedef {{ model: import("./model.js").Model, recording: import("./recording.js").Recording, time: number,
  *   speed: number, selected: any, sendsHeartbeats: boolean, width: number, narrow: boolean,
+ *   hides: (part: string) => boolean, highlights: any[], since: number,
  *   pick: (selection: any, label: string) => Record<string, any>, can: (verb: string) => boolean,
  *   scale: (service: string, by: number) => void, showEntry: (server: string, index: number) => void,
  *   still: (name: string, build: () => any, more?: any) => any }} Scene
@@ -24,6 +26,14 @@ import { raftView } from "./view_raft.js";
 
 /** @type {Record<string, View>} */
 export const VIEWS = { raft: raftView, cluster: clusterView, pipeline: pipelineView, gossip: gossipView };
+
+/** Does a lesson's highlight mean this thing? With an index or a message, `node` narrows it down. */
+function isHighlighted({ node, index, message }, selection, recording) {
+  if (index) return selection.kind === "entry" && selection.index === index && (!node || selection.name === node);
+  if (!message) return selection.kind === "node" && selection.name === node;
+  const one = selection.kind === "message" && recording.messages[selection.id];
+  return one && one.kind === message && (!node || one.src === node || one.dst === node);
+}
 
 export class Picture {
   /**
@@ -68,6 +78,9 @@ export class Picture {
       sendsHeartbeats: page.sendsHeartbeats,
       width: this.width,
       narrow: this.narrow,
+      hides: (part) => page.focus.hide.includes(part),
+      highlights: page.focus.highlight,
+      since: page.focus.start,
       can: (verb) => page.can(verb),
       scale: (service, by) => page.scale(service, by),
       showEntry: (name, index) => {
@@ -84,7 +97,12 @@ export class Picture {
           role: "button",
           "aria-label": label,
           "data-pick": Object.values(selection).join(" "),
-          class: JSON.stringify(selection) === selected ? "selected" : "",
+          class: [
+            JSON.stringify(selection) === selected && "selected",
+            page.focus.highlight.some((one) => isHighlighted(one, selection, recording)) && "highlighted",
+          ]
+            .filter(Boolean)
+            .join(" "),
           onclick,
           onkeydown: (event) => {
             if (event.key !== "Enter" || !(event.target instanceof SVGElement)) return;

@@ -27,6 +27,9 @@ export class Recording {
     /** @type {number[]} */
     this.changes = [];
     this.longestFlight = 0;
+    /** Each entry as { index, term, content, server }, from when the first server committed it. */
+    this.commits = new Steps([[0], [null]]);
+    this.commitsByIndex = new Map();
     /** @type {Map<string, Record<string, Steps>>} */
     this.nodes = new Map();
   }
@@ -41,7 +44,28 @@ export class Recording {
       else if (type === "discarded") this.discard(at, node, values);
       else this.track(node, type).put(at, type === "server" ? readServer(values[0]) : values);
       if (type !== "message" && type !== "timer") this.changes.push(at);
+      if (type === "server") this.addCommits(at, node);
     }
+  }
+
+  addCommits(at, server) {
+    const commit = this.track(server, "server").at(at)?.commit ?? 0;
+    for (let index = (this.commits.values.at(-1)?.index ?? 0) + 1; index <= commit; index++) {
+      const committed = { index, server, ...this.entry(server, index, at) };
+      this.commits.put(at, committed);
+      this.commitsByIndex.set(index, committed);
+    }
+  }
+
+  /** The first value of a row of this type, such as the `addresses` of a task; null if none was recorded. */
+  value(key, type, time) {
+    return (time < this.until && this.track(key, type).at(time)?.[0]) || null;
+  }
+
+  /** The dispatcher's countdown for a node as { left, length }; null if none is known to run. */
+  expiry(name, time) {
+    const [deadline, length] = (time < this.until && this.track(name, "expiry").at(time)) || [null];
+    return deadline === null ? null : { left: Math.min(length, Math.max(0, deadline - time)), length };
   }
 
   track(node, type) {

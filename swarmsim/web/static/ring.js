@@ -6,7 +6,7 @@ import { h } from "./dom.js";
 /** @typedef {import("./picture.js").Scene} Scene */
 /** @typedef {{ places: Map<string, number[]>, radius: number }} Ring */
 
-const [RING_WIDTH, RING_HEIGHT] = [540, 470];
+export const [RING_WIDTH, RING_HEIGHT] = [540, 470];
 export const RING_BOX = `0 0 ${RING_WIDTH} ${RING_HEIGHT}`;
 /** Seconds on the wall: a message that is faster than QUICK is drawn as an arrow, which fades for LINGER. */
 const [QUICK, LINGER] = [0.15, 0.6];
@@ -39,6 +39,7 @@ export function shortName(name, most) {
   return name.length <= most ? name : `…${name.slice(1 - most)}`;
 }
 
+/** @param {number[]} place */
 export function placeAt([x, y]) {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
 }
@@ -86,10 +87,11 @@ export function lostAt({ discarded, lost, sent, due }) {
 }
 
 /**
- * `look` gives a message its [label, CSS classes]. Of the quick ones, only the latest `labels` are labelled.
+ * `look` gives a message its [label, CSS classes], or null to leave it out. A label that would cover another is left to
+ * the tooltip, heartbeats first. Of the quick messages, only the latest `labels` are labelled.
  * @param {Scene} scene
  * @param {Ring} ring
- * @param {(message: import("./recording.js").Message) => string[]} look
+ * @param {(message: import("./recording.js").Message) => string[] | null} look
  */
 export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES) {
   const { time, speed } = scene;
@@ -98,7 +100,9 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
   const ways = new Set();
   /** @type {number[][]} */
   const spots = [];
-  for (const message of scene.recording.around(protocol, time, linger).reverse()) {
+  const isBeat = (message) => Number(look(message)?.[1].startsWith("beat"));
+  const messages = scene.recording.around(protocol, time, linger).filter(look).reverse();
+  for (const message of messages.sort((a, b) => isBeat(a) - isBeat(b))) {
     const { src, dst, sent, due } = message;
     const [from, to] = [ring.places.get(src), ring.places.get(dst)];
     const isQuick = due - sent < QUICK * speed * 1e6;
@@ -111,10 +115,17 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
     const way = lane(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);
     const share = isQuick ? (isLost ? 0.4 : 0.66) : (Math.min(time, over) - sent) / Math.max(1, due - sent);
     const [x, y] = way.at(share);
-    const isCrowded = spots.length >= labels || spots.some(([a, b]) => Math.abs(a - x) < 56 && Math.abs(b - y) < 22);
-    const [label, classes] = look(message);
-    const text = isLost ? "✕" : isQuick && isCrowded ? "" : label;
-    if (text) spots.push([x, y]);
+    const [label, classes] = look(message) ?? [];
+    const half = tokenWidth(label) / 2;
+    const isCrowded =
+      (isQuick && spots.length >= labels) ||
+      spots.some(([a, b, other]) => Math.abs(a - x) < half + other + 2 && Math.abs(b - y) < 22) ||
+      [...ring.places.values()].some(
+        ([a, b]) =>
+          Math.hypot(Math.max(0, Math.abs(a - x) - half), Math.max(0, Math.abs(b - y) - 10)) < ring.radius - 4,
+      );
+    const text = isLost ? "✕" : isCrowded ? "" : label;
+    if (text) spots.push([x, y, tokenWidth(text) / 2]);
     ways.add(`${src} ${dst}`);
     const [[x1, y1], [x2, y2]] = [way.at(0), way.at(isLost ? share : 1)];
     const { onclick, ...pick } = scene.pick(
@@ -130,15 +141,20 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
       "stroke-opacity": opacity,
       onpointerdown: onclick, // it may have moved away before a click is complete
     };
-    shown.push(h("g.message", attributes, isQuick && h("line", { x1, y1, x2, y2 }), token(way, x, y, text, isLost)));
+    const trail = isQuick && h("line", { x1, y1, x2, y2 });
+    shown.push(h("g.message", attributes, h("title", null, label), trail, token(way, x, y, text, isLost)));
     if (shown.length === MAX_MESSAGES) break;
   }
   return shown.reverse();
 }
 
+function tokenWidth(text) {
+  return Math.max(20, 12 + 7.6 * text.length);
+}
+
 /** A label with a tip that points the way; without a text, only the tip. */
 function token({ dx, dy, angle }, x, y, text, isLost) {
-  const width = Math.max(20, 12 + 7.6 * text.length);
+  const width = tokenWidth(text);
   const tip = text ? Math.min(width / 2 / Math.max(Math.abs(dx), 0.01), 11 / Math.max(Math.abs(dy), 0.01)) : 0;
   return h(
     "g",
@@ -149,7 +165,7 @@ function token({ dx, dy, angle }, x, y, text, isLost) {
 }
 
 /** The right-hand lane from one node's edge to the other's, so that requests and replies pass each other. */
-function lane(from, to, edge, aside) {
+export function lane(from, to, edge, aside) {
   const [x1, y1, x2, y2] = [...from, ...to];
   const length = Math.hypot(x2 - x1, y2 - y1);
   const [dx, dy] = [(x2 - x1) / length, (y2 - y1) / length];

@@ -5,11 +5,13 @@ import { find, h } from "./dom.js";
 
 /** @typedef {import("./live.js").LivePage} LivePage */
 
+const FROM_LEADERS = ["Heartbeat", "AppendEntries", "InstallSnapshot"];
 const VIEWING_KEYS = [
   ["Space", "Play or pause"],
   ["← →", "Step; with Shift, go to the previous or next important event"],
   ["[ ]", "Slower, faster"],
   ["1 to 4", "Choose a view"],
+  ["P", "Present: large type for a projector"],
   ["+ − 0", "Zoom the lanes in, out, or to the whole run"],
   ["Home End", "Go to the start or the end"],
   ["Tab Enter Esc", "Reach something in the picture, select it, close it"],
@@ -69,7 +71,15 @@ async function endAllFaults(page) {
  * @param {LivePage} page
  */
 async function setTimers(page, spreads) {
-  const { model, recording, time } = page;
+  const { model, recording } = page;
+  // The last messages of a leader that is gone would restart the timers one by one.
+  const late = recording.inFlight("raft", page.time).filter(({ kind }) => FROM_LEADERS.includes(kind));
+  if (late.length && !model.leader.at(page.time)) {
+    const to = Math.max(...late.map(({ due }) => due)) + 1;
+    if (to > model.end && !page.setup.driven) await page.request({ op: "advance", to });
+    page.go(Math.max(to, page.time));
+  }
+  const { time } = page;
   const timers = model.nodes.flatMap(({ name }) => {
     const timer = recording.timer(name, time);
     return timer ? [{ name, ...timer }] : [];

@@ -8,6 +8,8 @@ import { tasksByNode } from "./state.js";
 /** @typedef {import("./picture.js").Scene} Scene */
 
 const [MAX_CARDS, MAX_CHIPS, MAX_PIPS, MAX_SERVICES] = [48, 18, 24, 24];
+/** Microseconds: how long a heartbeat stays in the picture, and how often the countdowns are drawn. */
+const [BEAT_SHOWN, COUNTDOWN_STEP] = [1_200_000, 250_000];
 const CHIP_STATES = {
   running: "running",
   starting: "starting",
@@ -32,7 +34,7 @@ export function serviceClass(model, name) {
  * A task as a button, in the colour of its service. Every second version is drawn dark.
  * @param {Scene} scene
  */
-export function taskChip(scene, task, name, state, note = "") {
+export function taskChip(scene, task, name, state, note = "", details = /** @type {string[]} */ ([])) {
   const { model, time } = scene;
   const version = model.version(task);
   const label = `${name}, version ${version}: ${note || CHIP_STATES[state]}`;
@@ -41,6 +43,7 @@ export function taskChip(scene, task, name, state, note = "") {
     { key: task.id, "data-moves": task.id, title: label, ...scene.pick({ kind: "task", id: task.id }, label) },
     h("span", null, name),
     model.versions(task.service, time).length > 1 && h("small", null, `v${version}`),
+    details.map((text) => h("small.detail", null, text)),
   );
 }
 
@@ -120,9 +123,9 @@ function certificateOf(model, name, time) {
 }
 
 function columnsFor(cards) {
-  if (cards <= 6) return cards === 4 ? 4 : 3;
+  if (cards <= 6) return cards === 4 ? 2 : 3;
   if (cards <= 8) return 4;
-  return cards <= 15 ? 5 : 6;
+  return cards <= 15 ? 5 : Math.max(6, Math.ceil(cards / 5));
 }
 
 /** Until there are services, the view is about forming the swarm, and nodes show their certificates. */
@@ -141,10 +144,10 @@ function credentials({ model, time }, name, isLeader) {
   const join = model.acts.findLast((act) => act.kind === "join" && act.at <= time && act.nodes.includes(name));
   const [state, outcome] =
     time < (join?.until ?? Infinity)
-      ? ["", "… shows a join token"]
+      ? ["token", "… shows a join token"]
       : join.error
-        ? ["bad", "✗ could not join"]
-        : ["good", "✓ joined with a token"];
+        ? ["token bad", "✗ could not join"]
+        : ["token good", "✓ joined with a token"];
   return h(
     "ul.credentials",
     null,
@@ -152,6 +155,48 @@ function credentials({ model, time }, name, isLeader) {
     isLeader && h("li.certificate.authority", null, "certificate authority"),
     join && !(role && join.error) && h("li", { class: state }, outcome),
   );
+}
+
+/**
+ * A node's latest heartbeat, and the time until the leader marks the node as down.
+ * @param {Scene} scene
+ */
+function heartbeatCountdown({ model, recording, time }, name) {
+  const expiry = recording.expiry(name, time);
+  const leader = model.leader.at(time);
+  if (!expiry || !leader || model.byName.get(name).state.at(time) !== "READY") return null;
+  const isBeating = time - (recording.lastHeartbeat(name, time) ?? -Infinity) < BEAT_SHOWN;
+  const left = `${Math.ceil(expiry.left / 1e6)} s`;
+  return h(
+    "div.countdown",
+    {
+      class: expiry.left < 0.6 * expiry.length ? "overdue" : "",
+      title: `Without another heartbeat, ${leader} marks ${name} as down in ${left}.`,
+    },
+    h("span.beat", { class: isBeating ? "sent" : "" }, "♥", h("small", null, ` → ${leader}`)),
+    h("div.meter", { style: { "--share": (expiry.left / expiry.length).toFixed(2), "--pips": 1 } }),
+    h("span.left", null, h("small", null, "down in "), left),
+  );
+}
+
+/** Whether the managers have a quorum and a leader. */
+function quorumCard(model, sides, time) {
+  const members = model.members.at(time);
+  if (!members.length) return null;
+  const up = Math.max(...sides.map((nodes) => managersUp(nodes, members, time)));
+  const needed = Math.floor(members.length / 2) + 1;
+  const leader = model.leader.at(time);
+  return h(
+    `section.quorum-card${up >= needed ? "" : ".lost"}`,
+    { key: "quorum" },
+    h("b", null, up >= needed ? "✓ Quorum" : "✕ No quorum"),
+    h("span", null, `${up} of ${members.length} managers, ${needed} needed`),
+    h("span", null, up < needed ? "nothing can be changed" : leader ? `${leader} leads` : "no leader yet"),
+  );
+}
+
+function managersUp(nodes, members, time) {
+  return nodes.filter(({ name, on }) => members.includes(name) && on.at(time)).length;
 }
 
 /** @param {Scene} scene */
@@ -180,6 +225,7 @@ function nodeCard(scene, node, tasks) {
         state ? `${isMistaken ? "but " : ""}listed ${belief}` : belief,
       ),
     ),
+    heartbeatCountdown(scene, name),
     scene.still("forming", () => isForming(scene))
       ? credentials(scene, name, title === "leader")
       : h("div.chips", null, chips),
@@ -207,6 +253,11 @@ function sidesOf(model, nodes, time) {
 }
 
 /** @param {Scene} scene */
+function hasCountdowns({ model, recording, time }) {
+  return model.nodes.slice(0, MAX_CARDS).some(({ name }) => recording.expiry(name, time));
+}
+
+/** @param {Scene} scene */
 function clusterBoard(scene) {
   const { model, time } = scene;
   const tasks = tasksByNode(model, time);
@@ -218,7 +269,7 @@ function clusterBoard(scene) {
   const columns = scene.narrow ? 2 : columnsFor(shown.length);
   const rows = Math.ceil(shown.length / columns);
   const side = (nodes, i) => {
-    const managers = nodes.filter(({ name, on }) => members.includes(name) && on.at(time)).length;
+    const managers = managersUp(nodes, members, time);
     const hasQuorum = 2 * managers > members.length;
     const across = sides.length === 1 || scene.narrow ? columns : Math.ceil(nodes.length / rows);
     return h(
@@ -242,7 +293,7 @@ function clusterBoard(scene) {
       key: "cluster",
       class:
         shown.length > 8
-          ? "dense"
+          ? `dense${shown.length > 24 ? " packed" : ""}`
           : !scene.narrow && [...tasks.values()].every((some) => some.length <= 4)
             ? "roomy"
             : "",
@@ -264,6 +315,7 @@ function clusterBoard(scene) {
             limited(waiting, 8, (one) => taskChip(scene, one.task, one.name, one.doing)),
           ),
         ),
+      quorumCard(model, present.length > shown.length ? sidesOf(model, present, time) : sides, time),
     ),
     h("div.sides", null, sides.map(side)),
     h(
@@ -278,6 +330,7 @@ function clusterBoard(scene) {
         sample("stopping", "no longer wanted"),
         sample("gone", "dead, but believed to run"),
       ],
+      hasCountdowns(scene) && h("span", null, "♥ heartbeat, and the time until a silent node is marked down"),
     ),
   );
 }
@@ -302,7 +355,8 @@ export const clusterView = {
     ],
   ],
 
-  draw: (scene) => scene.still("board", () => clusterBoard(scene)),
+  draw: (scene) =>
+    scene.still("board", () => clusterBoard(scene), hasCountdowns(scene) && Math.floor(scene.time / COUNTDOWN_STEP)),
 
   explain(scene) {
     const { model, time } = scene;

@@ -4,7 +4,17 @@
 import { managerStatus, natural } from "./docker.js";
 import { h } from "./dom.js";
 import { seconds } from "./model.js";
-import { RING_BOX, missingMessages, placeAt, ringLinks, ringMessages, ringOf, shortName } from "./ring.js";
+import {
+  RING_BOX,
+  RING_WIDTH,
+  lane,
+  missingMessages,
+  placeAt,
+  ringLinks,
+  ringMessages,
+  ringOf,
+  shortName,
+} from "./ring.js";
 import { limited, taskChip } from "./view_cluster.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
@@ -69,7 +79,8 @@ function latestNews({ model, recording, time }) {
       ? `${peer} is ${OPINIONS[kind]}`
       : `${name} ${kind === "EndpointLearned" ? "takes traffic" : "is gone"}`;
     if (all.get(key)?.heard.has(node)) all.delete(key); // the same news for a second time
-    if (!all.has(key)) all.set(key, { text, peer, since: model.time(seq), heard: new Map() });
+    if (!all.has(key))
+      all.set(key, { text, peer, endpoint: `${task} ${network}`, since: model.time(seq), heard: new Map() });
     all.get(key).heard.set(node, model.time(seq));
   }
   for (const { name } of model.nodes) {
@@ -89,7 +100,10 @@ function gossipState(scene) {
   const present = model.nodes.filter((node) => node.since <= time && node.state.at(time));
   const nodes = present.slice(0, MAX_GOSSIPERS).sort((a, b) => natural(a.name, b.name));
   const news = latestNews(scene);
-  const audience = present.filter((node) => node.on.at(time) && node.name !== news?.peer);
+  // News about a task is only for the nodes on its network.
+  const meant = news && !news.peer && scene.recording.value(news.endpoint, "audience", time);
+  const isMeant = (name) => !meant || meant.includes(name) || news.heard.has(name);
+  const audience = present.filter(({ name, on }) => on.at(time) && name !== news?.peer && isMeant(name));
   const informed = audience.filter(({ name }) => news?.heard.has(name)).length;
   return { present, nodes, news, audience, informed, opinions: gossipOpinions(scene) };
 }
@@ -161,7 +175,7 @@ function beliefRow(scene, node, { present, opinions }) {
 }
 
 /**
- * Where the routing mesh sends the requests of the latest client, according to what the node that it asks has heard.
+ * The latest client, the node that it asks, and the containers that this node has heard of. Null without a client.
  * @param {Scene} scene
  */
 function meshRoute(scene) {
@@ -180,6 +194,53 @@ function meshRoute(scene) {
     else if (model.kindOf(seq) === "EndpointDropped") known.delete(task);
     else if (task.service === client.service) known.set(task, model.field(seq, "name"));
   }
+  return { client, node, known };
+}
+
+/** The requests lost so far, from the details of the run; null until those have arrived. */
+function lostRequests({ model, time }) {
+  const losses = model.clients.findLast(({ since }) => since <= time)?.losses;
+  const share = (since, until) => (time >= until ? 1 : Math.max(0, (time - since) / Math.max(1, until - since)));
+  return losses
+    ? Math.round(losses.reduce((sum, [since, until, count]) => sum + count * share(since, until), 0))
+    : null;
+}
+
+/**
+ * The way of the requests: from the client to the node that it asks, and on to each container's node.
+ * @param {Scene} scene
+ */
+function meshArrows(scene, ring, { node, known }) {
+  const { model, time } = scene;
+  const entry = ring.places.get(node.name);
+  if (!entry) return null;
+  const client = [entry[0] > RING_WIDTH / 2 ? RING_WIDTH - 40 : 40, 22];
+  const arrow = (from, to, isLost) => {
+    const way = lane(from, to, ring.radius + 10, 0);
+    const [[x1, y1], [x2, y2]] = [from === client ? client : way.at(0), way.at(1)];
+    return h(
+      `g.client.${isLost ? "failed" : "flowing"}`,
+      null,
+      h("line", { x1, y1, x2, y2, "stroke-dashoffset": -Math.round(time / 40_000) }),
+      h("path", { d: "M-7 -8L9 0L-7 8Z", transform: `${placeAt([x2, y2])} rotate(${way.angle})` }),
+    );
+  };
+  const targets = [...known.keys()].map((task) => {
+    const to = ring.places.get(model.held(task, time)?.node);
+    return to && to !== entry && arrow(entry, to, !task.container.at(time));
+  });
+  const box = h("rect", { x: -34, y: -15, width: 68, height: 30, rx: 6 });
+  return [
+    arrow(client, entry, false),
+    targets,
+    h("g.client.flowing", { transform: placeAt(client) }, box, h("text.request", null, "client")),
+  ];
+}
+
+/** @param {Scene} scene */
+function routeCard(scene, { client, node, known }) {
+  const { model, time } = scene;
+  const lost = lostRequests(scene);
   const chip = ([task, name]) => {
     const label = `${name} on ${model.held(task, time)?.node}`;
     return task.container.at(time)
@@ -191,6 +252,7 @@ function meshRoute(scene) {
     null,
     h("p", null, "A client asks ", h("b", null, `${node.name}:${client.port}`), ", which forwards to:"),
     h("div.chips", null, known.size ? limited([...known], 6, chip) : h("span.bad", null, "no container")),
+    lost !== null && h("p.lost-requests", { class: lost ? "bad" : "hint" }, `Requests lost so far: ${lost}`),
   );
 }
 
@@ -226,6 +288,10 @@ export const gossipView = {
       scene,
       !scene.sendsHeartbeats && !scene.recording.around("gossip", scene.time, 2e6).length,
     );
+    const quarter = Math.floor(scene.time / 250_000);
+    const route = scene.still("route", () => meshRoute(scene), quarter);
+    const showsProbes = !scene.hides("probes");
+    const look = showsProbes ? gossipMessageLook : (message) => (message.fields.news ? PROBE_LOOKS.Packet : null);
     const heads = ["node", "really", "Raft", "dispatcher", "gossip"].map((text) => h("th", { scope: "col" }, text));
     const beliefs = () =>
       h(
@@ -251,6 +317,7 @@ export const gossipView = {
           class: nodes.length > 8 ? "dense" : "",
         },
         scene.still("links", () => h("g", null, ringLinks(scene, ring, "7946/udp", nodes.length > 10))),
+        h("g", null, route && meshArrows(scene, ring, route)),
         scene.still("nodes", () =>
           h(
             "g",
@@ -258,7 +325,7 @@ export const gossipView = {
             nodes.map((node) => gossiper(scene, ring, node, state)),
           ),
         ),
-        h("g", null, ringMessages(scene, ring, "gossip", gossipMessageLook, nodes.length > 8 ? 0 : 8)),
+        h("g", null, ringMessages(scene, ring, "gossip", look, nodes.length > 8 ? 0 : 8)),
       ),
       h(
         "div.beside",
@@ -274,14 +341,23 @@ export const gossipView = {
                 "--pips": audience.length <= MAX_GOSSIPERS ? audience.length : 1,
               },
             }),
-            h("p.hint", null, `${informed} of ${audience.length} nodes have heard it. They are filled in the ring.`),
+            h(
+              "p.hint",
+              null,
+              `${informed} of ${audience.length} nodes have heard it. They are filled in the ring.`,
+              !news.peer &&
+                audience.length < state.present.length &&
+                " Only running nodes on the task's network count.",
+            ),
           ),
-        scene.still("route", () => meshRoute(scene), Math.floor(scene.time / 250_000)),
-        scene.still("beliefs", beliefs, Math.floor(scene.time / 250_000)),
+        route && routeCard(scene, route),
+        !scene.hides("detectors") && scene.still("beliefs", beliefs, quarter),
         h(
           "p.legend",
           null,
-          MESSAGE_LEGEND.map(([kind, text]) => h("span", null, h(`i.message.${kind}`, null, "➤"), text)),
+          MESSAGE_LEGEND.filter(([kind]) => showsProbes || kind === "news").map(([kind, text]) =>
+            h("span", null, h(`i.message.${kind}`, null, "➤"), text),
+          ),
         ),
         state.present.length > nodes.length &&
           h("p.hint", null, `${state.present.length - nodes.length} more nodes are not shown.`),

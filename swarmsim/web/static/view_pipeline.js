@@ -17,6 +17,8 @@ const PIPELINE = [
   ["agent", "runs containers"],
 ];
 const MAX_REASONS = 20;
+/** With more tasks at a stage, there is no room for their addresses and nodes. */
+const MAX_DETAILED = 3;
 const ENDED = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
 const FILTER_REASONS = {
   resources: "lacks the resources",
@@ -189,12 +191,20 @@ function pipelineBoard(scene) {
       );
     const chips = limited(here, most, ({ task, held, state, isStuck }) => {
       const classes = `${state}${isStuck ? ".stuck" : ""}${task === followed ? ".followed" : ""}`;
-      return taskChip(scene, task, held.name, classes, [held.state, held.node, held.error].filter(Boolean).join(", "));
+      const note = [held.state, held.node, held.error].filter(Boolean).join(", ");
+      const [address] = scene.recording.value(task.id, "addresses", time) ?? [];
+      const details = here.length > MAX_DETAILED ? [] : [address, held.node && `on ${held.node}`].filter(Boolean);
+      return taskChip(scene, task, held.name, classes, note, details);
     });
     return h(
       "section.stage",
       { key: stage, class: here.some(({ state }) => state === "starting") ? "busy" : "" },
-      h("header", null, h("h3", null, stage), h("p", null, does)),
+      h(
+        "header",
+        null,
+        h("h3", null, stage === "agent" ? "Node's agent" : `${i + 1}\u00a0${stage}`),
+        h("p", null, does),
+      ),
       h("div.chips", null, i ? chips : specs),
       followed && stepCard(scene, steps, stage, name),
     );

@@ -3,6 +3,8 @@
 
 import { natural } from "./docker.js";
 import { h } from "./dom.js";
+import { raftClients } from "./raft_clients.js";
+import { logLayout, logTable, termClass } from "./raft_logs.js";
 import {
   RING_BOX,
   isUpperHalf,
@@ -17,11 +19,9 @@ import {
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
+/** With more servers, there is no room for a ballot beside each. */
+const MAX_ROOMY_SERVERS = 5;
 const BALLOT_MARKS = { granted: "✓", "in-flight": "●", refused: "✗", open: "" };
-
-export function termClass(term) {
-  return `term-${term % 6}`;
-}
 
 export function majorityOf(count) {
   return Math.floor(count / 2) + 1;
@@ -49,9 +49,15 @@ function grantedVotes(state) {
   return Object.values(state.votes).filter(Boolean).length;
 }
 
-/** @param {import("./recording.js").Message} message */
-function raftMessageLook({ kind, fields }) {
+/**
+ * A lesson that points at AppendEntries gets the previous entry in its label.
+ * @param {Scene} scene
+ * @param {import("./recording.js").Message} message
+ */
+function raftMessageLook({ highlights }, { kind, fields }) {
   const first = fields.prev_log_index + 1;
+  const isChecked = highlights.some(({ message }) => message === "AppendEntries");
+  const previous = isChecked ? ` after ${first - 1}, T${fields.prev_log_term}` : "";
   switch (kind) {
     case "RequestVote":
       return ["Vote?", "vote"];
@@ -61,10 +67,16 @@ function raftMessageLook({ kind, fields }) {
     case "PreVoteResponse":
       return fields.vote_granted ? ["✓ Yes", "granted reply"] : ["✗ No", "refused reply"];
     case "AppendEntries":
-      if (!fields.count) return [`Commit ${fields.leader_commit}`, "append"];
-      return [`Append ${first}${fields.count > 1 ? `–${first + fields.count - 1}` : ""}`, "append"];
+      if (!fields.count) return ["Append (empty)", "append"];
+      return [`Append ${first}${fields.count > 1 ? `–${first + fields.count - 1}` : ""}${previous}`, "append"];
     case "AppendEntriesResponse":
       return fields.success ? [`✓ ${fields.index}`, "append reply"] : [`✗ ${fields.index}`, "refused reply"];
+    case "InstallSnapshot":
+      return [`Snapshot 1–${fields.last_included_index}`, "append"];
+    case "ReadIndex":
+      return ["Read?", "vote"];
+    case "ReadIndexResponse":
+      return ["✓ Read", "vote reply"];
     case "HealthCheck":
       return ["Alive?", "beat"];
     case "Answer":
@@ -84,13 +96,19 @@ function serverGlyph(scene, ring, { name, state, known }) {
   const place = ring.places.get(name);
   const timer = scene.recording.timer(name, scene.time);
   const isOn = scene.model.byName.get(name).on.at(scene.time);
-  const role = state?.role ?? (isOn ? "stopped" : "down");
+  const isOutside = scene.model.raft && isOn && !(known?.voters ?? []).includes(name);
+  const role = isOutside && state?.role !== "leader" ? "outside" : (state?.role ?? (isOn ? "stopped" : "down"));
+  const isCrowded = ring.places.size > MAX_ROOMY_SERVERS;
+  const isCandidate = role.endsWith("candidate");
   const side = isUpperHalf(place) ? -1 : 1;
   const caption =
     role === "follower" && !state.leader && state.votedFor && state.votedFor !== name
       ? `voted for ${shortName(state.votedFor, 8)}`
-      : role;
-  const width = 16 + 8.4 * caption.length;
+      : ({ leader: "★ leader", outside: "not a member" }[role] ?? role);
+  const width = 14 + 7.6 * caption.length;
+  const votes = isCandidate && isCrowded && `✓ ${grantedVotes(state)}/${state.voters.length}`;
+  const lines = [!scene.hides("terms") && `term ${known?.term ?? 0}`, votes].filter(Boolean);
+  const top = -7 * lines.length;
   return h(
     `g.server.${role}`,
     {
@@ -100,6 +118,7 @@ function serverGlyph(scene, ring, { name, state, known }) {
     },
     h("circle.track", { r: radius + 7 }),
     timer &&
+      !isOutside &&
       h("circle.timer", {
         r: radius + 7,
         class: timer.left < timer.length / 5 ? "urgent" : "",
@@ -107,16 +126,22 @@ function serverGlyph(scene, ring, { name, state, known }) {
         "stroke-dasharray": `${(Math.ceil((300 * timer.left) / timer.length) / 300).toFixed(3)} 1`,
         transform: "rotate(-90)",
       }),
-    h("circle.body", { r: radius, class: state ? termClass(state.term) : "" }),
-    h("text.name", { y: -6, class: name.length > 4 ? "long" : "" }, shortName(name, 8)),
-    h("text.term", { y: 13 }, `term ${known?.term ?? 0}`),
+    h("circle.body", { r: radius, class: state ? termClass(scene.hides("terms") ? 2 : state.term) : "" }),
+    h("text.name", { y: top, class: name.length > 4 ? "long" : "" }, shortName(name, 8)),
+    lines.map((text, i) => h("text.term", { y: top + 18 + 14 * i }, text)),
     h(
       "g.caption",
-      { transform: `translate(0 ${side * (radius + 24)})` },
-      role.endsWith("candidate")
-        ? ballot(state, votesInFlight(scene, name, state), side)
-        : [h("rect", { x: -width / 2, y: -11, width, height: 22, rx: 11 }), h("text", null, caption)],
+      { transform: `translate(0 ${isCrowded ? radius + 12 : side * (radius + 23)})` },
+      h("rect", { x: -width / 2, y: -10, width, height: 20, rx: 10 }),
+      h("text", null, caption),
     ),
+    isCandidate &&
+      !isCrowded &&
+      h(
+        "g.ballot",
+        { transform: `translate(0 ${side * (radius + 46)})` },
+        ballot(state, votesInFlight(scene, name, state), side),
+      ),
   );
 }
 
@@ -155,88 +180,18 @@ function ballot(state, inFlight, side) {
   return [
     boxes,
     h("line.majority", { x1: line, x2: line, y1: -12, y2: 12 }),
-    h("text.tally", { y: side * 21 }, `has ${granted} of ${total} votes, needs ${majorityOf(total)}`),
+    h("text.tally", { y: side * 20 }, `has ${granted} of ${total} votes, needs ${majorityOf(total)}`),
   ];
 }
 
-/** @param {Scene} scene */
-function logTable(scene, servers) {
-  const columns = Math.max(4, Math.min(12, Math.floor(((scene.narrow ? 1 : 0.46) * scene.width - 6) / 3.6)));
-  const [leader] = leadersAmong(servers);
-  const { selected } = scene;
-  const end = Math.max(0, ...servers.map(({ known }) => known?.last ?? 0)) + 1;
-  const last = selected?.kind === "entry" && selected.index <= end - columns ? selected.index + 2 : end;
-  const first = Math.max(1, last - columns + 1);
-  const indexes = Array.from({ length: columns }, (_, i) => first + i);
-  const row = (server) =>
-    h(
-      "tr",
-      { key: server.name, class: server.state?.role ?? "down" },
-      h("th", { scope: "row" }, shortName(server.name, 7), h("small", null, `commit ${server.known?.commit ?? 0}`)),
-      indexes.map((index) => {
-        const [match, next] = leader?.state.progress[server.name] ?? [];
-        const marks = [
-          match === index && h("i.match", { title: "match index" }, "●"),
-          next === index && h("i.next", { title: "next index" }, "▲"),
-        ];
-        return h("td", null, logEntry(scene, server, index), h("div.pointers", null, marks));
-      }),
-    );
-  return h(
-    "div.logs",
-    null,
-    h(
-      "table",
-      { "aria-label": "The Raft log of each server" },
-      h(
-        "thead",
-        null,
-        h(
-          "tr",
-          null,
-          h("th", null, "index"),
-          indexes.map((index) => h("th", { scope: "col" }, index)),
-        ),
-      ),
-      h("tbody", null, servers.map(row)),
-    ),
-    h(
-      "p.legend",
-      null,
-      h("span", null, h("i.entry.committed.term-2"), "committed"),
-      h("span", null, h("i.entry.term-2"), "not committed"),
-      h("span", null, h("i.match", null, "●"), "match index"),
-      h("span", null, h("i.next", null, "▲"), "next index"),
-      h("span", null, h("i.clock"), "election timer"),
-      h("span", null, h("i.vote-box", null, "●"), "vote on its way"),
-    ),
-  );
-}
-
-/** @param {Scene} scene */
-function logEntry(scene, { name, known }, index) {
-  const { model, time } = scene;
-  const isWrong = model.marks.some((mark) => mark.server === name && mark.index === index && mark.at <= time);
-  const flag = isWrong && h("b.flag", { title: "A committed entry was lost or replaced here." }, "!");
-  if (!known || index > known.last) return h("div.entry.empty", null, flag);
-  const entry = index >= known.first && scene.recording.entry(name, index, time);
-  if (!entry)
-    return h(
-      "div.entry.snapshot",
-      { title: "This entry exists only as part of a snapshot." },
-      h("small", null, "snap"),
-      flag,
-    );
-  const status = index <= known.commit ? "committed" : "not committed";
-  const content = entry.content === "" ? "no-op" : entry.content;
-  const label = `${name}, index ${index}, term ${entry.term}, ${status}${content ? `: ${content}` : ""}`;
-  return h(
-    `button.entry.${termClass(entry.term)}${index <= known.commit ? ".committed" : ""}`,
-    { title: label, ...scene.pick({ kind: "entry", name, index }, label) },
-    h("small", null, `T${entry.term}`),
-    h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content),
-    flag,
-  );
+/**
+ * The latest violation of Raft's safety; "" if there is none.
+ * @param {Scene} scene
+ */
+function safetyViolation({ model, time, since, hides }) {
+  const broken = model.verdicts.find(({ name }) => name === "raft safety")?.broken ?? [];
+  const [, text] = broken.findLast(([at]) => since <= at && at <= time) ?? [];
+  return text && !hides("violations") ? `Raft's safety is violated: ${text}.` : "";
 }
 
 /** @type {import("./picture.js").View} */
@@ -260,6 +215,7 @@ export const raftView = {
     ],
     ["Match index", "The last entry that the leader knows a follower has."],
     ["Next index", "The entry that the leader will send to that follower next."],
+    ["Data", "What a server's committed entries add up to, if they are assignments such as x=1."],
     ["No-op", "The empty entry that a new leader appends, so that it can commit what it has inherited."],
   ],
 
@@ -269,31 +225,40 @@ export const raftView = {
     const ring = scene.still("ring", () =>
       ringOf(
         servers.map(({ name }) => name),
-        92,
+        servers.length > MAX_ROOMY_SERVERS ? 60 : 108,
       ),
     );
     const note = missingMessages(
       scene,
       servers.some(({ state }) => state?.skipsHeartbeats),
     );
+    const layout = scene.still("layout", () => logLayout(scene, servers));
+    const violation = safetyViolation(scene);
+    const isAlone = scene.hides("logs") && !violation;
     return h(
       "div.split.raft-view",
-      { key: "raft" },
+      { key: "raft", class: isAlone ? "alone" : "", style: { "--beside": `${100 * layout.share}%` } },
       h(
         "svg.ring",
         { viewBox: RING_BOX, role: "group", "aria-label": "Raft servers and their messages" },
         scene.still("links", () => h("g", null, ringLinks(scene, ring, "2377"))),
+        scene.still("clients", () => h("g", null, raftClients(scene, ring))),
         h(
           "g",
           null,
           servers.map((server) => serverGlyph(scene, ring, server)),
         ),
-        h("g", null, ringMessages(scene, ring, "raft", raftMessageLook)),
+        h(
+          "g",
+          null,
+          ringMessages(scene, ring, "raft", (message) => raftMessageLook(scene, message)),
+        ),
       ),
       h(
         "div.beside",
         null,
-        scene.still("logs", () => logTable(scene, servers)),
+        violation && h("p.violation", { role: "status" }, violation),
+        !scene.hides("logs") && scene.still("logs", () => logTable(scene, servers, leadersAmong(servers)[0], layout)),
         scene.model.network.at(scene.time).map((text) => h("p.hint.network", null, text)),
         note && h("p.hint", null, note),
       ),
@@ -311,14 +276,15 @@ export const raftView = {
       ({ state }) => state?.role.endsWith("candidate") && state.term > (leader?.state.term ?? 0),
     );
     if (!total) return "No host is a manager yet.";
-    if (up.length < needed)
-      return `Only ${up.length} of ${total} servers are up. Without a majority of ${needed}, no leader can be elected and nothing can be committed.`;
     if (other?.state.term === leader?.state.term && other)
       return `${leader.name} and ${other.name} both lead term ${leader.state.term}. Correct Raft never allows this.`;
+    if (safetyViolation(scene)) return safetyViolation(scene);
+    if (up.length < needed)
+      return `Only ${up.length} of ${total} servers are up. Without a majority of ${needed}, no leader can be elected and nothing can be committed.`;
     if (other)
       return `${leader.name} leads term ${leader.state.term}. ${other.name} has not heard of that term, and still acts as the leader of term ${other.state.term}.`;
     if (candidates.length > 1)
-      return `${candidates.map(({ name }) => name).join(" and ")} are candidates at the same time. Each needs ${needed} of ${total} votes, and a server votes only once per term.`;
+      return `${new Intl.ListFormat("en-GB").format(candidates.map(({ name }) => name))} are candidates at the same time. Each needs ${needed} of ${total} votes, and a server votes only once per term.`;
     if (candidates.length) {
       const { name, state } = candidates[0];
       return `${name} is a candidate in term ${state?.term}. It needs ${needed} of ${total} votes and has ${grantedVotes(state)}, counting its own.`;

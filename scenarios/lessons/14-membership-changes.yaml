@@ -1,0 +1,106 @@
+# Question: how do servers join and leave a running cluster?
+# Source:   Raft paper, section 6 and Figure 10; Ongaro's thesis, chapter 4.
+cluster:
+  managers: [s1, s2, s3, s4, s5]
+  only: raft
+  probes: exact
+  network: {latency: 10ms}
+  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, spare: [s4, s5]}
+duration: 800ms
+expect:
+  - {leader: any}
+  - {convergence: waived}
+timeline:
+  - {at: 15ms, change_members: s1, add: s4}
+  - {at: 210ms, crash: [s3, s4], for: 140ms}
+  - {at: 220ms, propose: s1, value: x=1}
+
+x-lesson:
+  title: Membership changes
+  summary: How to add and remove servers without ever having two majorities.
+  view: raft
+  hide: [indexes, lanes]
+  terms:
+    configuration: The list of members. Majorities are counted among them.
+    joint consensus: A configuration between an old and a new one, in which every decision needs a majority of each.
+  steps:
+    - title: Adding a server
+      text: |
+        s1, s2 and s3 are the members of this cluster. That list is its **configuration**. To add s4, the leader puts the new
+        list into the log, like any other change.
+      ask: How many servers are a majority afterwards?
+      choices: [2, 3, 4]
+      answer: 2
+      highlight: [{node: s4}]
+      start: 10ms
+      until: 200ms
+      seconds: 12
+      result: |
+        s4 got a copy of the leader's state, and is one of four members. The last column shows the members that each server knows of.
+
+        In the paper, a server uses a configuration as soon as it is in its log. These servers wait until it is committed, as etcd does.
+      facts: [{members: 4, of: 4}, {event: MembershipChanged, node: s1}]
+    - title: A larger majority
+      text: s3 and s4 are about to crash. Then a client proposes `x=1`.
+      ask: Before the change, s1 and s2 were enough to commit. Are they now?
+      choices: ["No", "Yes"]
+      answer: 1
+      until: 300ms
+      result: Two of four are not a majority, so the client waits. A member counts whether it works or not. Adding a server that is down, or far behind, can stop a healthy cluster.
+      facts: [{entry: x=1, stored: 2, committed: 0}]
+    - title: Two at once
+      scenario:
+        without: [joint-consensus]
+        timeline: &swap
+          - {at: 15ms, change_members: s1, add: [s4, s5], drop: [s2, s3]}
+          - {at: 30ms, partition: [s2, s3]}
+          - {at: 115ms, propose: s1, value: x=1}
+          - {at: 130ms, campaign: s2}
+      text: |
+        We start again with s1, s2 and s3, and replace s2 and s3 with s4 and s5 in a single step. Servers cannot all switch
+        at the same instant: s2 and s3 are cut off before they learn that the change is committed.
+      ask: Which side has a majority?
+      choices: ["s1, s4 and s5", s2 and s3, Both]
+      answer: 3
+      start: 10ms
+      until: 165ms
+      seconds: 16
+      result: s1 counts among the new members. s2 and s3 are two of the three old ones, and elected s2. The two majorities share no server, so they have accepted different entries at index 4.
+      facts: [{event: BecameLeader, node: s2}, {entry: x=1, committed: 1..}, {violates: raft safety}]
+    - title: Joint consensus
+      scenario: {timeline: *swap}
+      text: |
+        Raft gets from the old members to the new ones through **joint consensus**: in between, every election and commit
+        needs a majority of the old members and a majority of the new ones. The same failures happen again.
+      ask: Can s1 commit `x=1` with s4 and s5?
+      choices: ["No", "Yes"]
+      answer: 1
+      start: 10ms
+      until: 210ms
+      seconds: 16
+      result: |
+        s1 also needs s2 or s3, so it cannot commit. s2 is elected, but once it applies the change, it needs two of the new members too. The cluster waits instead of splitting.
+
+        The simpler way is to change one server at a time, as Docker does. Then an old and a new majority always share a server.
+      facts: [{entry: x=1, stored: 1.., committed: 0}]
+  challenge:
+    title: Replace a dead server
+    text: |
+      s3 has failed for good. Make the cluster able to survive one more failure, with three members that all work.
+
+      Click a server to add it to the members or to remove it. Press Play after each change: the leader takes one at a time.
+    scenario: {timeline: [{at: 10ms, crash: s3}]}
+    start: 80ms
+    allow: [change_members]
+    wait: 400ms
+    goals:
+      - text: The cluster has exactly three members, and all are running.
+        check: [{members: 3, of: 3}]
+    hint: With s3 and a new server there are four members, and three are needed for every decision.
+    explanation: Remove s3 and add s4. Removing first is the safer order. If you add first and the new server does not work, two of four are left, and they cannot even undo the change.
+    solution:
+      - {at: 80ms, change_members: s1, drop: s3}
+      - {at: 160ms, change_members: s1, add: s4}
+    mistakes:
+      - [{at: 80ms, change_members: s1, add: s4}]
+      - [{at: 80ms, change_members: s1, drop: s3}]
