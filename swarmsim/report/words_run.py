@@ -19,6 +19,7 @@ from ..trace.events import (
     ContainerExited,
     DrawMade,
     EndlessLoopFound,
+    EngineStarting,
     FaultEnded,
     FaultStarted,
     HostsReady,
@@ -291,9 +292,12 @@ def fault_end(group: Group[FaultEnded], history: History) -> list[str]:
         recovery = BY_VERB.get(e.kind, Fault).recovery[len(e.nodes) != 1]
         effect = "" if network else f": {both(e.nodes)} {recovery}"
         return [f"{name} ends{effect}" + attached(group, history), *(f"still partitioned: {text}" for text in network)]
-    on = [n for n in e.nodes if history.nodes.by_name[n].on.at(group.at)]
+    starting = {r.event.node: r.event.takes for r in history.trace.of(EngineStarting) if r.at == group.at}
+    on = [n for n in e.nodes if n in starting or history.nodes.by_name[n].on.at(group.at)]
     off = [n for n in e.nodes if n not in on]
     said = [f"{both(on)} {'restarts' if len(on) == 1 else 'restart'}"] if on else []
+    if takes := [starting[n] for n in on if n in starting]:
+        said.append(f"which takes {'up to ' * (len(takes) > 1)}{seconds(max(takes))}")
     if off:
         said.append(f"{both(off)} {'stays' if len(off) == 1 else 'stay'} off because of another fault")
     return [f"{name} ends: {', '.join(said)}", *network]

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.report.page import story
 from swarmsim.trace.events import EngineStarting, HostStarted, NodeRegistered, StepAnswered
 
 SECOND = 1_000_000
@@ -43,6 +44,10 @@ def test_servers_in_raft_experiments_start_at_once(cluster: dict[str, Any]) -> N
     result = run({"at": "1s", "crash": "m3", "for": "2s"}, managers=3, workers=0, **cluster)
 
     assert times(result, HostStarted) == [3 * SECOND]
+
+
+def test_the_report_says_how_long_the_engine_takes() -> None:
+    assert "crash ends: w1 restarts, which takes 4.0 s" in story(run(OFF, engine_start="4s"))
 
 
 def test_a_crash_during_the_start_makes_the_engine_begin_again() -> None:
