@@ -12,7 +12,7 @@ from typing import Any
 from swarmsim.history.step_function import StepFunction, together
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
-from swarmsim.trace.events import EndpointDropped, EndpointLearned, NodeChanged
+from swarmsim.trace.events import ContainerExited, EndpointDropped, EndpointLearned, NodeChanged
 from swarmsim.version import __version__
 
 from .translation import CLIENT, NETWORK
@@ -149,40 +149,36 @@ def simulated(result: Result) -> Recording:
     _nodes(result, recording)
     for name in (name for name in scenario.services if name != CLIENT):
         service = history.services.get(name)
-        functions = (service.stored, service.wanted, service.listed, service.update, service.serving)
-        found = _known_to_client(result, name) if CLIENT in scenario.services else service.serving
-        cut_off = [history.unreachable[name]] if name in history.unreachable else []
-        for at, _, (stored, wanted, listed, update, serving, known, *lost) in together(
-            0, end, *functions, found, *cut_off
-        ):
+        functions = (service.stored, service.wanted, service.listed, service.update, service.running)
+        cut_off = history.unreachable.get(name) or StepFunction(0)
+        spans = together(0, end, *functions, _found_by_client(result, name), cut_off)
+        for at, _, (stored, wanted, listed, update, running, found, lost) in spans:
             replicas = ABSENT if not stored else "global" if service.mode == "global" else wanted
             recording.put(f"{name}: replicas", at / 1e6, replicas)
             recording.put(f"{name}: running", at / 1e6, listed if stored else 0)
             recording.put(f"{name}: update", at / 1e6, update.name.lower() if stored and update is not None else NONE)
-            recording.put(f"{name}: answering", at / 1e6, min(known, serving - sum(lost)))
+            recording.put(f"{name}: answering", at / 1e6, min(found, running - lost))
         tasks = [] if service.removed else [history.tasks.by_id[task].at(end) for task in service.tasks]
         recording.put_tasks(name, ((task.now.name.lower(), task.node.partition("~")[0]) for task in tasks if task))
     return recording
 
 
-def _known_to_client(result: Result, service: str) -> StepFunction[int]:
-    """How many of the serving tasks the client's node has heard of."""
-    changes = [
-        (at, event.task, "known", isinstance(event, EndpointLearned))
-        for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped)
-        if event.node == CLIENT
-    ]
-    for task, periods in result.history.services.served.items():
-        for period in (period for period in periods if period.service == service):
-            changes += [
-                (period.since, task, "serving", True),
-                (period.until or result.ended_at + 1, task, "serving", False),
-            ]
-    tasks: dict[str, set[str]] = {"known": set(), "serving": set()}
+def _found_by_client(result: Result, service: str) -> StepFunction[int]:
+    """How many tasks the client's node has heard of; without that node, all. A task that is stopping still counts."""
+    periods = {task: some for task, some in result.history.services.served.items() if some[0].service == service}
+    changes = [(some[0].since, task, "runs", True) for task, some in periods.items()]
+    for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped, ContainerExited):
+        if event.task not in periods:
+            continue
+        if isinstance(event, ContainerExited):
+            changes.append((at, event.task, "runs", False))
+        elif event.node == CLIENT and at < (periods[event.task][-1].until or result.ended_at):
+            changes.append((at, event.task, "known", isinstance(event, EndpointLearned)))
+    tasks: dict[str, set[str]] = {"known": set(() if CLIENT in result.scenario.services else periods), "runs": set()}
     count = StepFunction(0)
     for at, task, kind, holds in sorted(changes, key=lambda change: change[0]):
         (tasks[kind].add if holds else tasks[kind].discard)(task)
-        count.put(at, len(tasks["known"] & tasks["serving"]))
+        count.put(at, len(tasks["known"] & tasks["runs"]))
     return count
 
 
