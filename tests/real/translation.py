@@ -92,11 +92,16 @@ def service_body(spec: ServiceSpec, image_id: str) -> dict[str, Any]:
 
 
 def link_rules(nodes: Sequence[str], peers: Sequence[str], direction: str, share: float) -> list[str]:
-    """nftables rules that drop that share of the IP packets between two groups of addresses."""
+    """nftables rules that drop that share of the IP packets between two groups of addresses.
+
+    A partition also drops ARP, as in the simulator. That decides how long TCP waits between its attempts.
+    """
     ways = {"out": [(nodes, peers)], "in": [(peers, nodes)], "both": [(nodes, peers), (peers, nodes)]}[direction]
     limit = round(share * 10_000)
     chance = f"numgen random mod 10000 < {limit} " if limit < 10_000 else ""
-    return [f"ip saddr {{ {', '.join(src)} }} ip daddr {{ {', '.join(dst)} }} {chance}drop" for src, dst in ways]
+    matches = ["ip saddr {} ip daddr {}"] + ["arp saddr ip {} arp daddr ip {}"] * (not chance)
+    sets = [[f"{{ {', '.join(group)} }}" for group in way] for way in ways]
+    return [f"{match.format(*pair)} {chance}drop" for match in matches for pair in sets]
 
 
 def sides(nodes: Sequence[str], peers: Sequence[str], everyone: Sequence[str]) -> tuple[list[str], list[str]]:
