@@ -24,6 +24,7 @@ lab = typer.Typer(
 
 class Name(StrEnum):
     RAFT = "raft"
+    RECONCILER = "reconciler"
 
 
 LabName = Annotated[Name, typer.Argument(metavar="LAB", help=" or ".join(Name) + ".")]

@@ -7,5 +7,5 @@ grades.py               a folder of submissions, as CSV
 raft_run.py             the faults, and one run of her servers; `raft_rules.py` judges them after every handler
 raft_clients.py         the key-value clients, and linearizability
 raft_animation.py       a failed run, as data for the Raft view
-reconciler_run.py       her reconciler in place of a swarm's orchestrator, and its rules
+reconciler_run.py       her reconciler in place of a swarm's orchestrator; `reconciler_rules.py` judges each call
 """

@@ -30,7 +30,6 @@ class Animation:
     def __init__(self, network: Network, names: list[str]) -> None:
         self.env, self.trace, self.names = network.env, network.trace, names
         self.log = StringIO()
-        self.log.write("swarmsim lab check: every call of a handler, with its time in seconds, and what it printed\n")
         self._rows: list[list[Any]] = []
         self._states: dict[str, State] = {}
         self._shown: dict[tuple[str, str], Any] = {}
@@ -119,4 +118,4 @@ class Animation:
             ev.RunEnded("a rule is broken"), failure.at, self._cause if self._handled == failure.at else 0
         )
         picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
-        return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture)
+        return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture | {"view": "raft"})

@@ -25,7 +25,7 @@ from ..trace.recorder import Trace
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RaftServer
 from .raft_clients import LINEARIZABLE, Client, Results
 from .raft_rules import STALE_REPLY, Rules, State
-from .submission import INTERFACE, Failure, Lab, Outcome, Submission, Words
+from .submission import INTERFACE, LOG_HEADING, Failure, Lab, Outcome, Submission, Words
 
 if TYPE_CHECKING:
     from .raft_animation import Animation
@@ -444,7 +444,8 @@ def run(submission: Submission, stage: str, words: Words, seed: int, record: boo
     actions = [f"{0:6.3f} s  start {len(one.names)} servers", *one.actions]
     if one.animation is None or one.failure is None:
         return Outcome(one.failure, actions)
-    return Outcome(one.failure, actions, one.animation.page(one.failure, actions), one.animation.log.getvalue())
+    page = one.animation.page(one.failure, actions)
+    return Outcome(one.failure, actions, page, LOG_HEADING + one.animation.log.getvalue())
 
 
 LAB = Lab(dict.fromkeys(_VERBS, 200), scenario, run, sizes=(3, 5))

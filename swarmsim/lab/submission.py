@@ -17,6 +17,7 @@ Words = dict[str, Any]
 EXCEPTION = "Your code raised an exception"
 ENDLESS = "Your code does not return"
 INTERFACE = "Your code does not follow the handout's interface"
+LOG_HEADING = "swarmsim lab check: every call of your code, with its time in seconds, and what it printed\n"
 
 
 class Failure(NamedTuple):

@@ -1,4 +1,4 @@
-"""The page of a run that is no scenario's and was stopped at a failure: a run of the Raft lab."""
+"""The page of a run of a programming lab, which was stopped at a failure."""
 
 from __future__ import annotations
 
@@ -16,5 +16,5 @@ def page_of_failure(trace: Trace, rule: str, seen: str, remarks: Sequence[str], 
     history, last = History(trace), trace.events[-1]
     broken = Broken(last.at, last.seq, rule, seen)
     verdicts = [Verdict(rule, FAIL, broken.said(rule), broken=(broken,))]
-    data = run_data(history, verdicts) | {"picture": picture | {"view": "raft", "failed": True}}
+    data = run_data(history, verdicts) | {"picture": picture | {"failed": True}}
     return _written(data, history, rule, [FAIL], verdicts, remarks, {})

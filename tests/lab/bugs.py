@@ -50,6 +50,28 @@ RAFT = {
     ),
     "retry not answered": ("key-value", "and command.number >= number:", "and command.number > number:"),
 }
+RECONCILER = {
+    "starting tasks not counted": (
+        "replicas",
+        "service.replicas - len(live))",
+        'service.replicas - sum(t.state == "running" for t in live))',
+    ),
+    "ended task not replaced": ("replicas", 'task.state == "ended" or ', ""),
+    "never scales down": ("replicas", "while len(live) > service.replicas", "while False"),
+    "running tasks scaled down first": ("replicas", "live.pop(0)", "live.pop()"),
+    "slot taken from the count": ("replicas", "count(1) if slot not in taken", "count(len(live) + 1)"),
+    "dead node ignored": ("dead-node", ' or nodes.get(task.node) == "down"', ""),
+    "dead task not stopped": ("replicas", "self.stop_task(task)  # it is dead", "pass"),
+    "unknown node taken for dead": ("leader-change", '== "down"', 'in ("down", "unknown")'),
+    "next slot kept in memory": ("leader-change", "next(free)", 'next(vars(self).setdefault("slots", count(1)))'),
+    "all updated at once": ("rolling-update", "spare > 0", "True"),
+    "starting tasks taken for available": (
+        "rolling-update",
+        'sum(task.state == "running" for task in live)',
+        "len(live)",
+    ),
+    "hung update never replaced": ("rolling-update", 'task.state != "running" or spare > 0', "spare > 0"),
+}
 
 
 def source(lab: str, right: str = "", wrong: str = "") -> str:

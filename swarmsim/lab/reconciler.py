@@ -1,0 +1,42 @@
+"""The interface of the reconciler lab: a view of the swarm's store, and two writes."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Service(NamedTuple):
+    replicas: int
+    image: str
+    max_unavailable: int
+
+
+class Task(NamedTuple):
+    id: str
+    slot: int
+    image: str
+    node: str | None  # None until the scheduler has chosen one
+    state: str  # "starting", "running" or "ended", as its node last reported
+    stopped: bool  # `stop_task` was called for it
+
+
+class ServiceReconciler:
+    """The base class of a student's `Reconciler`."""
+
+    _created: list[int]
+    _stopped: list[str]
+
+    def reconcile(self, service: Service, tasks: list[Task], nodes: dict[str, str]) -> None:
+        """Compare what the service wants with the tasks that exist. A node is "ready", "unknown" or "down"."""
+
+    def create_task(self, slot: int) -> None:
+        """Add a task with the service's current image."""
+        if type(slot) is not int or slot < 1:
+            raise ValueError(f"a slot is an integer from 1, not {slot!r}")
+        self._created.append(slot)
+
+    def stop_task(self, task: Task) -> None:
+        """Stop a task for good."""
+        if type(task) is not Task:
+            raise TypeError(f"stop_task() takes one of the tasks, not {task!r}")
+        self._stopped.append(task.id)

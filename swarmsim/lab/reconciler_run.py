@@ -1,0 +1,187 @@
+"""One run of the reconciler lab: a whole swarm, with a student's reconciler in place of the orchestrator."""
+
+from __future__ import annotations
+
+from contextlib import nullcontext, redirect_stdout
+from io import StringIO
+from typing import Any, ClassVar
+
+from ..api.ids import new_id
+from ..api.objects import Service as StoredService
+from ..api.objects import Task as StoredTask
+from ..api.states import NodeState, TaskState
+from ..api.values import parse_duration
+from ..machine import SECOND, Outbox
+from ..manager.orchestrator.replicated import ReplicatedOrchestrator
+from ..manager.orchestrator.task import move_to, new_task
+from ..manager.orchestrator.waiting import Work
+from ..runner.live import Simulation
+from ..scenario.loader import Scenario
+from ..sim import rng
+from ..store import Transaction
+from ..store.actions import Change
+from ..trace.events import RunEnded
+from ..web.failure_page import page_of_failure
+from ..web.recording import MAX_REPORT_ROWS, Recording
+from .reconciler import Service, ServiceReconciler, Task
+from .reconciler_rules import CONVERGENCE, View, violation, work_left
+from .submission import LOG_HEADING, Failure, Lab, Outcome, Submission, Words
+
+#: How long a reconciler may leave work undone while nothing changes, and how long a run lasts.
+PATIENCE, DURATION = 30 * SECOND, 300 * SECOND
+#: More new tasks than this are a failure already, and would only fill the picture.
+MAX_CREATED = 30
+_WORKERS = ("w1", "w2", "w3")
+_NODE_STATES = {NodeState.READY: "ready", NodeState.DOWN: "down"}
+
+#: The actions of each stage. One that is listed twice is drawn twice as often.
+_VERBS = {
+    "replicas": ["scale", "scale", "kill"],
+    "dead-node": ["scale", "kill", "crash", "partition"],
+    "leader-change": ["scale", "kill", "crash", "depose", "depose"],
+    "rolling-update": ["scale", "kill", "crash", "depose", "update", "update", "update", "hang"],
+}
+
+
+def scenario(stage: str, seed: int) -> Words:
+    dice = rng.stream(seed, "lab", stage)
+    timeline, at = [], 0
+    for number in range(dice.randint(3, 7)):
+        at += dice.choice((1, 1, 2, 5, 15))
+        verb = dice.choice(_VERBS[stage])
+        node = dice.choice(_WORKERS)
+        target = {"scale": dice.randint(0, 8), "update": number + 2, "hang": number + 2}.get(verb, node)
+        lasts = {"for": f"{dice.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
+        timeline.append({"at": f"{at}s", verb: target, **lasts})
+    return {"cluster": {"managers": 3}, "timeline": timeline}
+
+
+def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
+    """An action in the scenario language, and in words."""
+    verb, target = next(item for item in action.items() if item[0] != "at")
+    update = {"update": "web", "image": f"web:{target}"}
+    entries: dict[str, tuple[dict[str, Any], str]] = {
+        "scale": ({"scale": "web", "replicas": target}, f"scale to {target}"),
+        "kill": ({"kill": "one of web"}, "kill a container"),
+        "crash": ({"crash": target}, f"crash {target}"),
+        "partition": ({"partition": target}, f"cut {target} off"),
+        "depose": ({"crash": "leader"}, "crash the leader"),
+        "update": (update | {"x-sim": {"pull": "1s..3s"}}, f"update to web:{target}"),
+        "hang": (update | {"x-sim": {"pull": "1h"}}, f"update to web:{target}, which never starts"),
+    }
+    entry, text = entries[verb]
+    lasts = f", for {action['for']}" if "for" in action else ""
+    return {key: action[key] for key in ("at", "for") if key in action} | entry, text + lasts
+
+
+def _task(task: StoredTask) -> Task:
+    state = task.status.state
+    said = "starting" if state < TaskState.RUNNING else "running" if state is TaskState.RUNNING else "ended"
+    image = task.spec.container.image.partition("@")[0]
+    return Task(task.id, task.slot, image, task.node_id or None, said, task.desired_state > TaskState.RUNNING)
+
+
+class StudentOrchestrator(ReplicatedOrchestrator):
+    """Calls a new instance of the student's class on each leader, and writes its decisions in one transaction."""
+
+    run: ClassVar[Run]
+    _reconciler: Any = None
+    _work_left = ""
+
+    def begin(self, out: Outbox) -> Work:
+        yield from self.handle((), out)
+
+    def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work:
+        run, service = self.run, next(iter(self.store.services.values()), None)
+        if service is None or run.failure:
+            return
+        view = self._view(service)
+        created: list[int] = []
+        stopped: list[str] = []
+        try:
+            self._reconciler = self._reconciler or run.submission.create("Reconciler", ServiceReconciler)
+            self._reconciler._created, self._reconciler._stopped = created, stopped
+            run.note(f"{self.node}: reconcile", view)
+            self._reconciler.reconcile(view.service, list(view.tasks), dict(view.nodes))
+        except (Exception, SystemExit) as error:
+            run.failure = run.submission.failure(error, self.node, out.now)
+            return
+        stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
+        broken = violation(view, created, stopped)
+        if broken:
+            run.failure, run.is_writing = Failure(broken[0], f"on {self.node}, {broken[1]}", out.now), True
+        self._work_left = "" if created or stopped else work_left(view)
+        out.set_timer(("patience",), PATIENCE)
+        if created or stopped:
+            run.note(f"{self.node}: creates tasks in slots {created}, stops {stopped}")
+            yield out.update(lambda tx: self._write(tx, service, created, stopped, out))
+        run.is_writing = False
+
+    def on_timer(self, name: Any, out: Outbox) -> None:
+        if self._work_left and not self.run.failure:
+            seen = f"on {self.node}, it has done nothing for {PATIENCE // SECOND} s, but {self._work_left}"
+            self.run.failure = Failure(CONVERGENCE, seen, out.now)
+
+    def _view(self, service: StoredService) -> View:
+        tasks = sorted(map(_task, self.store.tasks_of_service(service.id)), key=lambda task: task.id)
+        nodes = {id: _NODE_STATES.get(node.status.state, "unknown") for id, node in self.store.nodes.items()}
+        mode: Any = service.spec.mode
+        image = service.spec.task.container.image.partition("@")[0]
+        return View(Service(mode.replicas, image, self.run.max_unavailable), tasks, nodes)
+
+    def _write(self, tx: Transaction, service: StoredService, slots: list[int], stop: list[str], out: Outbox) -> None:
+        for id in stop:
+            move_to(id, TaskState.SHUTDOWN, out.cause)(tx)
+        for slot in slots[:MAX_CREATED]:
+            tx.create(new_task(None, service, slot, "", tx.now, new_id(out.rng)))
+
+
+class Run:
+    def __init__(self, submission: Submission, words: Words, seed: int, record: bool) -> None:
+        dice = rng.stream(seed, "lab", "service")
+        self.submission, self.log = submission, StringIO() if record else None
+        self.replicas, self.max_unavailable = dice.randint(3, 6), dice.randint(1, 2)
+        self.failure: Failure | None = None
+        self.is_writing = False  # the writes that broke a rule are not in the picture yet
+        web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
+        keys = {
+            "cluster": {"managers": 3, "workers": len(_WORKERS)},
+            "services": {"web": web},
+            "timeline": [_entry(action)[0] for action in words["timeline"]],
+            "components": [StudentOrchestrator],
+        }
+        StudentOrchestrator.run = self
+        self.simulation = Simulation(Scenario.of_words(keys, "Scenario"), seed, gossip=False)
+
+    def note(self, text: str, view: View | None = None) -> None:
+        if self.log is not None:
+            tasks = [] if view is None else [view.service, view.nodes, *view.tasks]
+            print(f"{self.simulation.now / SECOND:.3f}  {text}", *tasks, sep="\n    ", file=self.log)
+
+    def go(self) -> None:
+        env = self.simulation.env
+        while env.peek() <= DURATION and not self.failure:
+            env.step()
+        while self.failure and self.is_writing and env.peek() <= self.failure.at + SECOND:
+            env.step()
+
+
+def run(submission: Submission, stage: str, words: Words, seed: int, record: bool) -> Outcome:
+    one = Run(submission, words, seed, record)
+    recording = Recording(one.simulation.cluster, MAX_REPORT_ROWS) if record else None
+    with nullcontext() if one.log is None else redirect_stdout(one.log):
+        one.go()
+    failure, trace = one.failure, one.simulation.trace
+    steps = [(0, f"create web with {one.replicas} replicas and max_unavailable {one.max_unavailable}")]
+    steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in words["timeline"]]
+    actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
+    if failure is None or recording is None or one.log is None:
+        return Outcome(failure, actions)
+    now = one.simulation.now
+    trace.record(RunEnded("a rule is broken"), now, len(trace) if trace.events[-1].at == now else 0)
+    picture = {"recording": recording.since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
+    page = page_of_failure(trace, failure.rule, failure.seen, actions, picture)
+    return Outcome(failure, actions, page, LOG_HEADING + one.log.getvalue())
+
+
+LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run, sizes=(3,))
