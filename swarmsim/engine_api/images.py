@@ -32,6 +32,7 @@ def image_summary(call: Call, image: Image) -> Json:
         "Labels": None,
         "Created": call.clock(0) // 10**9,
         **{"Size": 0, "SharedSize": -1, "Containers": -1},
+        **({"VirtualSize": 0} if call.version < (1, 44) else {}),
     }
 
 

@@ -190,7 +190,11 @@ class _Import:
             self.notes.append(
                 f"network {spec.name}: {dropped} is left out; it is IPv6 or overlaps the simulated ingress"
             )
-        return replace(spec, ipam=tuple(pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad))
+        pools = (pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad)
+        # Engines before 25.0 accepted a subnet with host bits.
+        return replace(
+            spec, ipam=tuple(replace(one, subnet=str(ip_network(one.subnet, strict=False))) for one in pools)
+        )
 
     # -- services --
     def _services(self) -> Iterator[ServiceImport]:

@@ -274,6 +274,8 @@ class ServiceWrite(Write):
             view.all("network"), view.all("secret"), view.all("config"), local.local_networks(daemon)
         )
         spec = dj.service_spec_from_json(self.request.body, directory, current, self.request.images)
+        if any(mount.type == "image" for mount in spec.task.container.mounts):  # only later engines have it
+            raise invalid('invalid MountType: "image"')
         return with_credentials(daemon.cluster, _with_sources_as_sent(spec, current), self.request.with_registry_auth)
 
 

@@ -224,6 +224,12 @@ def test_the_ingress_network_of_an_old_swarm_is_known_by_its_label(command: Comm
     assert "networks" not in scenario.words
 
 
+def test_a_subnet_of_an_old_swarm_loses_its_host_bits(command: Command) -> None:
+    scenario, _ = imported(command, services=[], tasks=[], networks=[network("back", "10.7.0.9/24")])
+
+    assert scenario.words["networks"]["back"]["ipam"] == {"config": [{"subnet": "10.7.0.0/24"}]}
+
+
 def test_tasks_on_paused_nodes_are_listed_as_changed(command: Command) -> None:
     paused = node("w1")
     paused["Spec"]["Availability"] = "pause"

@@ -51,11 +51,16 @@ def test_the_daemon_pins_the_image_for_clients_before_1_30(swarm: ServedSwarm) -
     assert "could not be accessed on a registry" in missing.data["Warnings"][0]
 
 
-def test_a_plugin_service_needs_an_experimental_daemon(swarm: ServedSwarm) -> None:
+def test_plugin_services_and_image_mounts_are_refused(swarm: ServedSwarm) -> None:
     body = {"Name": "p", "TaskTemplate": {"Runtime": "plugin", "PluginSpec": {"Remote": "p:1"}}}
 
     assert "only supported in experimental" in ask(swarm, "POST /services/create", body).data["message"]
-    assert ask(swarm, "OPTIONS /anything").status == 200
+    mounts = template("web", {"Mounts": [{"Type": "image", "Source": "a:1", "Target": "/a"}]})
+    assert ask(swarm, "POST /services/create", mounts).data["message"] == 'invalid MountType: "image"'
+
+
+def test_options_succeeds_for_every_path(swarm: ServedSwarm) -> None:
+    assert [ask(swarm, f"OPTIONS {path}").status for path in ("/_ping", "/v1.41/anything")] == [200, 200]
 
 
 def test_a_relative_bind_source_is_rejected_also_after_an_update(swarm: ServedSwarm) -> None:
