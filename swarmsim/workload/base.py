@@ -230,7 +230,7 @@ def call(cluster: Cluster, order: Order, request: Any) -> Asking:
     there is no such network (moby daemon/cluster/services.go `populateNetworkID`). SwarmKit itself would take it.
     It also checks the subnets of a new network.
     """
-    if isinstance(request, CreateNetwork) and request.spec is not None and request.spec.ipam:
+    if isinstance(request, CreateNetwork) and request.spec.ipam:
         from ..api.ipam_checks import check_pools
 
         check_pools(request.spec)

@@ -136,7 +136,7 @@ def test_importing_a_served_swarm_gives_back_its_services_and_placement(
         monkeypatch.setenv("DOCKER_HOST", swarm.docker_host())
         monkeypatch.setenv("DOCKER_CONFIG", str(tmp_path))
 
-        ran = command("import --from-docker -o swarm.yaml")
+        ran = command("import --keep-text --from-docker -o swarm.yaml")
 
         real_specs, real_tasks = specs(swarm, tmp_path), running(swarm.result())
 
