@@ -1,8 +1,8 @@
 """Bulk sync: two nodes compare their tables and send each other the rows of those that differ (networkdb
 cluster.go `bulkSyncNode`; delegate.go `handleBulkSync`).
 
-On joining a network, on reconnecting with a peer, and every 30 s while something may be missing
-(`push_pull.sync`).
+On joining a network, on reconnecting with a failed peer that has not restarted, and every 30 s while something may be
+missing (`push_pull.sync`).
 """
 
 from __future__ import annotations

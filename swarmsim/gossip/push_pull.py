@@ -75,15 +75,26 @@ def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> 
     if same and message.reply:
         state.agreed = (src.node, message.digest)
     if not same:
-        was_live = state.live(src.node)
+        before = state.members.find(src.node)
         _merge(state, message, out)
-        if state.live(src.node) and not was_live and not state.joining:
+        if message.reply and message.join and _has_recovered(state, before):
             bulk_sync.request(state, src.node, list(state.db.own), out)
     if state.joining:  # whoever of us has asked: now it knows the others
         state.joining = state.rejoining = False
         state.touched = True
         out.cancel_timer("rejoin")
-        bulk_sync.request_missing(state, out)
+        if message.reply and out.now - state.join_started < state.config.rejoin_interval:
+            bulk_sync.request_missing(state, out)
+        else:  # its first join failed, so Docker has joined the networks without any peer to ask
+            for own in state.db.own.values():
+                own.in_sync = True
+
+
+def _has_recovered(state: State, before: Member | None) -> bool:
+    """`reconnectNode` asks for the failed peer's rows by its NodeID, which a restarted engine no longer has."""
+    if before is None or before.state is not DEAD:
+        return False
+    return state.live(before.name) and state.members[before.name].incarnation.born == before.incarnation.born
 
 
 def _merge(state: State, message: PushPull, out: Outbox) -> None:

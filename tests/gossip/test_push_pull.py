@@ -2,11 +2,11 @@
 
 import pytest
 
-from swarmsim.gossip import GossipConfig
+from swarmsim.gossip import AddEndpoint, GossipConfig, JoinNetwork
 from swarmsim.gossip.push_pull import interval_scale
 from swarmsim.machine import SECOND
 
-from .world import World
+from .world import World, endpoint
 
 
 @pytest.mark.parametrize(
@@ -92,3 +92,40 @@ def test_a_failed_node_is_forgotten_after_a_day(managers: int, found: bool) -> N
     world.run(120 * SECOND)
 
     assert all(map(world.sees_all_alive, world.names)) == found
+
+
+def with_one_endpoint(seed: int) -> World:
+    world = World(2, seed=seed)
+    for name in world.names:
+        world.tell(name, JoinNetwork("ingress", world.names))
+    world.tell("n000", AddEndpoint(endpoint("old")))
+    world.run(100 * SECOND)
+    return world
+
+
+@pytest.mark.parametrize("first_join", ["has nobody to ask", "fails"])
+def test_a_restarted_node_that_is_found_again_gets_the_endpoints_only_at_a_periodic_sync(first_join: str) -> None:
+    """Its peer asks for a bulk sync by the NodeID that failed, and the new engine has another."""
+    waits = []
+    for seed in range(10):
+        world = with_one_endpoint(seed)
+        world.crash("n001")
+        world.run(20 * SECOND)
+        world.start("n001", peers=("gone",) if first_join == "fails" else ())
+        world.tell("n001", JoinNetwork("ingress"))
+        world.run_until(lambda world=world: world.sees_all_alive("n000"), 5 * SECOND)
+
+        waits.append(world.run_until(lambda world=world: world.rows("n001") == {"old"}, 31 * SECOND))
+
+    assert max(waits) > 15 * SECOND
+
+
+def test_a_restarted_node_that_joins_through_a_peer_gets_the_endpoints_at_once() -> None:
+    world = with_one_endpoint(seed=0)
+    world.crash("n001")
+    world.run(20 * SECOND)
+    world.start("n001")
+    world.tell("n001", JoinNetwork("ingress"))
+    world.run(SECOND // 10)
+
+    assert world.rows("n001") == {"old"}
