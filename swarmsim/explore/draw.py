@@ -9,9 +9,14 @@ managers, so it shows which of them lost touch without a word. The run ends when
 
 from __future__ import annotations
 
+import re
+from math import ceil
+
 from ..errors import SwarmsimError
 from ..invariants import PROBE
+from ..machine import SECOND
 from ..scenario.loader import Scenario
+from ..scenario.physics import numbers
 from ..scenario.schema import BudgetWords
 from ..sim import rng
 from .begin import GROUP_VERBS, Words, begin, verbs
@@ -20,6 +25,9 @@ from .clients import with_clients
 from .objects import Objects
 from .phases import Phases
 from .sequence import InSequence, Look
+
+#: Between the election timeouts of the generated Raft-only clusters, which are 1 s and 10 s.
+_TYPICAL_TIMEOUT = 4 * SECOND
 
 
 def draw(
@@ -55,9 +63,25 @@ def draw(
     drawing = dice, start, allowed, Budget(bounds, start.managers, start.workers), words
     if start.alone:
         phases(*drawing).fill()
+        if base is not None and base.cluster.only:
+            words["timeline"] = _at_pace_of(base, words["timeline"])
     else:
         timeline(*drawing).fill(look, file_of(base))
     return with_clients(words, file_of(base)) if base is not None and base.compares else words
+
+
+def _at_pace_of(base: Scenario, timeline: list[Words]) -> list[Words]:
+    """Times are drawn for election timeouts of a second or more. A faster cluster gets them in proportion."""
+    raft, swarm = base.cluster.raft, base.cluster.swarm
+    timeout = numbers(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
+    if timeout >= SECOND:
+        return timeline
+
+    def scaled(value: object) -> object:
+        found = re.fullmatch(r"(\d+)ms", str(value))
+        return f"{ceil(int(found[1]) * timeout / _TYPICAL_TIMEOUT)}ms" if found else value
+
+    return [{key: scaled(value) for key, value in entry.items()} for entry in timeline]
 
 
 def file_of(base: Scenario | None) -> str:

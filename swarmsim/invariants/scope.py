@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from ..api.values import Micros
+from ..checks import CHECKS
 from ..checks.limits import Limits
 from ..components.invariant import Invariant
 from ..components.named import name_of
@@ -20,6 +21,8 @@ from ..scenario.loader import Scenario
 from ..store import MemoryStore
 
 _NEEDS_A_REASON = "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
+#: A violation of one of these fails its verdict, so a waiver must not hide it from the outcome.
+_ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 
 
 class Scope(NamedTuple):
@@ -40,7 +43,7 @@ class Scope(NamedTuple):
         ranking = [kind for kind in own if issubclass(kind, Placement)]
         moving = [kind for kind in own if issubclass(kind, Orchestrator)]
         refusing = _overriding(own, RestartSupervisor, "refusal")
-        waived = [(kind, name) for kind in own for name in getattr(kind, "waives", ())]
+        waived = [(kind, name) for kind in own for name in getattr(kind, "waives", ()) if name not in _ALWAYS_CHECKED]
         disabled = (
             *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
             *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),

@@ -26,6 +26,8 @@ RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
 HARD_LIMIT = 60
 #: A failure that needs more than `FEW` actions is compared with others, up to `ATTEMPTS` in all.
 FEW, ATTEMPTS = 4, 5
+#: Characters of a log, which an endless loop that prints would exceed.
+MAX_LOG = 10_000_000
 
 
 def lab_named(name: str) -> Lab:
@@ -84,7 +86,7 @@ def check_stage(job: Job) -> StageResult:
         submission = Submission(job.file)
     except SyntaxError as error:
         return _result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{error.lineno or 1}: {error.msg}"])
-    except (OSError, ValueError) as error:
+    except (OSError, ValueError, RecursionError, MemoryError) as error:
         return _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
     stage = _Stage(job, submission)
     failures: dict[int, Failure] = {}
@@ -105,14 +107,14 @@ class _Stage:
     def __init__(self, job: Job, submission: Submission) -> None:
         self.job, self.submission, self.lab = job, submission, lab_named(job.lab)
 
-    def run(self, words: Words, seed: int, limit: float = RUN_LIMIT, record: bool = False) -> Outcome:
+    def run(self, words: Words, seed: int, limit: float | None = None, record: bool = False) -> Outcome:
         random.seed(seed)  # for students who use the module instead of `self.random`
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
             faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
             try:
-                with limited(limit):
+                with limited(limit or RUN_LIMIT):
                     return self.lab.run(self.submission, self.job.stage, words, seed, record)
-            except TimeoutError as error:
+            except Exception as error:  # the time limit, or a value of the student's that the checker cannot handle
                 return Outcome(self.submission.failure(error, "the run", 0), [])
             finally:
                 faulthandler.cancel_dump_traceback_later()
@@ -142,7 +144,7 @@ class _Stage:
         else:
             lines = [*_said(outcome.failure), "smallest scenario:", *(f"  {action}" for action in outcome.actions)]
         result = _result(self.job, "FAIL", lines, seed, passed)
-        result.page, result.log = outcome.page, outcome.log
+        result.page, result.log = outcome.page, outcome.log[:MAX_LOG]
         return result
 
 

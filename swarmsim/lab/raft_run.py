@@ -118,6 +118,10 @@ def _copy(value: Any) -> Any:
     return list(value) if type(value) is list and set(map(type, value)) <= {Entry} else deepcopy(value)
 
 
+def _is_odd(entry: Any) -> bool:
+    return type(entry.term) is not int or entry.term < 1 or not isinstance(entry.command, Command | None)
+
+
 class ServerMachine(Machine):
     """Calls the handlers of a student's server, performs its effects, and shows the result to the rules."""
 
@@ -135,7 +139,7 @@ class ServerMachine(Machine):
         given = {"me": self.name, "peers": list(self.peers), "random": out.rng, "_host": self}
         try:
             self.server = self.run.submission.create("Server", RaftServer, **given)
-        except (Exception, SystemExit) as error:
+        except BaseException as error:
             self.run.raised(error, self.name)
             return
         self._call(out, "on_start", {key: _copy(value) for key, (value,) in saved.items()})
@@ -164,7 +168,7 @@ class ServerMachine(Machine):
             before = self.progress(sender) if is_stale else None
             getattr(self.server, handler)(*arguments)
             state = self._state()
-        except (Exception, SystemExit) as error:
+        except BaseException as error:
             run.raised(error, name)
             return
         if state is None:
@@ -196,8 +200,10 @@ class ServerMachine(Machine):
             problem = "self.current_term and self.commit_index must be integers from 0"
         elif vote is not None and vote not in self.run.names:
             problem = "self.voted_for must be the name of a server, or None"
-        elif type(log) is not list or set(map(type, log)) - {Entry} or (log and log[0].term < 1):
-            problem = "self.log must be a list of Entry that starts empty; the entry with index 1 is self.log[0]"
+        elif type(log) is not list or set(map(type, log)) - {Entry}:
+            problem = "self.log must be a list of Entry"
+        elif tuple(log) != self.run.rules.states[self.name].log and (odd := next(filter(_is_odd, log), None)):
+            problem = f"self.log has {odd!r}; it starts empty, and an entry has a term from 1 and a Command or None"
         else:
             return State(role, term, vote, tuple(log), commit)
         self.run.fail(INTERFACE, f"on {self.name}, {problem}")
@@ -257,7 +263,7 @@ class Run:
         self.failure: Failure | None = None
         self.actions: list[str] = []
         self.messages = 0
-        self._commands: list[Command] = []
+        self._commands: dict[Command, int] = {}  # with the event of each
 
     def fail(self, rule: str, seen: str) -> None:
         self.failure = self.failure or Failure(rule, seen, self.env.now)
@@ -354,13 +360,12 @@ class Run:
         """Without a client, every server gets the command once, at once, and no answer is expected."""
         number = 1 + sum(one.client == (client or "c0") for one in self._commands)
         command = Command(client or "c0", number, op, key, ascii_letters[len(self._commands)] * (op == "append"))
-        self._commands.append(command)
         leaders = [name for name, state in self._up().items() if state.role == "leader"]
         self._note(
             f"{client} requests {command}" if client else f"propose {command} to {', '.join(leaders) or 'no leader'}"
         )
-        step = StepSent(f"{client} #{number}" if client else "", "propose", str(command), "", ", ".join(leaders))
-        seq = self.trace.record(step, self.env.now, 0)
+        step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", ", ".join(leaders))
+        seq = self._commands[command] = self.trace.record(step, self.env.now, 0)
         if client:
             self.hosts[client].drivers["client"].serve(self.clients[client].submit, (command,), seq)
         else:
@@ -372,7 +377,7 @@ class Run:
     def _answered(self, server: str, command: Command, result: str) -> None:
         seen = f"{server} answered {command.client}'s {command} with {result!r}"
         entry = f"{command.client} #{command.number}"
-        self.trace.record(StepAnswered(entry, "propose", str(command), ""), self.env.now, 0)
+        self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])
         if self.animation:
             self.animation.note(seen)
         if problem := self.results.problem(command, result):

@@ -103,7 +103,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
             self._reconciler._created, self._reconciler._stopped = created, stopped
             run.note(f"{self.node}: reconcile", view)
             self._reconciler.reconcile(view.service, list(view.tasks), dict(view.nodes))
-        except (Exception, SystemExit) as error:
+        except BaseException as error:
             run.failure = run.submission.failure(error, self.node, out.now)
             return
         stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]

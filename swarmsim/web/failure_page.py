@@ -16,5 +16,5 @@ def page_of_failure(trace: Trace, rule: str, seen: str, remarks: Sequence[str], 
     history, last = History(trace), trace.events[-1]
     broken = Broken(last.at, last.seq, rule, seen)
     verdicts = [Verdict(rule, FAIL, broken.said(rule), broken=(broken,))]
-    data = run_data(history, verdicts) | {"picture": picture | {"failed": True}}
+    data = run_data(history, verdicts) | {"picture": picture | {"failed": True, "mistake": f"The mistake: {seen}."}}
     return _written(data, history, rule, [FAIL], verdicts, remarks, {})

@@ -44,6 +44,8 @@ export class Page extends EventTarget {
     this.speed = 1;
     this.playing = false;
     this.hidesFuture = false;
+    /** In a lab, the mistake at which the run was stopped. */
+    this.mistake = "";
     this.sendsHeartbeats = false;
     this.focus = NO_FOCUS;
     /** Playing stops at this time. */
@@ -68,8 +70,9 @@ export class Page extends EventTarget {
   }
 
   /** Start at the moment in the address, or else at what failed, or else at the first fault or command. */
-  open({ recording, pace, view, heartbeats, failed }) {
+  open({ recording, pace, view, heartbeats, failed, mistake = "" }) {
     const { model } = this;
+    this.mistake = mistake;
     this.recording.extend(recording);
     this.sendsHeartbeats = heartbeats;
     this.setSpeed(Math.max(pace.speed, model.raft ? 0 : model.end / 60e6));
@@ -434,7 +437,7 @@ export class Page extends EventTarget {
     patch(find("inspector"), inspected && [h("header", null, h("h2", null, inspected.title), close), inspected.body]);
     if (hasChanged || !this.playing) {
       slider.setAttribute("aria-valuetext", `${clock(time)} s. ${this.picture.explanation}`);
-      patch(find("explanation"), this.picture.explanation);
+      patch(find("explanation"), (time >= model.end && this.mistake) || this.picture.explanation);
       patch(find("captions"), captions(this.picture.scene(this.recording), this.view));
       patch(find("recent"), recentEvents(model, time, VIEWS[this.view].notable, this.seq));
     }
