@@ -232,6 +232,9 @@ class Cluster:
         keys = {name: self.nodes[name].keys() for name in managers}
         group = form({name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences)
         leader = managers[0] if self.spec.swarm.raft.elected else ""
+        if leader and not self.spec.only:  # it has led for a long time, so its next quorum check can be due at any tick
+            raw = group[leader]
+            raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
         recorder = RecordingOutbox(Address("", "form"))
         recorder.emit = lambda event: self.trace.record(event, 0, recorder.cause)  # type: ignore[method-assign]
         recorder.emit(
