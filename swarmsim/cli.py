@@ -35,7 +35,7 @@ from .commands.parsing import Command, Commands
 from .commands.play import play
 from .commands.replay import replay
 from .commands.run import run
-from .commands.serve import WithCommand, serve
+from .commands.serve import serve
 from .commands.shrink import shrink
 from .commands.site import site
 from .commands.survive import survive
@@ -138,7 +138,7 @@ COMMANDS: dict[str, dict[Callable[..., Any], str]] = {
         schema: "Print the JSON Schema of scenario files, for editors.",
     },
 }
-_CLASSES: dict[object, type[Command]] = {serve: WithCommand, env: Evaluated}
+_CLASSES: dict[object, type[Command]] = {env: Evaluated}
 for _heading, _summaries in COMMANDS.items():
     for _function, _summary in _summaries.items():
         app.command(

@@ -10,6 +10,7 @@ It also has the fixture `docker_swarm`, a served swarm (docs/serve.md#test-a-scr
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -195,7 +196,6 @@ def docker_swarm(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[ServedSwarm]:
     """A simulated swarm that DOCKER_HOST points to. `@pytest.mark.swarmsim(workers=5, speed=10)` configures it."""
-    from .engine_api.discovery import CONFLICTING, SOCKET_DIR
     from .engine_api.testing import ServedSwarm
 
     markers = reversed(list(request.node.iter_markers("swarmsim")))  # the closest one comes last, and wins
@@ -203,10 +203,11 @@ def docker_swarm(
     for marker in markers:
         settings |= dict(zip(["scenario"][: len(marker.args)], marker.args, strict=True)) | dict(marker.kwargs)
     with ServedSwarm(**settings) as swarm:
-        for name in CONFLICTING:
-            monkeypatch.delenv(name, raising=False)
-        for name in ("DOCKER_HOST", SOCKET_DIR):
-            monkeypatch.setenv(name, swarm.environ()[name])
+        environ = swarm.environ()
+        for name in os.environ.keys() - environ.keys():
+            monkeypatch.delenv(name)
+        for name, value in environ.items() - os.environ.items():
+            monkeypatch.setenv(name, value)
         request.node.stash[_SERVED] = (swarm, tmp_path_factory)
         yield swarm
         del request.node.stash[_SERVED]

@@ -91,7 +91,7 @@ def walk(trace: Iterable[Recorded], listeners: list[Any]) -> int:
 def _verdicts(
     expectations: Sequence[Expectation], entries: Sequence[Entry], history: History, limits: Limits = SWARMKIT
 ) -> list[Verdict]:
-    needs = {Convergence: (None, limits), Timeline: (entries,), NothingInClear: (history,)}
+    needs = {Convergence: (None, limits), Timeline: (entries,), NothingInClear: (history,), Applications: (entries,)}
     checks = [check(*needs.get(check, ())) for check in CHECKS]
     convergence = next(check for check in checks if isinstance(check, Convergence))
     convergence.wanted = next((e for e in expectations if e.subject == "convergence"), None)

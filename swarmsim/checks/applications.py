@@ -6,6 +6,8 @@ restart policy has run out while a database was away, or a new version crashes a
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros, format_duration
 from ..trace.events import (
@@ -18,12 +20,13 @@ from ..trace.events import (
     RestartRefused,
     RestartScheduled,
     ServiceChanged,
+    StepSent,
     TaskChanged,
 )
 from ..trace.recorder import Recorded
 from .bound import Bound
 from .problems import MAX_REASONS
-from .verdict import FAIL, PASS, UNKNOWN, Broken, Handlers, Verdict, listen, seconds
+from .verdict import FAIL, PASS, UNKNOWN, Broken, Entry, Handlers, Verdict, listen, seconds
 from .violation import Violation, violation
 
 _PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
@@ -60,10 +63,11 @@ class FailingContainers:
 
 
 class Release:
-    """A version whose containers exit by themselves, of a service whose first version kept running."""
+    """A version whose containers exit by themselves, after one that kept running or deployed through the API."""
 
     def __init__(self, event: ServiceChanged) -> None:
         self.event = event
+        self.is_first = event.action == "CREATE"
         self.started: dict[str, Micros] = {}  # by task
         self.exits = 0
         self.crashes: list[Recorded] = []
@@ -93,7 +97,9 @@ class Applications:
 
     name = "applications"
 
-    def __init__(self) -> None:
+    def __init__(self, entries: Sequence[Entry] = ()) -> None:
+        self._requests = {entry.label for entry in entries if entry.is_request}
+        self._deployed: set[str] = set()  # services that a client of the Engine API has created
         self._failing = FailingContainers()
         self._bound = Bound()
         self._troubles: dict[str, Recorded] = {}  # by task: the event that says what went wrong
@@ -112,6 +118,7 @@ class Applications:
             ContainerRecovered: self._recovered,
             RestartRefused: self._refused,
             RestartScheduled: self._replaced,
+            StepSent: self._sent,
             ServiceChanged: self._service,
             TaskChanged: self._task,
             ContainerStarted: self._started,
@@ -149,6 +156,10 @@ class Applications:
         if trouble is not None and type(trouble.event) is not PullDenied:  # convergence reports rejected tasks
             self._replacing[recorded.event.replacement] = trouble
 
+    def _sent(self, recorded: Recorded) -> None:
+        if recorded.event.verb == "create" and recorded.event.entry in self._requests:
+            self._deployed.add(recorded.event.target)
+
     def _service(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         self._releases.pop(e.service, None)
@@ -158,7 +169,7 @@ class Applications:
             self._steady.discard(e.service)
         elif not e.ends_alone:
             self._steady.add(e.service)
-        elif e.service in self._steady and not e.mode.endswith("job"):
+        elif (e.service in self._steady or e.service in self._deployed) and not e.mode.endswith("job"):
             self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
             self._releases[e.service].change(e)
 
@@ -258,6 +269,8 @@ def _crashes(release: Release) -> Violation:
         why = "its update was paused by another failure"
     elif e.update is UpdateState.ROLLBACK_COMPLETED:
         why = "a rollback returned to this version"
+    elif release.is_first:
+        why = "there is no earlier version"
     elif ran > e.monitor:
         why = f"an update watches each task only for `monitor` ({format_duration(e.monitor)})"
     elif e.update is None:

@@ -63,9 +63,11 @@ class Binding:
     def __init__(self, scenario: ScenarioLike, history: History) -> None:
         self.scenario = scenario
         self.happened = history.entries
+        self.history = history
 
     def entries(self) -> list[Entry]:
-        return [Entry(e.label, e.line, getattr(e.what, "refused", None) or "") for e in self.scenario.timeline]
+        timeline = self.scenario.timeline
+        return [Entry(e.label, e.line, getattr(e.what, "refused", None) or "", e.verb == "api") for e in timeline]
 
     def expectations(self) -> list[Expectation]:
         return [self._bind(words) for words in self.scenario.expect]
@@ -123,7 +125,7 @@ class Binding:
         if words.target is None:
             return ()
         if isinstance(words.target, str):
-            return (words.target,)
+            return (self._service(words.target) if words.subject == "service" else words.target,)
         names: dict[str, None] = {}
         for part in _flat(words.target):
             entry = getattr(part, "entry", None)
@@ -136,6 +138,14 @@ class Binding:
             else:
                 missing.append(self._did_not_fire(label))
         return tuple(names)
+
+    def _service(self, name: str) -> str:
+        """`web` stands for `shop_web`, if the user's command has created that."""
+        if getattr(self.scenario, "command", None) is None or name in self.scenario.services:  # type: ignore[attr-defined]
+            return name
+        names = self.history.services.by_name
+        found = [full for full in names if full.endswith(f"_{name}")]
+        return found[0] if len(found) == 1 and name not in names else name
 
     def _did_not_fire(self, label: str) -> str:
         reason = self.happened.not_fired.get(label)

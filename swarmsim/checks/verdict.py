@@ -124,6 +124,7 @@ class Entry:
     label: str
     line: int = 0
     refused: str = ""
+    is_request: bool = False  # of the Engine API
 
 
 def judged(name: str, broken: list[Broken]) -> Verdict:

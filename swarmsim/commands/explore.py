@@ -16,6 +16,7 @@ from .option_groups import FILE_OPTIONS, with_overrides
 from .outcomes import Json, LogFile, Strict
 from .output import Force, Outputs, room_in, say, write_numbered
 from .progress import progress_bar
+from .script import XSim, script_of, with_images
 from .seeds import parse_seeds
 from .times import parse_time
 from .where import Dask, Jobs, runs_on
@@ -23,12 +24,14 @@ from .where import Dask, Jobs, runs_on
 if TYPE_CHECKING:
     from ..batch.log import Log
     from ..explore.matrix import MatrixRun
+    from ..explore.scripts import Script
     from ..explore.search import GeneratedRun
     from ..scenario.loader import Scenario
 
 
 @with_overrides(*FILE_OPTIONS, "missing", "without", "with_", "with_component")
 def explore(
+    ctx: typer.Context,
     overrides: Overrides,
     file: Annotated[
         str | None,
@@ -59,22 +62,37 @@ def explore(
     force: Force = False,
     jobs: Jobs = None,
     dask: Dask = None,
+    x_sim: XSim = None,
 ) -> int:
-    """Generate random scenarios, run them, and report those that the swarm does not recover from."""
+    """Generate random scenarios, run them, and report those that the swarm does not recover from.
+
+    With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is not the truth.
+    """
     from ..checks.outcome import Tally
     from ..explore.search import comparing, open_log, search
     from ..explore.situations import Situations, unrelated_to
     from ..report.outcomes import tally_lines
     from ..report.unused import Unused, in_all
+    from ..scenario.run_spec import after_dashes
     from ..scenario.words import count_of
 
     started = time.perf_counter()
     wanted = parse_seeds(seeds)
     limit = parse_time("--for", for_)
-    base = _base(file, overrides)
+    command = script_of(ctx)
+    overrides = with_images(overrides, x_sim, command)
+    if command:
+        refused = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
+        if any(refused.values()):
+            raise SwarmsimError(f"{next(name for name in refused if refused[name])} cannot be used with a command")
+    base = _base_for(command, file, overrides) if command else _base(file, overrides)
     outputs = Outputs({"log": log, "explore json": json_}, force)
     room_in(out)
-    if file is not None and base is not None:
+    script = None
+    if command and base is not None:
+        base, script = _try_without_faults(base, wanted[0], command)
+        wanted = wanted if script.requests else wanted[:1]
+    elif file is not None and base is not None:
         _report_ignored(file, base)
     unused = {"--json": json_, "--log": log, "--strict": strict}
     if matrix and any(unused.values()):
@@ -82,7 +100,7 @@ def explore(
     if matrix:
         with runs_on(dask, jobs):
             return _matrix(base or _example(overrides), wanted, jobs, out, started)
-    base = comparing(base, compare)
+    base = base if script else comparing(base, compare)
     saved = None if log is None else open_log(log, base)
     if saved is not None and saved.outdated:
         _report_outdated(saved)
@@ -90,7 +108,7 @@ def explore(
     uncalled: tuple[Unused, ...] | None = None
     done, tally, situations = 0, Tally(), Situations()
     with runs_on(dask, jobs), progress_bar() as progress:
-        for record in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6):
+        for record in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6, script):
             done += 1
             progress(done, len(wanted))
             tally.add(record.judgement, record.seed)
@@ -111,13 +129,21 @@ def explore(
     for same in sorted(causes.values(), key=len, reverse=True):
         if same[0].worker_died:  # minimizing it would end this process, too
             for failure in same:
-                say("\n".join(failure.report(f"{_command(file, overrides)} --seeds {failure.seed}")))
+                say(
+                    "\n".join(
+                        failure.report(
+                            f"{_command(file, overrides)} --seeds {failure.seed}{after_dashes(command or ())}"
+                        )
+                    )
+                )
+        elif script is not None and base is not None:
+            _report_script(same, base, script, out)
         else:
             _report_cause(same, base, out)
     own = [] if base is None else [kind.__name__ for kind in base.components]
     # A search that stops early has missed most situations.
     exercised = [] if first and causes else situations.lines(own, unrelated_to(base))
-    for line in (*exercised, *tally_lines(tally, _command(file, overrides))):
+    for line in () if script else (*exercised, *tally_lines(tally, _command(file, overrides))):
         say(line)
     failures = [failure for same in causes.values() for failure in same]
     if json_ is not None:
@@ -245,6 +271,55 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
     ]
     path = write_numbered(path, as_file(found if base is None else moved(found, base.file, path), comments))
     say(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
+
+
+def _base_for(command: tuple[str, ...], file: str | None, overrides: Overrides) -> Scenario:
+    from ..engine_api.start import starting_scenario
+
+    return starting_scenario(file, overrides, command)
+
+
+def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
+    from ..explore.scripts import first_run
+
+    base, script, done = first_run(base, seed, command)
+    if script.requests:
+        say(f"without generated faults, the command {done.verdict.seen}")
+    else:
+        say("the command fails without any generated fault, so no others are tried")
+    for note in done.notes:
+        say(note)
+    return base, script
+
+
+def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script, out: str) -> None:
+    """One way in which the command fails: the fewest faults that show it, its output, and how to repeat it."""
+    from ..explore.scripts import confirmed, violations_of
+    from ..scenario.run_spec import RunSpec
+    from ..scenario.words import count_of
+    from ..scenario.writer import as_file, as_flow, moved, recording
+
+    drawn = [script.drawn(one.seed, base) for one in failures]
+    found = confirmed(script, min(drawn, key=lambda words: len(words["timeline"])), base.file, failures[0].cause)
+    done, seed = next(iter(found.failed), None), found.words["seed"]
+    text = (
+        next(violations_of(done)).text
+        if done is not None
+        else next(one for one in failures if one.seed == seed).lines[0]
+    )
+    say(f"{count_of(len(failures), 'time')}: {text}")
+    for line in (
+        *(f"with {as_flow(entry)}" for entry in found.words["timeline"]),
+        *(() if done is None else done.last_lines),
+    ):
+        say(f"  {line}")
+    if not found.is_deterministic or done is None:
+        again = f"{len(found.failed)} of {len(found.runs)} repetitions failed in this way"
+        say(f"  the command is not deterministic: its requests differ from run to run; {again}")
+    path = str(Path(out) / f"explore-{seed}.yaml")
+    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
+    path = write_numbered(path, as_file(moved(recording(found.words, script.command), base.file, path), comments))
+    say(f"  {RunSpec(path, script=script.command).command()}")
 
 
 QUESTION = "does the swarm recover from this?"

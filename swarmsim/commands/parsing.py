@@ -10,6 +10,7 @@ from typing import Any
 from typer.core import TyperCommand, TyperGroup
 
 from ..errors import shell_word
+from ..files import is_yaml
 from .output import say
 
 
@@ -21,6 +22,8 @@ def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], las
 
 #: The heading of the options that only a stack file takes.
 STACK_HEADING = "Options for stack files"
+#: These get the words after `--` in `ctx.meta`; see `script.py`.
+TAKE_A_COMMAND = ("serve", "run", "test", "explore", "shrink")
 
 
 class Command(TyperCommand):
@@ -35,6 +38,8 @@ class Command(TyperCommand):
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         """Refuses `--fix --all`, where the parser would take `--all` for the name of a file."""
+        if self.name in TAKE_A_COMMAND and "--" in args and self._ends_in_command(ctx, args):
+            args, ctx.meta["command"] = args[: args.index("--")], args[args.index("--") + 1 :]
         options = [one for one in self.get_params(ctx) if one.param_type_name == "option"]
         takes_value = {flag: not getattr(one, "is_flag", False) for one in options for flag in one.opts}
         words = list(takewhile(lambda word: word != "--", args))
@@ -48,6 +53,17 @@ class Command(TyperCommand):
                 flag, last = max(option.opts, key=len), shell_word(values[-1])
                 say(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
         return super().parse_args(ctx, args)
+
+    def _ends_in_command(self, ctx: Any, args: list[str]) -> bool:
+        """`--` may also stand before the name of a file, as in any program."""
+        at = args.index("--")
+        given = self.make_parser(ctx).parse_args(args[:at])[0]
+        files = [one for one in self.get_params(ctx) if one.param_type_name == "argument" and one.required]
+        has_file = all(isinstance(value := given.get(one.name), str | tuple) and value for one in files)
+        return self.name == "serve" or (has_file and not any(map(is_yaml, args[at + 1 : at + 2])))
+
+    def collect_usage_pieces(self, ctx: Any) -> list[str]:
+        return [*super().collect_usage_pieces(ctx), *["[-- COMMAND...]"] * (self.name in TAKE_A_COMMAND)]
 
     def _repeated(self, ctx: Any, args: list[str], options: list[Any]) -> list[tuple[Any, list[str]]]:
         """Those of the options that take one value but were given different ones, with these values."""

@@ -14,6 +14,7 @@ from .option_groups import with_overrides
 from .outcomes import FigureFile, FigureFolder, Json, Strict
 from .output import Force, Outputs, figure_path, file_name, output_option, say, write_figure
 from .progress import run_progress
+from .script import XSim, script_of, with_images
 from .seeds import Seed
 
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 
 @with_overrides()
 def run(
+    ctx: typer.Context,
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
     overrides: Overrides,
     seed: Seed = None,
@@ -52,11 +54,16 @@ def run(
             help="Also print how the tasks of a service, or one task (web.3), passed through the stages.",
         ),
     ] = None,
+    x_sim: XSim = None,
 ) -> int:
-    """Run a scenario or a stack file, and report what happened."""
+    """Run a scenario or a stack file, and report what happened.
+
+    With `-- COMMAND`, it runs a deploy script against the swarm, on simulated time, and judges its exit code.
+    """
     from ..scenario.run_spec import RunSpec
 
-    spec = RunSpec(file, overrides)
+    script = script_of(ctx)
+    spec = RunSpec(file, with_images(overrides, x_sim, script), script=script)
     scenario = spec.load()
     seed = scenario.seed if seed is None else seed
     if not quiet or out is not None or figure is not None:
@@ -64,8 +71,16 @@ def run(
     outputs = Outputs({"trace": trace, "recording": record, "html": html, "run json": json_, "figure": figure}, force)
     from ..runner.run import run as run_scenario
 
-    with run_progress(scenario.duration) as hear:
-        result = run_scenario(scenario, seed, hear=hear)
+    if script:
+        from ..engine_api.command import run_command
+
+        done = run_command(scenario, seed, script, capture=quiet)
+        result = done.result
+        for note in done.notes:
+            say(note, sys.stderr)
+    else:
+        with run_progress(scenario.duration) as hear:
+            result = run_scenario(scenario, seed, hear=hear)
     result.strict = strict
     if overrides.failure:
         from ..survive.runs import verdicts_of_survive

@@ -14,6 +14,7 @@ from .option_groups import with_overrides
 from .outcomes import Strict
 from .output import Force, Outputs, divert_text, is_file_name, output_option, say
 from .progress import progress_line
+from .script import XSim, script_of, with_images
 from .seeds import MAX_SEED
 
 #: Where scenarios are kept that once failed.
@@ -22,6 +23,7 @@ REGRESSIONS = "scenarios/regressions"
 
 @with_overrides()
 def shrink(
+    ctx: typer.Context,
     file: Annotated[str, typer.Argument(metavar="FILE", help="A failing scenario or stack file.")],
     overrides: Overrides,
     seed: Annotated[
@@ -43,14 +45,21 @@ def shrink(
     ] = False,
     force: Force = False,
     strict: Strict = False,
+    x_sim: XSim = None,
 ) -> int:
-    """Minimize a failing scenario by removing everything that the failure does not need."""
+    """Minimize a failing scenario by removing everything that the failure does not need.
+
+    With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
+    """
     from ..explore.shrink import left
     from ..explore.shrink import shrink as smaller
-    from ..scenario.run_spec import RunSpec
-    from ..scenario.writer import as_file, moved
+    from ..scenario.run_spec import RunSpec, after_dashes
+    from ..scenario.writer import as_file, moved, recording
 
-    scenario = RunSpec(file, overrides).load()
+    script = script_of(ctx)
+    scenario = RunSpec(file, with_images(overrides, x_sim, script), script=script).load()
+    if not script and scenario.command is not None and scenario.command.run:
+        raise SwarmsimError(f"{file}: fails with a command; to run it, add{after_dashes(scenario.command.run)}")
     if len(given := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
         raise SwarmsimError(f"{given[0]} and {given[1]} cannot be used together")
     name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
@@ -63,7 +72,9 @@ def shrink(
     scenario.of_words(moved(scenario.words, scenario.file, path), path)  # fails if a component is not found from there
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
-        found = smaller(scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict)
+        found = smaller(
+            scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict, script or ()
+        )
     if found is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
     said = left(scenario.words, found.words)
@@ -71,10 +82,10 @@ def shrink(
     wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *overrides.arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
-    outputs.write("scenario", [as_file(moved(found.words, scenario.file, path), comments)])
+    outputs.write("scenario", [as_file(moved(recording(found.words, script), scenario.file, path), comments)])
     for verdict in found.result.verdicts:
         if not verdict.passed:
             say(verdict)
     print(f"{path} written after {found.runs} runs: {said}")
-    print(f"again: {RunSpec(path).command(seed)}" + (" --strict" if strict else ""))
+    print(f"again: {RunSpec(path).command(seed)}{' --strict' * strict}{after_dashes(script or ())}")
     return 0

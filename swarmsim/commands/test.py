@@ -16,6 +16,7 @@ from .option_groups import with_overrides
 from .outcomes import Json, Junit, Strict
 from .output import Force, Outputs, is_file_name, output_option, say
 from .progress import progress_bar
+from .script import XSim, script_of, with_images
 from .seeds import parse_seeds
 from .where import Dask, Jobs, runs_on
 
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
 
 @with_overrides()
 def test(
+    ctx: typer.Context,
     paths: Annotated[
         list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders that contain them.")
     ],
@@ -64,8 +66,12 @@ def test(
     update_baseline: Annotated[
         bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
     ] = False,
+    x_sim: XSim = None,
 ) -> int:
-    """Run scenarios and stack files with many seeds, in parallel."""
+    """Run scenarios and stack files with many seeds, in parallel.
+
+    With `-- COMMAND`, each run is one of a deploy script against the swarm, as in `run`.
+    """
     from ..batch.junit import junit as as_junit
     from ..batch.record import exit_code
     from ..report.outcomes import tally_lines
@@ -74,6 +80,12 @@ def test(
     from ..suite.reports import as_json, summary, tally
     from ..suite.runs import run_all
 
+    script = script_of(ctx)
+    overrides = with_images(overrides, x_sim, script)
+    if script and (twice or mutate or dask):
+        raise SwarmsimError(
+            f"{'--twice' if twice else '--mutate' if mutate else '--dask'} cannot be used with a command"
+        )
     wanted = parse_seeds(seeds) if seeds is not None else None
     kept = _Kept.of(baseline, wanted, tolerance, update_baseline)
     updated = baseline if kept.writes else None
@@ -91,7 +103,8 @@ def test(
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        for report in run_all(chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict, mutate):
+        runs = run_all(chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
+        for report in runs:
             kept.judge(report)
             _tell(report, width)
             reports.append(report)

@@ -13,4 +13,7 @@ step of the simulation (`workload/api_writes.py`), so it is part of the saved sc
     containers.py `docker ps` and `docker images`            connection.py workarounds for the docker CLI
     state.py      what routes and `control.py` share         event_log.py  the events of a daemon
     testing.py    the object behind the pytest fixture
+
+A user's command (docs/scripts.md) is run by `command.py`. `command_clock.py`, `processes.py`, `timing.py`,
+`cli_wait.py` and `shims/` put it on simulated time, and `deployments.py` and `command_verdict.py` judge it.
 """

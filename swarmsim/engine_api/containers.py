@@ -57,7 +57,7 @@ def settings_of(call: Call, container: Container) -> Json:
 
 
 def summary_of(call: Call, container: Container) -> Json:
-    return summary(call.daemon.cluster, call.clock, call.pacer.wall(), container)
+    return summary(call.daemon.cluster, call.clock, call.clock(call.server.simulation.now), container)
 
 
 def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool:

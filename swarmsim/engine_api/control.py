@@ -173,9 +173,9 @@ def report_lines(result: Result) -> list[str]:
     return [line.text for line in lines(result)[:-1]]
 
 
-def scenario_text(result: Result) -> str:
+def scenario_text(result: Result, words: dict[str, Any] | None = None) -> str:
     comments = [
         f"Question: {result.scenario.question or 'what happens?'}",
         f"Recorded by `swarmsim serve`, without the contents of secrets. Digest {result.digest[:12]}.",
     ]
-    return as_file(result.scenario.words, comments)
+    return as_file(words or result.scenario.words, comments)

@@ -42,22 +42,26 @@ async def events(call: Call) -> Stream:
         in_time = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
         return in_time and _matches(filters, event)
 
+    async def end(queue: asyncio.Queue[Event]) -> None:
+        if until is not None:
+            await call.pacer.reach(until)
+            await queue.put({})
+
     async def lines() -> AsyncGenerator[bytes, None]:
         queue: asyncio.Queue[Event] = asyncio.Queue(MAX_BACKLOG)
         past = [] if since is None and until is None else list(log.past)
         log.followers.append(queue)
         log.may_be_stats += may_be_stats
+        ending = asyncio.ensure_future(end(queue))
         try:
             yield b""
             for event in filter(wanted, past):
                 yield encode(event)
-            with suppress(TimeoutError):
-                while queue in log.followers or not queue.empty():
-                    async with asyncio.timeout(None if until is None else (until - call.pacer.wall()) / 1e9):
-                        event = await queue.get()
-                    if wanted(event):
-                        yield encode(event)
+            while (queue in log.followers or not queue.empty()) and (event := await queue.get()):
+                if wanted(event):
+                    yield encode(event)
         finally:
+            ending.cancel()
             log.may_be_stats -= may_be_stats
             with suppress(ValueError):
                 log.followers.remove(queue)

@@ -92,12 +92,17 @@ def _logs(
     cluster, trace = call.daemon.cluster, call.server.simulation.trace
     framed = not spec.container.options.get("tty")
 
+    first = call.pacer.of_age(call.query.get("since", "")) if call.from_cli else None
+
+    def is_recent(at: int) -> bool:
+        return call.clock(at) >= since if first is None else at >= first
+
     def select(events: Iterable[Recorded]) -> list[tuple[Recorded, Container]]:
         """A log is on its node, and is deleted with its container."""
         found = []
         for recorded in events if flag(call.query, "stdout") else ():
             event = recorded.event
-            if type(event) in _EVENTS and cluster.hosts[event.node].up and call.clock(recorded.at) >= since:
+            if type(event) in _EVENTS and cluster.hosts[event.node].up and is_recent(recorded.at):
                 container = cluster.engines[event.node].containers.get(event.task)
                 # The first state of health is recorded before the start, and is no change.
                 if container is not None and selects(container.spec) and recorded.seq >= container.start_event:

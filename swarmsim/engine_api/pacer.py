@@ -49,7 +49,10 @@ class Pacer:
         self.speed = check_speed(speed)
         self.paused = False
         self.warn = warn
-        self.wall = wall
+        self._wall = wall
+        self.driven = False  # see `drive`
+        self.epoch: int | None = None  # if set, the timestamp of 0s; timestamps are then simulated time
+        self._released = 0
         self.after_advance: list[Callable[[], None]] = []
         self.reached: float | None = None  # the real speed, while that is too low
         self.failure: Exception | None = None  # what the simulation raised
@@ -63,17 +66,36 @@ class Pacer:
         self._anchor()
 
     # -- timestamps --
+    def wall(self) -> int:
+        """The present, on the clock that timestamps follow."""
+        return self._wall() if self.epoch is None else self.timestamp(self.simulation.now)
+
+    def by_age(self, at: Micros) -> int:
+        """A timestamp that is as old on the wall clock as `at` is in the simulation."""
+        return self._wall() - (self.simulation.now - at) * 1000
+
+    def of_age(self, text: str) -> Micros | None:
+        """The CLI turns `--since 1m` into whole seconds on the wall clock. None if the text is another timestamp."""
+        if not (text.isascii() and text.isdecimal()) or len(text) > 12:
+            return None
+        seconds, now = int(text), self._wall() // 10**9
+        if self.epoch is not None and abs(seconds - self.wall() // 10**9) < abs(seconds - now):
+            return None  # it comes from the simulated `date`
+        return self.simulation.now + (seconds - now) * 10**6
+
     def timestamp(self, at: Micros) -> int:
         """When a simulated time was on the wall clock. Clients compare timestamps with their own clocks."""
+        if self.epoch is not None:
+            return self.epoch + at * 1000
         index = max(bisect_left(self._starts, at) - 1, 0)
         wall, rate = self._lines[index]
         return wall + round((at - self._starts[index]) * rate)
 
     def _anchor(self, jumps: bool = False) -> None:
         """Let the present of the simulation be the present of the wall clock. In a jump, no wall time passes."""
-        now, self._anchored = self.simulation.now, self.wall()
+        now, self._anchored = self.simulation.now, self._wall()
         wall = max(self._anchored, self.timestamp(now)) if self._starts else self._anchored
-        if len(self._starts) > 1 and self._starts[-1] == now:
+        if len(self._starts) > 1 and (self._starts[-1] == now or self.epoch is not None):
             del self._starts[-1], self._lines[-1]
         self._starts.append(now)
         self._lines.append((wall, 0.0 if jumps else 1000 / self.speed))
@@ -100,6 +122,13 @@ class Pacer:
         """Wait until `holds`, or for `within` simulated microseconds."""
         await self._await(Waiter(holds, self.simulation.now + within, drives))
 
+    async def reach(self, timestamp: int) -> None:
+        """Wait until that time, on the clock that timestamps follow."""
+        if self.epoch is None or timestamp <= self.wall():
+            await asyncio.sleep((timestamp - self.wall()) / 1e9)
+        else:
+            await self.until(bool, (timestamp - self.wall() + 999) // 1000, drives=False)
+
     async def _await(self, waiter: Waiter) -> None:
         if waiter.holds():
             return
@@ -119,6 +148,31 @@ class Pacer:
         if not self._busy:
             self._advance()
 
+    @property
+    def driving(self) -> int:
+        """How many waiters need time to pass."""
+        return sum(waiter.drives and not waiter.done.done() for waiter in self._waiters)
+
+    async def drive(self, to: Micros, interrupted: Callable[[], bool], watched: bool) -> None:
+        """While `driven`, time passes only here and in `step`: until `to`, a waiter's release, or `interrupted`.
+
+        Unless the swarm is `watched`, these are not looked at after each event.
+        """
+        simulation, released = self.simulation, self._released
+
+        def goes_on() -> bool:
+            is_over = simulation.now >= to or simulation.stopped or self.failure or self._released > released
+            return not (is_over or self._jumps() or interrupted())
+
+        while goes_on():
+            limit = self._wall() + SLICE
+            self._anchor(jumps=True)
+            while goes_on() and self._wall() < limit:
+                self._advance_towards(to, 1 if watched else 1_000_000)
+            self._anchor()
+            self._advance()
+            await asyncio.sleep(0)
+
     # -- the loop --
     async def run(self) -> None:
         """Runs until it is cancelled, or raises what the simulation raised."""
@@ -136,7 +190,7 @@ class Pacer:
                 timer.cancel()
 
     def _sleep(self) -> float:
-        if self.paused or self.simulation.stopped:
+        if self.paused or self.driven or self.simulation.stopped:
             return IDLE
         due = min([self._next_event() + 1, *(waiter.until for waiter in self._waiters)])
         return float(min(max((due - self._due()) / self.speed / 1e6, 0.001), IDLE))
@@ -150,10 +204,11 @@ class Pacer:
 
     def _due(self) -> Micros:
         """The simulated time that corresponds to the present."""
-        return self._starts[-1] + int((self.wall() - self._anchored) * self.speed / 1000)
+        return self._starts[-1] + int((self._wall() - self._anchored) * self.speed / 1000)
 
     def _jumps(self) -> bool:
-        return any(w.hurries or (w.drives and self.paused) for w in self._waiters if not w.done.done())
+        on_demand = self.paused and not self.driven
+        return any(w.hurries or (w.drives and on_demand) for w in self._waiters if not w.done.done())
 
     def _advance(self) -> None:
         if self.failure is not None:
@@ -169,32 +224,33 @@ class Pacer:
             self.wake()
 
     def _simulate(self) -> None:
-        simulation, limit = self.simulation, self.wall() + SLICE
+        simulation, limit = self.simulation, self._wall() + SLICE
         self._busy = False
         self._release()
         if self._jumps():
             self._anchor(jumps=True)
-            while self._jumps() and self.wall() < limit:
+            while self._jumps() and self._wall() < limit:
                 self._advance_towards(math.inf)
             self._busy = self._jumps()
             self._anchor()
-        elif not self.paused:
-            if self.wall() < self._anchored:  # the wall clock was set back
+        elif not (self.paused or self.driven):
+            if self._wall() < self._anchored:  # the wall clock was set back
                 self._anchor()
             due = self._due()
             while simulation.now < due and not simulation.stopped and not self._busy:
                 self._advance_towards(due)
-                self._busy = simulation.now < due and self.wall() >= limit
+                self._busy = simulation.now < due and self._wall() >= limit
             self._note_lag()
         if simulation.stopped and not self._told_stopped:
             self._told_stopped = True
             self.warn(f"the simulation stopped because of {simulation.stopped}; it accepts no more changes")
 
-    def _advance_towards(self, due: float) -> None:
+    def _advance_towards(self, due: float, beyond: Micros = 0) -> None:
         """To just after the next event, so that waiting requests end when their condition holds."""
         simulation = self.simulation
         waiting = [waiter.until for waiter in self._waiters if not waiter.done.done()]
-        target = min([due, self._next_event() + (1_000 if waiting else 20_000), simulation.now + 10**12, *waiting])
+        beyond = beyond or (1_000 if waiting else 20_000)
+        target = min([due, self._next_event() + beyond, simulation.now + 10**12, *waiting])
         simulation.advance_to(max(int(target), simulation.now + 1))
         self._release()
 
@@ -204,11 +260,12 @@ class Pacer:
                 continue
             if self.simulation.now >= waiter.until or waiter.holds():
                 waiter.done.set_result(None)
+                self._released += 1
             elif self.simulation.stopped and waiter.drives:
                 waiter.done.set_exception(SwarmsimError(f"the simulation stopped: {self.simulation.stopped}"))
 
     def _note_lag(self) -> None:
-        wall, now = self.wall(), self.simulation.now
+        wall, now = self._wall(), self.simulation.now
         lag = int((self._due() - now) * 1000 / self.speed)
         if not self._busy:
             self._lost, self.reached = 0, None

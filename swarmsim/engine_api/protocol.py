@@ -47,6 +47,8 @@ HEADERS = [
     (b"ostype", b"linux"),
     (b"server", f"Docker/{DOCKER_VERSION} (linux)".encode()),
 ]
+#: The CLI prints their timestamps as ages on its own clock: `Running 5 minutes ago`.
+_LISTS_WITH_AGES = ("/tasks", "/containers/json", "/secrets", "/configs")
 _VERSION = re.compile(r"/v([0-9.]{1,20})(/.*)", re.DOTALL)
 
 
@@ -57,12 +59,13 @@ class Call:
         self.server = server
         self.request = request
         self.pacer = server.pacer
-        self.clock = server.pacer.timestamp
         self.daemon = Daemon(server.simulation.cluster, request.state.host)
         self.version: tuple[int, ...] = request.state.version
         self.id: str = request.path_params.get("id", "")
         self.query = dict(reversed(request.query_params.multi_items()))  # the first value of a key counts
         self.connection: Connection = request.state.connection
+        shows_ages = self.from_cli and request.scope["path"] in _LISTS_WITH_AGES
+        self.clock = server.pacer.by_age if shows_ages else server.pacer.timestamp
 
     @property
     def local(self) -> LocalState:

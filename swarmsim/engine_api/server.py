@@ -29,6 +29,7 @@ from .pacer import Pacer
 from .protocol import EngineApi
 from .sockets import Listener, allow_open_files, configure
 from .state import ServerState
+from .timing import Timing
 
 if TYPE_CHECKING:
     from ..play.viewer import Viewer
@@ -71,10 +72,12 @@ class Server(ServerState):
         listed: bool = True,
         view: bool = False,
         images: Mapping[str, Mapping[str, Any]] | None = None,
+        gossip: bool = True,
     ) -> None:
-        simulation = Simulation(scenario, seed)
+        simulation = Simulation(scenario, seed, gossip=gossip)
         self._viewer = _viewer_of(simulation) if view else None
-        by_image = {image: dict(settings) for image, settings in (images or {}).items()}
+        images = {**(scenario.command.images if scenario.command else {}), **(images or {})}
+        by_image = {image: dict(settings) for image, settings in images.items()}
         super().__init__(simulation, Pacer(simulation, speed, warn), warn, by_image)
         self.pacer.paused = paused
         self.view_url = ""
@@ -82,7 +85,8 @@ class Server(ServerState):
         self.folder = Path(os.path.abspath(socket_dir)) if socket_dir else None
         self._port = port
         self._listed = listed
-        self._config = configure(EngineApi(self, ROUTES))
+        self.timing = Timing(EngineApi(self, ROUTES), self)
+        self._config = configure(self.timing)
         self._cleanup = ExitStack()
         self._down: dict[str, bool] = {}  # hosts that crashed: are their sockets closed yet?
 

@@ -8,6 +8,8 @@ from typing import Any
 from ..api import behaviour
 from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
+from ..scenario.overrides import Overrides, count_or_names
+from ..scenario.run_spec import RunSpec
 
 Hosts = int | Sequence[str] | None
 
@@ -29,6 +31,22 @@ def empty_swarm(managers: Hosts, workers: Hosts, hosts: Hosts, **cluster: Any) -
         swarm = {**cluster.get("swarm", {}), "ready": False}
         cluster = {**cluster, "managers": names[:1], "workers": names[1:], "swarm": swarm}
     return Scenario.of_words({"name": "served", "cluster": cluster}, "Scenario")
+
+
+def starting_scenario(
+    file: str | None, overrides: Overrides, script: tuple[str, ...], hosts: str | None = None
+) -> Scenario:
+    """From a command line. Without a file, it is a swarm that has no services."""
+    if file is not None:
+        if hosts is not None:
+            raise SwarmsimError("--hosts cannot be combined with a file; in a scenario, write `swarm: none`")
+        return RunSpec(file, overrides, script=script).load()
+    if overrides.failure or overrides.request:
+        option = "--failure" if overrides.failure else "--request"
+        raise SwarmsimError(f"{option} is for a stack file, but no file is named")
+    sizes = {"managers": overrides.managers, "workers": overrides.workers, "hosts": hosts}
+    empty = empty_swarm(*(count_or_names(option, text) for option, text in sizes.items()))
+    return RunSpec(empty.file, overrides, empty.words, script).load()
 
 
 def servable(scenario: Scenario) -> Scenario:

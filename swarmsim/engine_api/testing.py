@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import os
+import tempfile
 import threading
 import warnings
-from collections.abc import Coroutine, Mapping
+from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from typing import Any, Self, TypeVar, cast
 
@@ -15,8 +16,10 @@ from ..files import replace_file
 from ..runner.result import Result
 from ..scenario.loader import Scenario, is_stack
 from ..scenario.run_spec import RunSpec
+from . import processes
+from .command import drive, session_of
+from .command_verdict import CommandRun
 from .control import scenario_text
-from .discovery import CONFLICTING, SOCKET_DIR
 from .server import Server
 from .start import Hosts, check_images, empty_swarm, servable
 
@@ -38,7 +41,7 @@ class ServedSwarm:
         workers: Hosts = None,
         hosts: Hosts = None,
         seed: int | None = None,
-        speed: float = 1,
+        speed: float | None = None,
         paused: bool = False,
         port: int | None = None,
         images: Mapping[str, Mapping[str, Any]] | None = None,
@@ -53,12 +56,14 @@ class ServedSwarm:
             servable(start),
             seed,
             warn=warnings.warn,
-            speed=speed,
+            speed=1 if speed is None else speed,
             paused=paused,
             port=port,
             listed=False,
             images=images,
         )
+        drive(self._server, epoch=None)
+        self._paced = speed is not None
         self._control = self._server.control
         self._stop = asyncio.Event()
         self._ended: Future[None] = Future()
@@ -69,8 +74,12 @@ class ServedSwarm:
 
     def _serve(self, ready: Future[asyncio.AbstractEventLoop]) -> None:
         async def until_closed() -> None:
-            ready.set_result(asyncio.get_running_loop())
-            await self._stop.wait()
+            async with session_of(self._server, self._paced) as self._session:
+                own = processes.look_at(os.getpid())
+                ignored = {threading.get_native_id(), *(own.children if own else ())}
+                self._session.clock.follow(os.getpid(), ignored, 0, None)
+                ready.set_result(asyncio.get_running_loop())
+                await self._stop.wait()
 
         try:
             asyncio.run(self._server.run(until_closed))
@@ -114,8 +123,18 @@ class ServedSwarm:
 
     def environ(self, host: str | None = None) -> dict[str, str]:
         """This process's environment, for a subprocess that talks to that host."""
-        kept = {name: value for name, value in os.environ.items() if name not in CONFLICTING}
-        return {**kept, "DOCKER_HOST": self.docker_host(host), SOCKET_DIR: str(self._server.folder)}
+        return self._session.environ(self.docker_host(host))
+
+    def run(self, command: Sequence[str | os.PathLike[str]]) -> CommandRun:
+        """Run a deploy script, let the swarm settle, and judge the script as `swarmsim run -- COMMAND` does."""
+
+        async def run() -> CommandRun:
+            await self._session.await_services()
+            with tempfile.TemporaryFile() as output:
+                ended = await self._session.run([os.fspath(word) for word in command], output)
+                return ended.judged().with_output(output)
+
+        return self._call(run())
 
     # -- faults --
     def inject(self, fault: str, target: Any, **settings: Any) -> None:
@@ -199,7 +218,9 @@ def _write_new(file: str, text: str) -> None:
 
 def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:
     spec = (
-        None if isinstance(source, Scenario) else RunSpec(os.fspath(source)).adding(managers=managers, workers=workers)
+        None
+        if isinstance(source, Scenario)
+        else RunSpec(os.fspath(source), script=()).adding(managers=managers, workers=workers)
     )
     if hosts is not None or ((managers, workers) != (None, None) and not (spec and is_stack(spec.path))):
         raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")

@@ -12,7 +12,7 @@ from copy import copy
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..ablation import RULES
 from ..batch.fingerprint import Load, fingerprint
@@ -45,6 +45,9 @@ from .rollouts import Rollouts
 from .rush import Rush
 from .sequence import InSequence
 from .takeovers import Takeovers
+
+if TYPE_CHECKING:
+    from .scripts import Script
 
 Words = dict[str, Any]
 
@@ -123,6 +126,17 @@ def look(words: Words | None, file: str, seed: int) -> GeneratedRun:
     except Exception as error:
         return _crashed(file, seed, error)
     return judged(scenario, file)
+
+
+def look_with(script: Script, words: Words, file: str, seed: int) -> GeneratedRun:
+    """The same with a user's command, which has time limits of its own."""
+    from .scripts import violations_of
+
+    try:
+        done = script.run(script.drawn(seed, Scenario.of_words(words, file)), file)
+    except Exception as error:
+        return _crashed(file, seed, error)
+    return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(done))))
 
 
 def judged(words: Words, file: str) -> GeneratedRun:
@@ -214,18 +228,23 @@ def search(
     jobs: int | None = None,
     log: str | Log[GeneratedRun] | None = None,
     limit: float | None = None,
+    script: Script | None = None,
 ) -> Iterator[GeneratedRun]:
     """The records in the order of the seeds, including those of runs that passed.
 
     `log`: a file that keeps what was done, to go on from there. `limit`: seconds after which no more seeds are begun.
+    `script`: the user's command, which acts on the swarm in each run.
     """
     words, file = None if base is None else base.words, file_of(base)
-    draw(0, base)  # a base of which nothing can be drawn is refused here
+    work = partial(look, words, file)
+    if script is None or base is None:
+        draw(0, base)  # a base of which nothing can be drawn is refused here
+    else:
+        script.drawn(0, base)
+        work = partial(look_with, script, base.words, file)
     done = open_log(log, base) if isinstance(log, str) else log
     known = done.get if done else None
-    found = InOrder(
-        partial(look, words, file), seeds, partial(_died, file), jobs, known, limit=limit, loads=_loads(base)
-    )
+    found = InOrder(work, seeds, partial(_died, file), jobs, known, limit=limit, loads=_loads(base))
     yield from done.keep(found) if done else found
 
 

@@ -15,7 +15,7 @@ out may move; whether it fails is seen from the run and never assumed.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -58,13 +58,22 @@ def shrink(
     seed: int,
     told: Callable[[int, int], None] | None = None,
     strict: bool = False,
+    script: Sequence[str] = (),
 ) -> Shrunk | None:
     """The scenario without what its failure does not need; None if it passes.
 
     `told`: runs, entries that are left. `strict`: limitations and unjudged runs count as failures.
+    `script`: the user's command, which is run each time. Only the timeline is minimized then.
     """
-    from ..runner.run import run
+    from ..runner.run import run as run_alone
     from ..scenario.loader import Scenario
+
+    def run(scenario: Scenario, seed: int) -> Result:
+        if not script:
+            return run_alone(scenario, seed)
+        from ..engine_api.command import run_command
+
+        return run_command(scenario, seed, script).result
 
     result = replace(run(scenario, seed), strict=strict)
     wanted, outcome = failure(result), result.outcome
@@ -81,18 +90,21 @@ def shrink(
             result = again
         return result is again
 
-    words, runs = minimal({**scenario.words, "seed": seed}, fails, told)
+    words, runs = minimal({**scenario.words, "seed": seed}, fails, told, timeline_cuts if script else None)
     return Shrunk(words, result, runs)
 
 
 def minimal(
-    words: Words, fails: Callable[[Words], bool], told: Callable[[int, int], None] | None = None
+    words: Words,
+    fails: Callable[[Words], bool],
+    told: Callable[[int, int], None] | None = None,
+    candidates: Callable[[Words], Iterator[Words]] | None = None,
 ) -> tuple[Words, int]:
     """Words that fail and of which nothing can be left out, and how many runs it took."""
     runs, before = 1, None
     while before is not words:
         before, needed = words, 0  # what was needed just now is tried again in the next round only
-        while (less := next(islice(cuts(words), needed, None), None)) is not None and runs < MAX_RUNS:
+        while (less := next(islice((candidates or cuts)(words), needed, None), None)) is not None and runs < MAX_RUNS:
             runs += 1
             if fails(less):
                 needed = 0 if _entries(less) < _entries(words) else needed
@@ -122,6 +134,16 @@ def cuts(words: Words) -> Iterator[Words]:
     for cluster in _smaller_clusters(words["cluster"]):
         yield {**words, "cluster": cluster}
     yield from _plainer(words)
+
+
+def timeline_cuts(words: Words, rounds: bool = True) -> Iterator[Words]:
+    """With fewer entries, or rounder times. A user's command needs the rest of the scenario as it is."""
+    timeline = words.get("timeline") or []
+    for shorter in _fewer(timeline):
+        yield {**words, "timeline": shorter}
+    for i, entry in enumerate(timeline if rounds else ()):
+        for one in _rounder(entry):
+            yield {**words, "timeline": [*timeline[:i], one, *timeline[i + 1 :]]}
 
 
 def _fewer(items: list[Any]) -> Iterator[list[Any]]:

@@ -13,7 +13,7 @@ from ..cluster import Cluster
 from ..errors import SwarmsimError
 from ..report.unused import EXPECTATION, Unused
 from ..scenario.loader import Scenario
-from ..scenario.run_spec import repeat
+from ..scenario.run_spec import after_dashes, repeat
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
 from .comparison import compared
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
     from ..checks.limits import Limits
     from ..checks.outcome import Judgement, Outcome
+    from ..checks.verdict import Verdict
     from ..checks.violation import Violation
     from ..history import History
     from ..invariants import Observer
@@ -35,6 +36,8 @@ if TYPE_CHECKING:
 
 #: A run with more SimPy events or trace events than these takes seconds, so its page does without messages and timers.
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
+#: The name of the verdict on a user's command.
+COMMAND = "command"
 
 
 @dataclass
@@ -52,6 +55,10 @@ class Result:
     runner: Callable[..., Result] | None = None  # `run`, to repeat it with unmodified SwarmKit or an observer
     strict: bool = False  # a SwarmKit limitation, or a run that was not judged, fails too
     unused_in_run: tuple[Unused, ...] = ()  # found when the run ended, because a live simulation goes on
+    command: tuple[str, ...] = ()  # the user's command that acted on the swarm, and the verdict on it
+    command_verdict: Verdict | None = None
+    repeated_by: str = "run"
+    excused: tuple[str, ...] = ()  # checks that need not pass, because the command has reported its failure
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -76,11 +83,26 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Any]:
         """One for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
-        if not (self.scenario.by_invariants or self.scenario.components or self.strict):
-            return self.standard_verdicts
-        from ..invariants import verdicts_of
+        verdicts = self.standard_verdicts
+        if self.scenario.by_invariants or self.scenario.components or self.strict:
+            from ..invariants import verdicts_of
 
-        return verdicts_of(self, self.strict)
+            verdicts = verdicts_of(self, self.strict)
+        return [one for one in verdicts if not self._is_excused(one)] if self.excused else verdicts
+
+    def _is_excused(self, verdict: Verdict) -> bool:
+        """Expectations, too, say what a successful command must have achieved."""
+        is_expected = any(verdict.name == one.text for one in self.scenario.expect)
+        return not verdict.passed and (verdict.name in self.excused or is_expected)
+
+    def _of_command(self) -> list[Verdict]:
+        from ..checks.verdict import UNKNOWN, Verdict
+
+        if self.command_verdict is not None:
+            return [self.command_verdict]
+        if self.scenario.command is None or not self.scenario.command.run:
+            return []
+        return [Verdict(COMMAND, UNKNOWN, f"was not run; to run it, add{after_dashes(self.scenario.command.run)}")]
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
@@ -89,7 +111,7 @@ class Result:
 
         with collecting_seldom():
             own = [] if self.observer is None else self.observer.verdicts()
-            return [*judge(self.scenario, self.trace, self.history, self.limits), *own]
+            return [*judge(self.scenario, self.trace, self.history, self.limits), *own, *self._of_command()]
 
     @cached_property
     def judgement(self) -> Judgement:
@@ -97,7 +119,20 @@ class Result:
         from ..invariants import judge
 
         with collecting_seldom():
-            return judge(self)
+            found = judge(self)
+        if not self.excused:
+            return found
+        from ..checks.outcome import Finding, Outcome
+
+        kept = [verdict for verdict in self.standard_verdicts if not self._is_excused(verdict)]
+        kinds = {one.kind for verdict in kept for one in verdict.violations}
+        findings = (
+            Finding(one.problem, Outcome.UNSATISFIABLE, "reported", "the command has reported a failure")
+            if one.outcome is Outcome.VIOLATION and one.name not in kinds
+            else one
+            for one in found.findings
+        )
+        return found.of(findings, found.disabled)
 
     @property
     def outcome(self) -> Outcome:
@@ -162,7 +197,10 @@ class Result:
     @property
     def again(self) -> str:
         """The command that repeats the run, or the Python call if no command can express the scenario."""
-        return repeat(self.scenario, self.seed, self.strict)
+        command = repeat(self.scenario, self.seed, self.strict)
+        if not self.command or not command.startswith("swarmsim run "):
+            return command
+        return f"swarmsim {self.repeated_by} {command.removeprefix('swarmsim run ')}{after_dashes(self.command)}"
 
     def to_dataframe(self) -> Any:
         """The trace as a pandas DataFrame, a row for each event (needs the `pandas` extra)."""

@@ -17,7 +17,7 @@ from .schema import COMPOSE_KEYS
 
 _RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
 #: Keys at the top of a scenario.
-TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", *COMPOSE_KEYS, *_RUN)
+TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", *COMPOSE_KEYS, *_RUN)
 #: Keys that stand at the top of files for `docker compose`.
 STACK_KEYS = ("version", "name", "include", "models", *COMPOSE_KEYS)
 #: Keys at the top that no stack file has.

@@ -43,6 +43,7 @@ from .schema import (
     TEN_YEARS,
     BudgetWords,
     ClusterWords,
+    CommandWords,
     Entry,
     Expectation,
     HostWords,
@@ -85,6 +86,7 @@ class Scenario:
     components: tuple[type, ...] = ()  # in the place of SwarmKit's, or beside it
     restored: tuple[str, ...] = ()  # rules that the file leaves off, and that are in force all the same
     budget: BudgetWords  # for `explore`
+    command: CommandWords | None = None
     by_invariants: bool = False  # `checks: invariants`, or `compare`
     compares: bool = False
     duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
@@ -479,6 +481,7 @@ def _build(
     off = _without(data, problems)
     components = _components(data, file, problems)
     budget = problems.model(BudgetWords, data["budget"], ("budget",), "`budget`") if "budget" in data else None
+    command = problems.model(CommandWords, data["command"], ("command",), "`command`") if "command" in data else None
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
         what = (
@@ -515,6 +518,9 @@ def _build(
     known.entries = of_expectations.entries = timeline
     if ordered:  # an anchor may name an entry that is itself in error
         entries.check_anchors(built, timeline, problems)
+    if "command" in data:
+        of_expectations = copy(of_expectations)
+        of_expectations.open = True
     # An unknown anchor may be an entry that is itself in error: not told twice.
     expect = expectations(
         data.get("expect"), of_expectations if cluster and stack is not None else None, problems, anchors=ordered
@@ -539,7 +545,7 @@ def _build(
     made.timeline, made.expect = built, expect
     made.by_invariants = checks != "standard"
     made.compares = checks == "compare"
-    made.budget = budget or BudgetWords()
+    made.budget, made.command = budget or BudgetWords(), command
     made.stops_early = stop_at is not None and (duration is None or stop_at < duration)
     made.duration = stop_at if made.stops_early else duration
     made.seed, made.without, made.components = seed, off, components

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from ..compose.reader import read_text, read_yaml
-from ..errors import Problem, ScenarioError, SwarmsimError, said, shell_path
+from ..errors import Problem, ScenarioError, SwarmsimError, said, shell_path, shell_word
 from . import loader
 from .failure_cases import check_starting_state, chosen
 from .finding import is_stack_file
@@ -37,18 +37,20 @@ Keys = Mapping[str, Any]
 class RunSpec:
     """A scenario, a stack file or the name of a shipped one, and the options that change it.
 
-    `keys` stand in for the content of the file, for a scenario that exists only in memory.
+    `keys` stand in for the content of the file, for a scenario that exists only in memory. `script` is the user's
+    command that acts on the swarm; it is empty if other clients of the Engine API do.
     """
 
     file: str
     overrides: Overrides = Overrides()  # noqa: RUF009
     keys: Keys | None = None
+    script: tuple[str, ...] | None = None
 
     @classmethod
-    def one_of_many(cls, file: str, overrides: Overrides) -> RunSpec:
+    def one_of_many(cls, file: str, overrides: Overrides, script: tuple[str, ...] | None = None) -> RunSpec:
         """For a command that takes several files: the options for stack files do not apply to its scenarios."""
         is_scenario = overrides.stack_flags() and not is_stack_file(found(file, stack=True))
-        return cls(file, overrides.dropping(*STACK_OPTIONS) if is_scenario else overrides)
+        return cls(file, overrides.dropping(*STACK_OPTIONS) if is_scenario else overrides, script=script)
 
     @classmethod
     def of(cls, scenario: Scenario) -> RunSpec:
@@ -80,6 +82,8 @@ class RunSpec:
 
     def load(self) -> Scenario:
         """Raises `SwarmsimError`; for a mistake in a file, that is a `ScenarioError`."""
+        if self.script is not None:
+            return self._for_script()
         options = self.overrides
         if len(options.failure) > 1:
             raise SwarmsimError(
@@ -108,11 +112,40 @@ class RunSpec:
         scenario.origin = Origin(self.file, options, is_changed=self.keys is not None)
         return scenario
 
+    def _for_script(self) -> Scenario:
+        """Expectations may name services that are created later. A recorded run of the script is left out."""
+        plain = replace(self, overrides=self.overrides.dropping("missing"), script=None)
+        try:
+            scenario = plain.load()
+        except ScenarioError as error:
+            try:
+                scenario = plain.adding(set={"command.run": []}).load()
+            except SwarmsimError:
+                raise error from None
+        changes: dict[str, Any] = {}
+        if self.overrides.missing:  # no service need have these images yet
+            changes["cluster"] = {"images": dict.fromkeys(self.overrides.missing, "missing")}
+        if scenario.command is not None:
+            changes["command"] = {"run": None, "exit": None}
+        if self.script and scenario.command is not None and scenario.command.exit is not None:
+            own = [entry for entry in scenario.words.get("timeline") or () if not entry.get("live")]
+            changes |= {"timeline": own, "duration": None, "stop_at": None}
+        warnings, scenario = scenario.warnings, scenario.but(**changes) if changes else scenario
+        scenario.warnings, scenario.origin = warnings, Origin(self.file, self.overrides, self.keys is not None)
+        return scenario
+
     def command(self, seed: int | None = None, *more: str, name: str = "run") -> str:
         """The command line that repeats the run. `more` are further arguments, already quoted."""
         assert self.keys is None, "no command names a scenario that exists only in memory"
         seeds = [] if seed is None else [f"--seed {seed}"]
-        return " ".join(["swarmsim", name, shell_path(self.file), *self.overrides.arguments(), *more, *seeds])
+        return " ".join(["swarmsim", name, shell_path(self.file), *self.overrides.arguments(), *more, *seeds]) + (
+            after_dashes(self.script or ())
+        )
+
+
+def after_dashes(script: Sequence[str]) -> str:
+    """The end of a command line that runs a user's script."""
+    return " ".join(["", "--", *map(shell_word, script)]) if script else ""
 
 
 def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any) -> Scenario:
@@ -195,10 +228,12 @@ def _with_variables(problem: Problem, variables: Mapping[str, tuple[str, str]]) 
 
 
 def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
-    """Of the options for stack files, only the numbers or names of the nodes apply."""
-    if unused := options.dropping("managers", "workers").stack_flags():
+    """Of the options for stack files, only the numbers or names of the nodes and the private images apply."""
+    if unused := options.dropping("managers", "workers", "private_image").stack_flags():
         raise SwarmsimError(f"{unused[0]} is for a stack file, but no file is named")
     sizes = {role: count_or_names(role, getattr(options, role)) for role in ("managers", "workers")}
+    if options.private_image:
+        keys = loader.merged(keys, {"cluster": {"private_images": list(options.private_image)}})
     keys = loader.merged(keys, {"cluster": {role: size for role, size in sizes.items() if size is not None}})
     with naming(options.settings()):
         scenario = Scenario.of_words(with_settings(keys, options.settings()), file)
@@ -291,4 +326,4 @@ def _is_same(a: Scenario, b: Scenario) -> bool:
     return content(a) == content(b)
 
 
-__all__ = ["RunSpec", "load", "repeat"]
+__all__ = ["RunSpec", "after_dashes", "load", "repeat"]

@@ -13,8 +13,20 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Network
 from typing import Annotated, Any, ClassVar, Literal, Self, TypeVar
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, WithJsonSchema, model_validator
+from pydantic import (
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    StrictBool,
+    StrictInt,
+    StrictStr,
+    WithJsonSchema,
+    field_validator,
+    model_validator,
+)
 
+from ..api import behaviour
 from ..api.objects import LINUX
 from ..api.specs import GenericResource, Platform, read_platform, read_platforms
 from ..api.states import TaskState, UpdateState
@@ -622,6 +634,25 @@ class BudgetWords(Words):
         return tuple(verb for verb in verbs if not self.only or verb.verb in self.only)
 
 
+class CommandWords(Words):
+    """How a user's command is tested (docs/scripts.md). `run` is only a record, and is never executed."""
+
+    time_limit: DurationWord | None = None
+    images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
+    run: tuple[StrictStr, ...] = ()
+    exit: StrictInt | None = None  # if it is set, the live entries of the timeline are that run's actions
+    # What the command does without faults: how often it changes each service, and which nodes it leaves unavailable.
+    changes: dict[str, StrictInt] | None = None
+    drains: tuple[StrictStr, ...] = ()
+
+    @field_validator("images")
+    @classmethod
+    def _are_settings(cls, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
+        for settings in images.values():
+            behaviour.of_image("any", {"*": settings})
+        return images
+
+
 # ---- for editors -----------------------------------------------------------------------------------------
 
 
@@ -663,6 +694,7 @@ def json_schema() -> dict[str, Any]:
                 "description": "invariants: also check the invariants that swarmsim explore checks",
             },
             "budget": of(BudgetWords),
+            "command": of(CommandWords),
             "duration": _DURATION,
             "stop_at": _DURATION,
             "seed": {"type": "integer", "minimum": 0, "maximum": MAX_SEED},

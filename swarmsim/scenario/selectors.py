@@ -114,6 +114,7 @@ class Known:
     stacks: Sequence[str] = ()
     images: Sequence[str] = ()  # of the services, by tag
     bare: bool = False  # no host is in a swarm at 0s
+    open: bool = False  # a command may create any service
 
     @property
     def names(self) -> list[str]:
@@ -144,6 +145,8 @@ class Known:
         if full == "":
             both = [s for s in self.services if s.endswith(f"_{word}")]
             raise ValueError(f"`{word}` could be {' or '.join(both)}; write the full name")
+        if self.open:
+            return word
         close = did_you_mean(word, [*self.services, *self.aliases])
         if close:
             raise ValueError(f"unknown service `{word}`; did you mean `{close}`?")

@@ -35,6 +35,11 @@ def as_file(words: Words, comments: Sequence[str]) -> str:
     return "\n".join(lines) + "\n"
 
 
+def recording(words: Words, command: Sequence[str] | None, **more: Any) -> Words:
+    """The keys of a scenario that failed with this command."""
+    return {**words, "command": {**words.get("command", {}), "run": list(command), **more}} if command else words
+
+
 def as_flow(value: Any) -> str:
     """One value on one line."""
     if isinstance(value, Mapping):
@@ -97,4 +102,4 @@ def moved(words: Words, source: str, target: str | None, same_digest: bool = Fal
     return out
 
 
-__all__ = ["as_file", "as_flow", "moved"]
+__all__ = ["as_file", "as_flow", "moved", "recording"]

@@ -10,6 +10,7 @@ from functools import partial
 from ..batch.in_order import InOrder
 from ..history.downtime import previous_recovery
 from ..runner.run import Result, run
+from ..scenario.loader import Scenario
 from ..scenario.overrides import Overrides
 from ..scenario.run_spec import RunSpec
 from .mutate import mutate
@@ -26,10 +27,27 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False, mutates: bool
     try:
         scenario = spec.load()
         seed = scenario.seed if seed is None else seed
-        record = _record(spec, replace(run(scenario, seed, gossip=False), strict=strict), mutates)
+        if spec.script:
+            record = _with_script(spec, scenario, seed, strict)
+        else:
+            record = _record(spec, replace(run(scenario, seed, gossip=False), strict=strict), mutates)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
+    return record
+
+
+def _with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
+    """A failure is repeated, because the script may do something else next time."""
+    from ..engine_api.command import run_command
+
+    done = run_command(scenario, seed, spec.script or ())
+    record = _record(spec, replace(done.result, strict=strict), mutates=False)
+    if record.state != "PASS":
+        again = replace(run_command(scenario, seed, done.command).result, strict=strict)
+        record.lines += [*done.notes, *done.last_lines]
+        if again.digest != record.digest:
+            record.lines.append(f"the command is not deterministic: a second run differed, and was {again.state}")
     return record
 
 
@@ -57,13 +75,14 @@ def run_all(
     parts: Collection[str] = (),
     strict: bool = False,
     mutates: bool = False,
+    script: tuple[str, ...] | None = None,
 ) -> Iterator[FileReport]:
     """The files in order, each as soon as all its seeds are done. `progress(done, of)` is called after each run.
 
     `jobs`: how many processes; default: one for each processor. `parts`: files that are skipped if in error.
     """
     chosen: list[int | None] = list(seeds) if seeds else [None]
-    specs = [RunSpec.one_of_many(file, overrides) for file in files]
+    specs = [RunSpec.one_of_many(file, overrides, script) for file in files]
     given = [(spec, seed, twice and seed == chosen[0]) for spec in specs for seed in chosen]
     work, died = partial(_work, strict, mutates), partial(_died, strict)
     records = []

@@ -154,7 +154,7 @@ def test_the_viewer_shows_the_served_swarm_to_its_owner_only(sh: Shell) -> None:
 
 @pytest.mark.slow
 def test_more_hosts_than_open_files_are_refused_or_get_a_higher_limit(sh: Shell) -> None:
-    assert sh("ulimit -Sn 64; swarmsim serve --workers 100 -- true")[0] == 0
+    assert sh("ulimit -Sn 64; swarmsim serve --workers 100 -- swarmsim inject crash w1 --for 1s")[0] == 0
     assert "ulimit -n" in sh("ulimit -n 64; swarmsim serve --workers 100 -- true")[1]
 
 

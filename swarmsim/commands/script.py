@@ -1,0 +1,54 @@
+"""What the commands share that take a user's command after `--` (docs/scripts.md)."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+import typer
+
+from ..errors import SwarmsimError, needs_extra
+from ..scenario.overrides import Overrides
+
+XSim = Annotated[
+    list[str] | None,
+    typer.Option(
+        metavar="IMAGE=SETTINGS", help="How containers behave that a command deploys, such as 'web:2=run: 3s, exit: 1'."
+    ),
+]
+
+
+def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
+    """The words after `--`."""
+    words: list[str] | None = ctx.meta.get("command")
+    if words == []:
+        example = f"swarmsim {ctx.info_name}{'' if ctx.info_name == 'serve' else ' shop.yml'} -- ./deploy.sh"
+        raise SwarmsimError(f"a command is missing after --; write for instance: {example}")
+    if words is None:
+        return None
+    try:
+        from ..engine_api import server  # noqa: F401
+    except ModuleNotFoundError as error:
+        raise SwarmsimError(needs_extra(f"`swarmsim {ctx.info_name} -- COMMAND`", error, "serve")) from None
+    return tuple(words)
+
+
+def with_images(overrides: Overrides, x_sim: list[str] | None, script: tuple[str, ...] | None) -> Overrides:
+    """`--x-sim` as a setting, so that saved scenarios and printed commands have it."""
+    if x_sim and script is None:
+        raise SwarmsimError("--x-sim applies to the images that a command deploys; add -- COMMAND")
+    return overrides.adding(set={"command.images": images_of(x_sim)}) if x_sim else overrides
+
+
+def images_of(options: list[str]) -> dict[str, Any]:
+    from ..engine_api.start import check_images
+    from .inject import read_value
+
+    images: dict[str, Any] = {}
+    for text in options:
+        image, _, words = text.partition("=")
+        settings = read_value(words if words.lstrip().startswith("{") else f"{{{words}}}")
+        if not image or not words or not isinstance(settings, dict):
+            raise SwarmsimError(f"--x-sim: `{text}` is not IMAGE=SETTINGS; write for instance 'web:2=run: 3s, exit: 1'")
+        images[image] = {**images.get(image, {}), **settings}
+    check_images(images)
+    return images

@@ -1,0 +1,101 @@
+"""Puts the docker CLI's own waiting, without `--detach`, on simulated time (docker/cli service/progress/progress.go).
+
+The CLI reads the service and its up-to-date tasks every 200 ms. It ends when the update has stopped, or when all tasks
+have been running for the service's `monitor` period on its own clock. So its read of the service is held back until the
+next poll at which it could decide anything, and the answer has a `monitor` that is either over or endless.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Hashable
+
+from ..api.messages import GetService
+from ..api.objects import Service
+from ..api.specs import Global, Replicated
+from ..api.states import NodeState, TaskState, UpdateState
+from ..api.values import Micros
+from ..errors import ApiError
+from ..manager.orchestrator.task import is_task_dirty
+from ..workload.daemon import Daemon, View
+from .pacer import Pacer
+
+POLL: Micros = 200_000
+DEFAULT_MONITOR: Micros = 5_000_000
+#: Each poll takes 200 ms of real time. After this many, the CLI is no longer shown tasks that keep restarting.
+MAX_POLLS = 8
+_STOPPED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
+
+class CliWait:
+    """The wait of one CLI for one service."""
+
+    def __init__(self, pacer: Pacer, daemon: Daemon, service: str) -> None:
+        self.pacer, self.daemon, self.service = pacer, daemon, service
+        self._version: object = None
+        self._update: UpdateState | None = None
+        self._tasks: Hashable = None  # None while it is certain that the CLI does not see them as converged
+        self._since = pacer.simulation.now
+        self._monitor = DEFAULT_MONITOR
+        self._polls = 0
+        self._look()
+
+    async def next_poll(self) -> None:
+        simulation, update, tasks = self.pacer.simulation, self._update, self._tasks
+        began, self._polls = simulation.now, self._polls + 1
+        await self.pacer.until(bool, POLL)
+        while self._look() and not self._is_stable and self._update == update not in _STOPPED:
+            is_complete = update is UpdateState.COMPLETED
+            if (is_complete and tasks is None) or (tasks != self._tasks and (is_complete or self._polls < MAX_POLLS)):
+                break
+            await self._next_change()
+        if rest := (began - simulation.now) % POLL:
+            await self.pacer.until(bool, rest)
+        self._look()
+
+    async def _next_change(self) -> None:
+        seen = self._update, self._tasks
+        left = float("inf") if self._tasks is None else self._since + self._monitor - self.pacer.simulation.now
+        await self.pacer.until(lambda: not self._look() or (self._update, self._tasks) != seen, left)
+
+    @property
+    def _is_stable(self) -> bool:
+        return self._tasks is not None and self.pacer.simulation.now >= self._since + self._monitor
+
+    def answer(self, body: bytes) -> bytes:
+        service = json.loads(body)
+        settings = service["Spec"].get("UpdateConfig") or {}
+        service["Spec"]["UpdateConfig"] = {**settings, "Monitor": 1 if self._is_stable else 10**18}
+        return json.dumps(service).encode()
+
+    def _look(self) -> bool:
+        """Returns False if the CLI's next request would fail or have to wait."""
+        try:
+            view = None if self.daemon.frozen else self.daemon.view()
+            if view is not None and view.version != self._version:
+                service: Service = view.ask(GetService(self.service))
+                status, settings, tasks = service.update_status, service.spec.update, _converged(view, service)
+                self._version, self._monitor = view.version, (settings and settings.monitor) or DEFAULT_MONITOR
+                self._update = status.state if status else UpdateState.UPDATING
+                if tasks != self._tasks:
+                    self._tasks, self._since = tasks, self.pacer.simulation.now
+        except ApiError:
+            return False
+        return view is not None
+
+
+def _converged(view: View, service: Service) -> Hashable:
+    nodes = {node.id: node for node in view.all("node") if node.status.state is not NodeState.DOWN}
+    tasks = [
+        task
+        for task in view.all("task")
+        if task.service_id == service.id and (task.node_id in nodes or not task.node_id)
+        if not is_task_dirty(service, task, nodes.get(task.node_id))
+    ]
+    mode = service.spec.mode
+    if not isinstance(mode, Replicated | Global):
+        return frozenset(task.id for task in tasks if task.state is TaskState.COMPLETE) or None
+    wanted = [task for task in tasks if task.desired_state <= TaskState.RUNNING]
+    running = frozenset(task.id for task in wanted if task.state is TaskState.RUNNING)
+    needed = mode.replicas if isinstance(mode, Replicated) else max(len(wanted), 1)
+    return running if len(running) >= needed else None

@@ -1,0 +1,131 @@
+"""Puts a Python program on simulated time. Python imports this module at its start, because it is on PYTHONPATH."""
+
+from __future__ import annotations
+
+import os
+import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+def _patch_time(clock: Any) -> None:
+    import time
+
+    real = {name: getattr(time, name) for name in ("sleep", "gmtime", "localtime", "ctime", "strftime")}
+
+    class Function:
+        """Like a built-in function, it does not become a method when a class stores it, as `logging` does."""
+
+        def __init__(self, name: str, function: Any) -> None:
+            self.__name__, self.function = name, function
+
+        def __call__(self, *arguments: Any) -> Any:
+            return self.function(*arguments)
+
+    def sleep(seconds: float) -> None:
+        if not seconds > 0:
+            return real["sleep"](seconds)  # type: ignore[no-any-return]
+        try:
+            clock.wait(seconds)
+        except ConnectionError:
+            real["sleep"](seconds)
+
+    def of_now(name: str) -> Any:
+        return lambda at=None: real[name](time.time() if at is None else at)
+
+    patched = {name: of_now(name) for name in ("gmtime", "localtime", "ctime")}
+    patched.update(sleep=sleep, strftime=lambda form, at=None: real["strftime"](form, at or time.localtime()))
+    patched.update(time=lambda: clock.now() / 1e9, time_ns=clock.now)
+    start = clock.now() - 10**9  # asyncio needs a clock whose floats can tell nanoseconds apart
+    for name in ("monotonic", "perf_counter"):
+        patched.update({name: lambda: (clock.now() - start) / 1e9, f"{name}_ns": lambda: clock.now() - start})
+    for name, function in patched.items():
+        setattr(time, name, Function(name, function))
+
+
+def _patch_datetime() -> None:
+    import datetime as module
+    import time
+
+    real = module.datetime
+
+    class Alike(type):
+        def __instancecheck__(cls, value: object) -> bool:
+            return isinstance(value, real) if cls is datetime else super().__instancecheck__(value)
+
+    class datetime(real, metaclass=Alike):  # type: ignore[misc,valid-type]  # noqa: N801
+        __module__, __qualname__, __slots__ = "datetime", "datetime", ()
+
+        @classmethod
+        def now(cls, tz: Any = None) -> Any:
+            return cls.fromtimestamp(time.time(), tz)
+
+        @classmethod
+        def utcnow(cls) -> Any:
+            return cls.now(module.timezone.utc).replace(tzinfo=None)  # noqa: UP017
+
+    module.datetime = datetime  # type: ignore[misc]
+
+
+def _patch_waits(clock: Any) -> None:
+    """The time limits of `asyncio` and `subprocess`."""
+    import selectors
+    import subprocess
+
+    def on_simulated_time(real: Any) -> Any:
+        def select(self: Any, timeout: float | None = None) -> Any:
+            if timeout is None or timeout <= 0:
+                return real(self, timeout)
+            timer, _ = clock.ask("sleep", timeout)
+            self.register(timer, selectors.EVENT_READ)
+            try:
+                return [ready for ready in real(self) if ready[0].fileobj is not timer]
+            finally:
+                self.unregister(timer)
+                timer.close()
+
+        return select
+
+    for name in ("SelectSelector", "PollSelector", "EpollSelector", "KqueueSelector"):
+        if kind := getattr(selectors, name, None):
+            kind.select = on_simulated_time(kind.select)
+    real_wait = subprocess.Popen._wait  # type: ignore[attr-defined]
+
+    def wait(self: Any, timeout: float | None) -> Any:
+        """The original polls, and how often depends on the speed of the computer."""
+        if timeout is not None and self.poll() is None:
+            with selectors.PollSelector() as selector, open(os.pidfd_open(self.pid), "rb", 0) as ended:
+                selector.register(ended, selectors.EVENT_READ)
+                if not selector.select(timeout):
+                    raise subprocess.TimeoutExpired(self.args, timeout)
+        return real_wait(self, None)
+
+    if hasattr(os, "pidfd_open"):
+        subprocess.Popen._wait = wait  # type: ignore[attr-defined]
+
+
+def _run_hidden_module() -> None:
+    """The installation may have a `sitecustomize` of its own."""
+    from importlib.machinery import PathFinder
+
+    spec = PathFinder.find_spec("sitecustomize", [one for one in sys.path if one != os.path.dirname(__file__)])
+    if spec is not None and spec.loader is not None:
+        from importlib.util import module_from_spec
+
+        spec.loader.exec_module(module_from_spec(spec))
+
+
+def _start() -> None:
+    clock = __import__("swarmsim_clock")
+    is_swarmsim = "swarmsim" in map(os.path.basename, getattr(sys, "orig_argv", [])[1:3])
+    if os.path.exists(clock.SOCKET) and not is_swarmsim:
+        _patch_time(clock)
+        _patch_datetime()
+        _patch_waits(clock)
+    _run_hidden_module()
+
+
+if __name__ == "sitecustomize":
+    _start()

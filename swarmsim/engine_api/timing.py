@@ -1,0 +1,106 @@
+"""Wraps the Engine API, to adapt requests and answers to simulated time."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import weakref
+from collections.abc import Callable
+from contextlib import suppress
+from urllib.parse import parse_qsl, urlencode
+
+from starlette.datastructures import Headers, MutableHeaders
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from ..errors import SwarmsimError
+from ..workload.daemon import Daemon
+from .cli_wait import CliWait
+from .command_clock import CommandClock
+from .state import ServerState
+
+_VERSION = re.compile(r"^/v[0-9.]+(?=/)")
+
+
+class Timing:
+    """An ASGI application. `before_request` is called for each request of a command, just before it is handled."""
+
+    def __init__(self, app: ASGIApp, server: ServerState) -> None:
+        self.app, self.server, self.pacer = app, server, server.pacer
+        self.clock: CommandClock | None = None
+        self._waits: dict[int, dict[str, CliWait | None]] = {}
+        self.before_request: Callable[[], None] = lambda: None
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        clock, path = self.clock, _VERSION.sub("", scope["path"])
+        query = dict(parse_qsl(scope["query_string"].decode("latin-1")))
+        from_cli = Headers(scope=scope).get("user-agent", "").startswith("Docker-Client/")
+        if from_cli and path == "/events" and self.pacer.epoch:
+            query = {key: self._from_age(text) if key in ("since", "until") else text for key, text in query.items()}
+            scope["query_string"] = urlencode(query).encode()
+        if clock is None:
+            return await self.app(scope, receive, send)
+        waits = self._waits_of(scope["state"]["connection"])
+        reads_service = scope["method"] == "GET" and re.fullmatch("/services/[^/]+", path)
+        wait = waits.get(path) if reads_service else None
+        if reads_service:
+            waits[path] = waits.pop(path, None)
+        clock.open_requests += 1
+        try:
+            with suppress(SwarmsimError):  # the simulation has stopped, which the route reports
+                delay = clock.delay_of_request(writes=scope["method"] not in ("GET", "HEAD"))
+                if wait is not None:
+                    await _hold(wait, receive)
+                    clock.note_sleep()
+                    send = _with_monitor(wait, send)
+                elif delay and not (any(waits.values()) and path in ("/tasks", "/nodes")):
+                    await self.pacer.until(bool, delay)
+            self.before_request()
+            if from_cli and path == "/tasks" and "_up-to-date" in query.get("filters", "") and waits:
+                daemon, last = Daemon(self.server.simulation.cluster, scope["state"]["host"]), next(reversed(waits))
+                waits[last] = waits[last] or CliWait(self.pacer, daemon, last.removeprefix("/services/"))
+            await self.app(scope, receive, send)
+        finally:
+            clock.open_requests -= 1
+
+    def _waits_of(self, connection: object) -> dict[str, CliWait | None]:
+        """The paths of the services that a connection has read, the latest last, and the CLI's wait for each."""
+        if id(connection) not in self._waits:
+            weakref.finalize(connection, self._waits.pop, id(connection))
+        return self._waits.setdefault(id(connection), {})
+
+    def _from_age(self, text: str) -> str:
+        if (at := self.pacer.of_age(text)) is None:
+            return text
+        seconds, nanos = divmod(max(self.pacer.timestamp(at), 0), 10**9)
+        return f"{seconds}.{nanos:09d}"
+
+
+async def _hold(wait: CliWait, receive: Receive) -> None:
+    """Until the CLI's next poll, unless it is killed meanwhile."""
+
+    async def hang_up() -> None:
+        while (await receive())["type"] != "http.disconnect":
+            pass
+
+    tasks = [asyncio.ensure_future(wait.next_poll()), asyncio.ensure_future(hang_up())]
+    try:
+        for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
+            task.result()
+    finally:
+        for task in tasks:
+            task.cancel()
+
+
+def _with_monitor(wait: CliWait, send: Send) -> Send:
+    held: list[Message] = []
+
+    async def changed(message: Message) -> None:
+        if message["type"] == "http.response.start" and message["status"] == 200:
+            return held.append(message)
+        for start in held:
+            message = {**message, "body": wait.answer(message["body"])}
+            MutableHeaders(scope=start)["content-length"] = str(len(message["body"]))
+            await send(start)
+        await send(message)
+
+    return changed
