@@ -282,10 +282,12 @@ _COUNTERS = ("bytes", "packets", "errors", "dropped")
 
 
 async def stats(call: Call) -> Any:
-    found = find_container(call)
+    found, once = find_container(call), "stream" in call.query and not flag(call.query, "stream")
+    if once and call.from_cli:
+        call.local.events.end_stats()  # see `connection`
     if "cpu" not in settings_of(call, found):
         raise no_statistics()
-    if "stream" in call.query and not flag(call.query, "stream"):
+    if once:
         return _statistics(call, found)
 
     async def readings() -> AsyncGenerator[bytes, None]:

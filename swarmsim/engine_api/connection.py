@@ -6,7 +6,8 @@ same answer until it has counted them all, as if it polled infinitely fast.
 
 `docker stats` hides the errors of its requests for statistics, and prints empty rows. It first subscribes to the events
 of containers, and then lists the containers on a second connection, which does not begin with a ping as those of other
-commands do. If no container has statistics, that list is refused instead.
+commands do. If no container has statistics, that list is refused instead. With `--no-stream` it has no use for the
+events, and their stream is ended: otherwise the command would seem to wait for one while it pauses before it prints.
 """
 
 from __future__ import annotations

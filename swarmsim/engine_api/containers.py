@@ -104,6 +104,7 @@ def _descends(call: Call, container: Container, ancestor: str) -> bool:
 async def containers(call: Call) -> Any:
     everything = call.local.containers()[::-1]
     if call.from_cli and not call.connection.pinged and call.local.events.may_be_stats:  # see `connection`
+        call.local.events.stats = call.local.events.may_be_stats[-1]
         if not any("cpu" in settings_of(call, one) for one in everything if one.running):
             raise no_statistics()
     filters = Filters(call.query, (*_FILTERS, *_MORE_FILTERS))

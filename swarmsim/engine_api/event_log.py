@@ -29,7 +29,8 @@ class EventLog:
         self.now = now
         self.past: deque[Event] = deque(maxlen=HISTORY)
         self.followers: list[asyncio.Queue[Event]] = []
-        self.may_be_stats = 0  # how many followers asked for what `docker stats` asks for
+        self.may_be_stats: list[asyncio.Queue[Event]] = []  # the followers that asked for what `docker stats` does
+        self.stats: asyncio.Queue[Event] | None = None  # the latest one that turned out to be it
         node.on_commit = self._committed
         if node.store is not None:
             node.store.observer = self._committed
@@ -48,6 +49,12 @@ class EventLog:
                         attributes |= given(**{f"{key}.old": before[key], f"{key}.new": value})
             id = dj.docker_id(new.id) if kind == "node" else new.id
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
+
+    def end_stats(self) -> None:
+        """End the stream of `docker stats`. The empty event wakes its handler."""
+        if self.stats is not None and self.stats in self.followers and not self.stats.full():
+            self.followers.remove(self.stats)
+            self.stats.put_nowait({})
 
     def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
         at, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}

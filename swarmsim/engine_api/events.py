@@ -51,18 +51,19 @@ async def events(call: Call) -> Stream:
         queue: asyncio.Queue[Event] = asyncio.Queue(MAX_BACKLOG)
         past = [] if since is None and until is None else list(log.past)
         log.followers.append(queue)
-        log.may_be_stats += may_be_stats
+        log.may_be_stats += [queue] * may_be_stats
         ending = asyncio.ensure_future(end(queue))
         try:
             yield b""
             for event in filter(wanted, past):
                 yield encode(event)
             while (queue in log.followers or not queue.empty()) and (event := await queue.get()):
-                if wanted(event):
+                if event and wanted(event):
                     yield encode(event)
         finally:
             ending.cancel()
-            log.may_be_stats -= may_be_stats
+            if may_be_stats:
+                log.may_be_stats.remove(queue)
             with suppress(ValueError):
                 log.followers.remove(queue)
 

@@ -17,6 +17,7 @@ from docker.errors import APIError, ImageNotFound
 import swarmsim
 from swarmsim.engine_api.testing import ServedSwarm
 from tests.engine_api.clients import PATIENCE, ask, needs_cli, service
+from tests.engine_api.clients import client as http_client
 
 IMAGES = {
     "shop": {"commands": {"migrate *": {"output": "done", "takes": "40s"}, "check": {"exit": 3}}, "cpu": 0.25},
@@ -185,6 +186,19 @@ def test_run_exec_and_stats_answer_as_the_user_has_set_and_refuse_otherwise(swar
     assert cpus_in_use() == 0.25
     client.services.get("web").update(labels={"x-sim.cpu": "2"})
     assert cpus_in_use() == 2
+
+
+def test_docker_stats_is_refused_or_does_not_wait_for_events(swarm: ServedSwarm, client: Any) -> None:
+    cli = {"User-Agent": "Docker-Client/28.2.2"}
+    with closing(http_client(swarm)) as connection:
+        connection.request("GET", "/events?filters=" + quote('{"type":{"container":true}}'), headers=cli)
+        stream = connection.getresponse()
+
+        assert ask(swarm, "GET /containers/json", **cli).status == 501
+        container = deploy(swarm, client)
+        assert ask(swarm, "GET /containers/json", **cli).status == 200
+        assert ask(swarm, f"GET /containers/{container.id}/stats?stream=0", **cli).data["simulated"]
+        assert [json.loads(line)["Action"] for line in stream.read().splitlines()] == ["create", "start"]
 
 
 @pytest.mark.slow
