@@ -16,7 +16,7 @@ def site(
     folder: Annotated[str, typer.Argument(metavar="DIR", help="A new or empty folder, or that of an earlier site.")],
     lessons: Annotated[
         list[str] | None,
-        typer.Option(metavar="PATH", help="Use this lesson file or folder instead of the ten lessons; repeatable."),
+        typer.Option(metavar="PATH", help="Use this lesson file or folder instead of the shipped lessons; repeatable."),
     ] = None,
 ) -> int:
     """Build a static website with the lessons, the playground and `survive`. Needs npm and pip."""

@@ -8,11 +8,15 @@ from collections.abc import Callable
 from contextlib import chdir
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Any
 
 from ..errors import SwarmsimError, said
 from ..scenario.loader import is_stack
 from ..scenario.run_spec import RunSpec
 from .classroom import Classroom
+
+if TYPE_CHECKING:
+    from ..survive.report import Report
 
 #: Where the worker unpacks the lessons.
 LESSONS = Path("/site/lessons")
@@ -32,12 +36,16 @@ def handle(request: str) -> str:
 
 
 def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
-    """`swarmsim survive stack.yml --stand-in --seeds 1` as `lines` and `html`, or an `error`."""
+    """`swarmsim survive stack.yml --stand-in --seeds 1` as `summary`, `lines` and `html`, or an `error`.
+
+    `run` is the viewer page of the worst run, if anything went wrong.
+    """
     from ..scenario.failure_cases import failures
     from ..survive.findings import Surveyor
-    from ..survive.html import html
+    from ..survive.html import html, worst_runs
     from ..survive.repair import repair
     from ..survive.report import Report
+    from ..survive.runs import run_patiently
     from ..survive.text import lines
     from ..survive.trial import Policy
 
@@ -54,9 +62,34 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             # An assumed cluster gets the labels that an override needs by itself.
             repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)
             report = Report(survey, [1], Policy(), repaired)
+            run = None
+            for trial in worst_runs(report)[:1]:
+                result = run_patiently(spec.adding(failure=trial.failure or None).load(), trial.seed)
+                run = {"failure": trial.failure or "the first deployment", "html": result.html()}
         except SwarmsimError as error:
             return json.dumps({"error": str(error)})
-        return json.dumps({"lines": lines(report, time.perf_counter() - began), "html": html(report, {})})
+        printed = lines(report, time.perf_counter() - began)
+        return json.dumps({"summary": _summary(report), "run": run, "lines": printed, "html": html(report, {})})
+
+
+def _summary(report: Report) -> dict[str, Any]:
+    """The verdict, remarks on it, and tables whose first row is their head."""
+    from ..survive.report import change, trade_off
+
+    findings = [["result", "cause", "worst case", "what to change"]]
+    for finding in report.survey.findings:
+        for hit in finding.hits:
+            remedies = [
+                change(remedy) + (f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else "")
+                for remedy in report.remedies(hit)[:1]
+            ]
+            state = "FAIL" if hit.fails else "warning"
+            findings.append([state, finding.cause.summary, report.what(hit), "".join(remedies)])
+    tables = [findings, report.service_table(), report.entry_table()]
+    remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
+    remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] * bool(report.not_judged)
+    shown = [table for table in tables if len(table) > 1]
+    return {"verdict": report.verdict, "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
 
 
 def _size(text: str) -> int | None:

@@ -106,7 +106,10 @@ def _survive_page() -> str:
     modules = map(static, ("python.js", "typed.js", "survive.js"))
     code = script(("dom.js",), "\n".join([*modules, f"openSurvive({example});"]))
     style = source("style.css") + static("survive.css")
-    policy = f"default-src 'none'; script-src {hashed(code)}; style-src {hashed(style)}; worker-src 'self'; "
+    # The page of the worst run is opened from a blob, so it inherits this policy.
+    scripts = f"{hashed(code)} {hashed(script())}"
+    styles = f"{hashed(style)} {hashed(source('style.css') + source('picture.css'))}"
+    policy = f"default-src 'none'; script-src {scripts}; style-src {styles}; worker-src 'self'; "
     policy += "base-uri 'none'; form-action 'none'"
     return Template(static("survive.html")).substitute(policy=policy, style=style, script=code)
 

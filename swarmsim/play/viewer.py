@@ -121,6 +121,7 @@ class Viewer:
             "driven": True,
             "pace": pace(self.simulation.cluster.spec),
             "verbs": [] if self.read_only else verbs(bool(scenario.cluster.only)),
+            "spare": list(scenario.spare),
             "without": list(scenario.without),
             "heartbeats": scenario.cluster.probes == "exact",
         }

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from swarmsim import cli
+from swarmsim.compose.reader import parse_yaml, read_text
 from swarmsim.errors import ScenarioError
 from swarmsim.play.classroom import Classroom, verify
-from swarmsim.play.lessons import lesson_files, load_lesson
+from swarmsim.play.lessons import KEY, lesson_files, load_lesson
 from swarmsim.scenario.writer import as_flow
 
 FILES = lesson_files()
@@ -43,6 +45,24 @@ x-lesson:
     explanation: An explanation.
     solution: [{at: 200ms, propose: m1, value: y=2}]
     mistakes: [[{at: 200ms, propose: m2, value: y=2}]]
+"""
+STUCK = """\
+cluster: {managers: 1, nodes: {m1: {availability: drain}}}
+services: {web: {image: "web:1", deploy: {replicas: 0}}}
+x-lesson:
+  title: A title
+  summary: A summary.
+  view: cluster
+  steps: [{title: A step, text: A text., until: 1s, result: A result.}]
+  challenge:
+    title: A challenge
+    text: A task.
+    allow: [scale, activate]
+    wait: 90s
+    goals: [{text: A goal., check: [{image: "web:1", running: 2}]}]
+    hint: A hint.
+    explanation: An explanation.
+    solution: [{at: 1s, activate: m1}, {at: 2s, scale: web, replicas: 2}]
 """
 
 
@@ -87,6 +107,55 @@ def test_the_second_solution_that_the_lesson_on_updates_mentions_passes() -> Non
     assert room.handle({"op": "check"})["passed"]
 
 
+def test_the_position_of_a_choice_does_not_give_the_answer_away() -> None:
+    steps = [step for file in FILES.values() for step in parse_yaml(read_text(file), file=file)[0][KEY]["steps"]]
+
+    for choices in (2, 3):
+        answers = Counter(step["answer"] for step in steps if len(step.get("choices", ())) == choices)
+        assert max(answers.values()) <= 1.25 * answers.total() / choices
+
+
+@pytest.mark.slow
+def test_scaling_step_by_step_right_after_forcing_a_new_cluster_passes() -> None:
+    room = in_challenge(FILES["10-lost-quorum"])
+    scaled = [(33_000_000 + i * 1_000_000, {"scale": "web", "replicas": 7 + i}) for i in range(2)]
+    actions = [(30_000_000, {"init_swarm": "m3", "force_new_cluster": True}), (32_000_000, {"promote": ["w1", "w2"]})]
+
+    room.attempt([*actions, *scaled])
+
+    assert room.handle({"op": "check"})["passed"]
+
+
+def test_a_failed_check_names_what_was_seen_and_the_limitation_behind_it(tmp_path: Path) -> None:
+    path = tmp_path / "stuck.yaml"
+    path.write_text(STUCK, encoding="utf-8")
+    room = in_challenge(str(path))
+    room.attempt([(1_000_000, {"scale": "web", "replicas": 1}), (2_000_000, {"scale": "web", "replicas": 2})])
+    room.handle({"op": "advance", "to": 3_000_000})
+    room.handle({"op": "act", "action": {"activate": "m1"}})
+
+    answer = room.handle({"op": "check"})
+
+    assert answer["seen"] == ["running containers of web:1: 1, expected 2"]
+    assert [name for name, _ in answer["limitations"]] == ["pending-task-not-retried"]
+
+
+def test_a_lesson_needs_no_challenge(tmp_path: Path) -> None:
+    file = written(tmp_path, LESSON[LESSON.index("  challenge:") :])
+
+    assert verify("mine", file) == []
+    assert load_lesson(file).for_page()["challenge"] is None
+    assert not Classroom({"mine": file}).handle({"op": "lesson", "name": "mine", "step": 1})["ok"]
+
+
+def test_an_introduction_does_not_shift_the_numbers_of_the_steps(tmp_path: Path) -> None:
+    intro = "  steps:\n    - {title: First, intro: true, text: Hello., until: 50ms, result: Done.}\n"
+
+    steps = load_lesson(written(tmp_path, "  steps:\n", intro)).steps
+
+    assert [(step.number, step.keys.title) for step in steps] == [(0, "First"), (1, "A step")]
+
+
 # ---- conditions ----
 
 
@@ -100,6 +169,7 @@ def test_the_second_solution_that_the_lesson_on_updates_mentions_passes() -> Non
         ({"event": "HostCrashed", "count": 0}, {"event": "FaultStarted", "count": 0}),
         ({"message": "AppendEntries"}, {"message": "RequestVote"}),
         ({"members": 3}, {"members": 2}),
+        ({"members": 3, "of": 3}, {"members": 3, "of": 4}),
         ({"leader": "m1"}, {"violates": "raft safety"}),
     ],
 )
@@ -147,6 +217,11 @@ def test_check_finds_a_lesson_that_does_not_work(
         ("      choices: [one, two]\n", "", 10, "a prediction needs"),
         ("answer: 2", "answer: 2\n      select: m9", 15, "unknown node `m9`"),
         ("answer: 2", "answer: 2\n      scenario: {cluster: {managers: 0}}", 15, "in `scenario`"),
+        ("answer: 2", "answer: 2\n      feedback: {3: No.}", 15, "choice 3, which does not exist"),
+        ("answer: 2", "answer: 2\n      highlight: [{node: m9}]", 15, "unknown node `m9`"),
+        ("answer: 2", "answer: 2\n      highlight: [{message: Hello}]", 15, "unknown message `Hello`"),
+        ("answer: 2", "answer: 2\n      highlight: [{}]", 15, "a highlight names"),
+        ("answer: 2", "answer: 2\n      hide: [log]", 15, "logs"),
         ("{leader: m1}", "{leader: m9}", 17, "m9"),
         ("{leader: m1}", "{event: BecameLeder}", 17, "did you mean `BecameLeader`?"),
         ("{leader: m1}", "{event: BecameLeader, count: many}", 17, "`count`"),
@@ -195,6 +270,8 @@ def test_nothing_can_be_done_during_the_story(tmp_path: Path) -> None:
         {"op": "act", "action": {"crash": "m1"}},
         {"op": "act", "at": 0, "action": {"propose": "m1"}},
         {"op": "configure", "without": ["one-vote"]},
+        {"op": "resume", "done": [[200_000, {"crash": "m1"}, None]], "lifted": [], "now": 300_000},
+        {"op": "resume", "done": [[200_000]], "lifted": [], "now": 300_000},
     ],
 )
 def test_a_challenge_refuses_what_it_does_not_allow(request_: dict[str, Any], tmp_path: Path) -> None:

@@ -6,6 +6,7 @@ import base64
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -21,6 +22,7 @@ pytestmark = pytest.mark.slow
 
 FILES = lesson_files()
 START = "openClassroom(LESSONS, httpTransport('api')).then((room) => { window.page = room.page; });"
+FIRST_STEP = '{"op": "lesson", "name": "01-elections", "step": 0}'
 
 
 @pytest.fixture(scope="module")
@@ -66,6 +68,16 @@ class Student:
         assert self.page.evaluate(play, seconds)
         self.idle()
 
+    def watch(self) -> None:
+        self.page.locator(".choice, #lesson-next").first.click()
+        expect(self.page.locator(".result-text")).not_to_be_empty()
+
+    def reload(self) -> None:
+        """As on the static site, the simulator forgets its run."""
+        self.page.route("**/api", lambda route: route.continue_(post_data=FIRST_STEP), times=1)
+        self.page.reload()
+        self.idle()
+
     def passes(self) -> bool:
         self.press("Check")
         verdict = self.page.locator(".result-text b").first
@@ -75,9 +87,11 @@ class Student:
 
 @contextmanager
 def student(started: Browser, name: str, address: str = "", **settings: Any) -> Iterator[Student]:
-    page_code = extension([load_lesson(FILES[name])], START)
+    file = FILES.get(name, name)
+    lesson = load_lesson(file)
+    page_code = extension([lesson], START)
     settings = {"reduced_motion": "reduce", **settings}
-    with served(Classroom({name: FILES[name]}), page_code) as root, tab(started, root + address, **settings) as page:
+    with served(Classroom({lesson.name: file}), page_code) as root, tab(started, root + address, **settings) as page:
         one = Student(page)
         one.idle()
         yield one
@@ -110,7 +124,7 @@ def break_raft(s: Student, right: bool) -> None:
     s.choose("s3", "Cut off from all others")
     if right:
         s.propose("x=1")
-    s.wait(0.4)
+    s.wait(0.1)
     s.choose("s3", "Reconnect", "Time out now")
 
 
@@ -123,7 +137,7 @@ def survive(s: Student, right: bool) -> None:
 
 def rescue(s: Student, right: bool) -> None:
     s.form("activate", "w3")
-    s.form("label", "w3" if right else "w1", labels="disk: ssd")
+    s.form("label", "w3" if right else "w1", labels="disk=ssd")
 
 
 def rebalance(s: Student, right: bool) -> None:
@@ -148,9 +162,50 @@ def recover(s: Student, right: bool) -> None:
     s.form("scale", "web", replicas="8")
 
 
+def save_an_entry(s: Student, right: bool) -> None:
+    s.choose("s1", "Restart")
+    s.choose("s1" if right else "s2", "Time out now")
+    if not right:
+        s.form("partition", "s1")
+
+
+def forget_the_log(s: Student, right: bool) -> None:
+    for item in ("Crash", "Restart"):
+        for name in ["s1", "s2", "s3"] if right else ["s3"]:
+            s.choose(name, item)
+
+
+def force_a_snapshot(s: Student, right: bool) -> None:
+    s.choose("s2", "Crash")
+    for value in range(3 if right else 1):
+        s.propose(f"x={value}")
+    s.wait(0.05)
+    s.choose("s2", "Restart")
+
+
+def replace_a_server(s: Student, right: bool) -> None:
+    if right:
+        s.choose("s3", "Remove from the members")
+        s.wait(0.08)
+    s.choose("s4", "Add to the members")
+
+
+def read_the_past(s: Student, right: bool) -> None:
+    s.choose("s3", "Time out now")
+    s.wait(0.07)
+    s.choose("s3", "Cut off from all others")
+    s.choose("s1", "Time out now")
+    if right:
+        s.wait(0.05)
+        s.propose("x=1")
+        s.wait(0.05)
+    s.choose("s3", "Read from it")
+
+
 ATTEMPTS: list[Callable[[Student, bool], None]] = [
     *(elect, commit, lose_an_entry, break_raft, survive),
     *(rescue, rebalance, update, disagree, recover),
+    *(save_an_entry, forget_the_log, force_a_snapshot, replace_a_server, read_the_past),
 ]
 
 
@@ -158,9 +213,7 @@ ATTEMPTS: list[Callable[[Student, bool], None]] = [
 def test_a_lesson_can_be_played_and_only_a_solution_passes(
     started: Browser, name: str, attempt: Callable[[Student, bool], None]
 ) -> None:
-    fits = (
-        "document.querySelector('.lesson .body').scrollHeight <= document.querySelector('.lesson .body').clientHeight"
-    )
+    fits = "[...document.querySelectorAll('.lesson .body, #picture')].every((e) => e.scrollHeight <= e.clientHeight)"
     with student(started, name) as s:
         for step in load_lesson(FILES[name]).steps:
             expect(s.page.locator(".lesson h2")).to_have_text(step.keys.title)
@@ -170,10 +223,14 @@ def test_a_lesson_can_be_played_and_only_a_solution_passes(
             expect(s.page.locator(".result-text")).not_to_be_empty()
             assert s.page.evaluate("page.time") == step.keys.until
             assert s.page.evaluate(fits), f"`{step.keys.title}` needs scrolling on a laptop"
+            s.page.click("#present")
+            assert s.page.evaluate(fits), f"`{step.keys.title}` needs scrolling in a presentation"
+            s.page.click("#present")
             s.page.click("#lesson-next")
             s.idle()
 
         assert not s.passes()
+        expect(s.page.locator(".goals .seen").first).to_contain_text("Seen: ")
         s.press("Start over")
         attempt(s, False)
         assert not s.passes()
@@ -202,6 +259,94 @@ def test_watching_the_solution_does_not_count_as_passing(started: Browser) -> No
         expect(s.page.locator(".goals .good")).to_have_count(2)
         expect(s.page.locator(".steps .done")).to_have_count(0)
         assert s.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+
+
+def test_answers_and_actions_outlast_a_reload_and_back_returns_to_the_previous_step(started: Browser) -> None:
+    with student(started, "01-elections", "#lesson=01-elections&step=2") as s:
+        s.watch()
+        s.press("Challenge: Elect m3")
+        elect(s, True)
+
+        s.reload()
+        expect(s.page.locator("#done li")).to_have_count(2)
+        assert s.passes()
+
+        s.page.go_back()
+        expect(s.page.locator(".lesson h2")).to_have_text("The leader crashes")
+        expect(s.page.locator(".question")).to_contain_text("✓ Right")
+        s.press("Lessons")
+        s.press("Forget my predictions")
+        expect(s.page.locator(".choice")).to_have_count(3)
+
+
+def test_the_playground_keeps_its_rules_and_actions_over_a_reload(started: Browser) -> None:
+    with student(started, "01-elections", "#play=raft") as s:
+        s.press("Rules")
+        expect(s.page.locator("[value=pre-vote]")).not_to_be_checked()
+        s.page.check("[value=pre-vote]")
+        s.press("Apply")
+        s.choose("m2", "Crash")
+
+        s.reload()
+
+        expect(s.page.locator(".server.down")).to_have_count(1)
+        s.press("Rules")
+        expect(s.page.locator("[value=pre-vote]")).to_be_checked()
+
+
+def test_aligned_timers_split_the_vote_although_heartbeats_were_on_their_way(started: Browser) -> None:
+    with student(started, "01-elections", "#play=raft") as s:
+        s.page.get_by_role("button", name="Share…").wait_for()
+        s.wait(0.053)
+        s.choose("m1", "Crash")
+        s.press("Align timers")
+        expect(s.page.locator("#done li")).to_have_count(2)
+
+        s.page.click("#leap-next")
+
+        expect(s.page.locator("#explanation")).to_contain_text("m2, m3, m4 and m5 are candidates")
+
+
+@pytest.mark.parametrize(
+    ("name", "step", "shown"),
+    [
+        ("01-elections", 0, {".logs, .term": [], "#captions p:last-child": ["m1 has a majority"]}),
+        ("03-partitions", 3, {".client": ["x=2waiting", "x=3✓ done"], "td.data": ["x=1"] * 2 + ["x=3"] * 3}),
+        ("04-raft-rules", 4, {".entry .flag s": ["x=1"] * 3, ".violation": ["safety is violated"]}),
+        ("04-raft-rules", 5, {".flag, .violation": []}),
+        ("06-five-stages", 4, {".chip .detail": ["10.0.0.", "on w1", "10.0.0.", "on w2"]}),
+        ("07-reconciliation", 2, {".node.off .countdown.overdue": ["down in"]}),
+        ("09-gossip", 4, {".lost-requests.bad": ["Requests lost so far"]}),
+        ("10-lost-quorum", 2, {".quorum-card.lost": ["No quorum"]}),
+        ("13-snapshots", 3, {"td.data": ["x=5y=2"] * 3}),
+        ("15-reads", 3, {".client.answered": ["read✓ x=1", "x=2✓ done"]}),
+    ],
+)
+def test_the_picture_shows_what_the_step_says(
+    started: Browser, name: str, step: int, shown: dict[str, list[str]]
+) -> None:
+    with student(started, name, f"#lesson={name}&step={step}") as s:
+        s.watch()
+
+        for selector, texts in shown.items():
+            expect(s.page.locator("#stage").locator(selector)).to_have_count(len(texts))
+            expect(s.page.locator("#stage").locator(selector)).to_contain_text(texts)
+
+
+def test_a_teachers_lesson_has_lists_links_highlights_and_feedback(started: Browser, tmp_path: Path) -> None:
+    text = "See *this* and [that](https://example.org), not [me](javascript:x) or 2 * 3 * 4:\\n- one\\n- <b>two</b>"
+    step = f'title: T, text: "{text}", until: 1s, result: R, highlight: [{{index: 2, node: m2}}]'
+    step += ", ask: Q, choices: [a, b], answer: 2, feedback: {1: Not a.}"
+    file = tmp_path / "own.yaml"
+    lesson = f"x-lesson: {{title: T, summary: S, view: raft, steps: [{{{step}}}]}}"
+    file.write_text(f"cluster: {{managers: 3, only: raft}}\n{lesson}\n", encoding="utf-8")
+    with student(started, str(file)) as s:
+        s.watch()
+
+        expect(s.page.locator(".text :is(em, a, li)")).to_have_text(["this", "that", "one", "<b>two</b>"])
+        expect(s.page.locator(".highlighted")).to_have_attribute("data-pick", "entry m2 2")
+        expect(s.page.locator(".feedback")).to_have_text("Not a.")
+        expect(s.page.locator("#lesson-next")).to_have_text("To the playground")
 
 
 def test_a_shared_link_repeats_the_run_and_a_truncated_one_is_reported(started: Browser) -> None:

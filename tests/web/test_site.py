@@ -124,8 +124,8 @@ def test_the_first_lesson_appears_without_python(address: str, started: Browser)
         page.route("**/worker.js", lambda route: route.fulfill(body="", content_type="text/javascript"))
         page.goto(address)
 
-        expect(page.locator("#picture")).to_contain_text("leader")
-        expect(page.locator(".lesson h2")).to_have_text("One leader, four followers")
+        expect(page.locator("#picture")).to_contain_text("follower")
+        expect(page.locator(".lesson h2")).to_have_text("Five servers and no leader")
         expect(page.locator("#loading")).to_have_text("Starting the simulator…")
 
 
@@ -151,7 +151,11 @@ def test_a_pasted_stack_gets_the_report_of_the_command(
         page.get_by_text("Cluster size and variables").click()
         page.fill("#variables", "TAG=2")
         page.click("#run")
-        shown = page.locator("#report pre").inner_text()
+        shown = page.locator("#report pre").text_content() or ""
+        expect(page.locator("#report table").first).to_contain_text("only one replica")
+        with page.expect_popup() as opened:
+            page.get_by_role("link", name="Play the worst run").click()
+        expect(opened.value.locator("#picture .service")).to_contain_text("web")
 
     def comparable(text: str) -> list[str]:
         """Without the time taken, and in any order of the options in the command."""

@@ -7,6 +7,50 @@ import { keepTypedTexts, typedTexts } from "./typed.js";
 
 const FIELDS = ["stack", "variables", "managers", "workers"];
 
+function surviveReport({ summary, run, lines, html }) {
+  const address = (page) => URL.createObjectURL(new Blob([page], { type: "text/html" }));
+  const row = (tag, cells) =>
+    h(
+      "tr",
+      null,
+      cells.map((text) => h(tag, { class: text === "FAIL" ? "bad" : "" }, text)),
+    );
+  const table = ([head, ...rows]) =>
+    h(
+      "div.scroll",
+      { tabindex: 0 },
+      h(
+        "table",
+        null,
+        h("thead", null, row("th", head)),
+        h(
+          "tbody",
+          null,
+          rows.map((cells) => row("td", cells)),
+        ),
+      ),
+    );
+  return [
+    h("h2", { class: summary.fails ? "bad" : "good" }, summary.verdict),
+    summary.remarks.map((text) => h("p.hint", null, text)),
+    summary.tables.map(table),
+    run &&
+      h("p", null, h("a", { href: address(run.html), target: "_blank" }, "Play the worst run"), ` (${run.failure})`),
+    h(
+      "p",
+      null,
+      h("a", { href: address(html), download: "survive.html" }, "Download the full report"),
+      ", with every assumption, finding and failure case.",
+    ),
+    h(
+      "details",
+      null,
+      h("summary", null, "As the command line prints it"),
+      h("pre", { tabindex: 0 }, lines.join("\n")),
+    ),
+  ];
+}
+
 export function openSurvive(example) {
   if (window.location.protocol === "file:") {
     find("run").disabled = true;
@@ -38,19 +82,7 @@ export function openSurvive(example) {
       const answer = await python.call("survive", ...values());
       show("", answer.error);
       if (answer.error) return;
-      const href = URL.createObjectURL(new Blob([answer.html], { type: "text/html" }));
-      const line = (text) =>
-        h("span", { class: /^FAIL/.test(text) ? "bad" : /^PASS/.test(text) ? "good" : "" }, `${text}\n`);
-      patch(find("report"), [
-        h("h2", null, "Report"),
-        h("pre", { tabindex: 0 }, answer.lines.map(line)),
-        h(
-          "p",
-          null,
-          h("a", { href, download: "survive.html" }, "Download the full report"),
-          ", with every finding and failure case.",
-        ),
-      ]);
+      patch(find("report"), surviveReport(answer));
       find("report").scrollIntoView({ block: "nearest" });
     } catch (error) {
       show("", `The simulation did not finish: ${error instanceof Error ? error.message : error}`);

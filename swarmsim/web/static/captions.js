@@ -24,6 +24,8 @@ const CAPTIONS = {
   BecameCandidate: "{node} becomes a candidate[ in term {term}] and asks for votes",
   BecameLeader: "{node} has a majority and becomes the leader[ of term {term}]",
   VoteGranted: "{node} votes for {candidate}",
+  SteppedDown: "{node} steps down as the leader",
+  RestartScheduled: "the leader creates a new task for {name}",
 };
 
 /** A scenario's verb as a menu names it. */
@@ -67,11 +69,19 @@ function actCaptions({ model, time }) {
 }
 
 /** @param {import("./picture.js").Scene} scene */
-function commitCaptions({ model, recording, time }) {
-  const { times, values } = recording.commits;
-  const last = model.raft ? after(times, time) - 1 : 0;
-  const { server, index, content } = values[last] ?? {};
-  return content ? [{ at: times[last], text: `${server} commits ${content} at index ${index}` }] : [];
+function logCaptions({ model, recording, time }) {
+  const latest = ({ times, values }, describe) => {
+    const last = after(times, time) - 1;
+    const text = model.raft && values[last] && describe(values[last]);
+    return text ? [{ at: times[last], text }] : [];
+  };
+  return [
+    ...latest(recording.overwrites, ({ server, index }) => `${server} replaces its entries from index ${index} on`),
+    ...latest(
+      recording.commits,
+      ({ server, index, content }) => content && `${server} commits entry ${index}, ${content}`,
+    ),
+  ];
 }
 
 /**
@@ -79,7 +89,7 @@ function commitCaptions({ model, recording, time }) {
  * @param {import("./picture.js").Scene} scene
  */
 export function captions(scene, view) {
-  return [...actCaptions(scene), ...eventCaptions(scene, view), ...commitCaptions(scene)]
+  return [...actCaptions(scene), ...eventCaptions(scene, view), ...logCaptions(scene)]
     .filter(({ at }) => at >= scene.since)
     .sort((a, b) => a.at - b.at)
     .slice(-MAX_CAPTIONS)

@@ -109,7 +109,8 @@ export class LivePage extends Page {
     const { setup, details, data } = answer;
     const unanswered = this.model.acts.filter((act) => act.step && act.until === null).map((act) => act.seq);
     const known = this.model.count;
-    if (setup || details) this.model = this.lanes.model = this.recording.model = new Model(details);
+    const { spare } = setup ?? this.setup;
+    if (setup || details) this.model = this.lanes.model = this.recording.model = new Model(details, spare);
     if (setup) this.recording = this.lanes.recording = new Recording(this.model);
     if (data) this.model.extend(data);
     this.model.end = answer.now;

@@ -44,9 +44,15 @@ function extended(steps, piece) {
 
 const NODE_VALUES = ["on", "role", "term", "state", "availability", "running"];
 
+function spareNode(name) {
+  return { name, ...Object.fromEntries(NODE_VALUES.map((key) => [key, [[0], [""]]])) };
+}
+
 /** A whole run (`swarmsim.web.data`), or a live one that grows piece by piece (`swarmsim.web.updates`). */
 export class Model {
-  constructor(data = null) {
+  /** `spare`: Raft servers that are running, but that the trace does not mention until they join. */
+  constructor(data = null, spare = /** @type {string[]} */ ([])) {
+    this.spare = spare;
     this.end = data?.end ?? 0;
     this.raft = false;
     this.stall = 0;
@@ -89,7 +95,8 @@ export class Model {
     for (const [seq, text] of Object.entries(data.timeouts ?? {})) this.timeouts[seq] = strings[text];
     const order = new Map(this.nodes.map((node, i) => [node.name, i]));
     const place = (node) => order.get(node.name) ?? order.size;
-    this.nodes = data.nodes.map((node) => this.readNode(node)).sort((a, b) => place(a) - place(b));
+    const unknown = this.spare.filter((name) => !data.nodes.some((node) => node.name === name));
+    this.nodes = [...data.nodes, ...unknown.map(spareNode)].map((node) => this.readNode(node)).sort((a, b) => place(a) - place(b));
     this.byName = new Map(this.nodes.map((node) => [node.name, node]));
     const services = new Map(this.services.map((service) => [service.name, service]));
     this.services = data.services.map((service) => {
@@ -114,6 +121,10 @@ export class Model {
   readNode(node) {
     const out = { log: [], ...this.byName.get(node.name), name: node.name, since: node.since, manager: node.manager };
     for (const name of NODE_VALUES) out[name] = extended(out[name], node[name]);
+    if (this.spare.includes(node.name)) {
+      Object.assign(out, { since: 0, manager: true });
+      out.on.values[0] = 1;
+    }
     if (node.log) {
       out.log = node.log.map(([first, last, term, start, until, applied, snapshot]) => ({
         first, last, term, start, until, applied, snapshot,

@@ -9,7 +9,7 @@ import { shortName } from "./ring.js";
 /** Widths in em. */
 const [WIDE_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.15, 4.4, 3.4, 5];
 /** The share of the picture's width that the table gets, and how much it may take from the ring. */
-const [LOGS_SHARE, MOST_LOGS_SHARE] = [0.46, 0.56];
+const [LOGS_SHARE, MOST_LOGS_SHARE] = [0.46, 0.54];
 const [MAX_VARIABLES, MAX_ASSIGNMENTS] = [2, 200];
 
 export function termClass(term) {
@@ -38,7 +38,7 @@ export function appliedData(recording, name, upTo, time) {
 export function logLayout(scene, servers) {
   const { model, time, selected } = scene;
   const hasData = model.acts.some((act) => act.kind === "propose") && time < scene.recording.until;
-  const hasMembers = model.raft && servers.some(({ known }) => known?.voters.length !== servers.length);
+  const hasMembers = model.spare.length > 0 || model.acts.some((act) => act.kind === "change_members");
   const fixed = NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0);
   const fitting = (share, cell) => Math.floor(((scene.narrow ? 1 : share) * scene.width - fixed) / cell);
   const end = Math.max(0, ...servers.map(({ known }) => known?.last ?? 0)) + 1;
@@ -142,7 +142,7 @@ function logEntry(scene, { name, known }, index, isFirstColumn) {
     `button.entry.${termClass(entry.term)}${index <= known.commit ? ".committed" : ""}`,
     { title: label, ...scene.pick({ kind: "entry", name, index }, label) },
     h("small", null, `T${entry.term}`),
-    h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content),
+    h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content?.replace(/^members$/, "mem\u00adbers")),
     flag,
   );
 }

@@ -30,6 +30,8 @@ export class Recording {
     /** Each entry as { index, term, content, server }, from when the first server committed it. */
     this.commits = new Steps([[0], [null]]);
     this.commitsByIndex = new Map();
+    /** The latest time that a server replaced entries of its log, as { server, index }. */
+    this.overwrites = new Steps([[0], [null]]);
     /** @type {Map<string, Record<string, Steps>>} */
     this.nodes = new Map();
   }
@@ -45,6 +47,8 @@ export class Recording {
       else this.track(node, type).put(at, type === "server" ? readServer(values[0]) : values);
       if (type !== "message" && type !== "timer") this.changes.push(at);
       if (type === "server") this.addCommits(at, node);
+      if (type === "log" && values[0] <= (this.track(node, "server").at(at)?.last ?? 0))
+        this.overwrites.put(at, { server: node, index: values[0] });
     }
   }
 

@@ -4,13 +4,16 @@
 import { h } from "./dom.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
-/** @typedef {{ places: Map<string, number[]>, radius: number }} Ring */
+/**
+ * `captions`: places that labels must keep free, as [x, y, half the width].
+ * @typedef {{ places: Map<string, number[]>, radius: number, captions?: number[][] }} Ring
+ */
 
 export const [RING_WIDTH, RING_HEIGHT] = [540, 470];
 export const RING_BOX = `0 0 ${RING_WIDTH} ${RING_HEIGHT}`;
 /** Seconds on the wall: a message that is faster than QUICK is drawn as an arrow, which fades for LINGER. */
 const [QUICK, LINGER] = [0.15, 0.6];
-const MAX_MESSAGES = 80;
+const [MAX_MESSAGES, MAX_LABELS] = [80, 12];
 
 /**
  * `margin` is the room above and below for labels.
@@ -93,13 +96,13 @@ export function lostAt({ discarded, lost, sent, due }) {
  * @param {Ring} ring
  * @param {(message: import("./recording.js").Message) => string[] | null} look
  */
-export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES) {
+export function ringMessages(scene, ring, protocol, look, labels = MAX_LABELS) {
   const { time, speed } = scene;
   const linger = LINGER * speed * 1e6;
   const shown = [];
   const ways = new Set();
-  /** @type {number[][]} */
-  const spots = [];
+  const spots = [...(ring.captions ?? [])];
+  let labelled = 0;
   const isBeat = (message) => Number(look(message)?.[1].startsWith("beat"));
   const messages = scene.recording.around(protocol, time, linger).filter(look).reverse();
   for (const message of messages.sort((a, b) => isBeat(a) - isBeat(b))) {
@@ -118,7 +121,7 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
     const [label, classes] = look(message) ?? [];
     const half = tokenWidth(label) / 2;
     const isCrowded =
-      (isQuick && spots.length >= labels) ||
+      labelled >= (isQuick ? labels : MAX_LABELS) ||
       spots.some(([a, b, other]) => Math.abs(a - x) < half + other + 2 && Math.abs(b - y) < 22) ||
       [...ring.places.values()].some(
         ([a, b]) =>
@@ -126,6 +129,7 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_MESSAGES)
       );
     const text = isLost ? "✕" : isCrowded ? "" : label;
     if (text) spots.push([x, y, tokenWidth(text) / 2]);
+    if (text && !isLost) labelled++;
     ways.add(`${src} ${dst}`);
     const [[x1, y1], [x2, y2]] = [way.at(0), way.at(isLost ? share : 1)];
     const { onclick, ...pick } = scene.pick(

@@ -90,6 +90,20 @@ function raftMessageLook({ highlights }, { kind, fields }) {
   }
 }
 
+function serverRing(servers) {
+  const ring = ringOf(
+    servers.map(({ name }) => name),
+    servers.length > MAX_ROOMY_SERVERS ? 60 : 108,
+  );
+  const captions = [...ring.places.values()].map((place) => [place[0], place[1] + captionOffset(ring, place), 38]);
+  return { ...ring, captions };
+}
+
+/** How far below a server its role is written. */
+function captionOffset({ places, radius }, place) {
+  return places.size > MAX_ROOMY_SERVERS ? radius + 12 : (isUpperHalf(place) ? -1 : 1) * (radius + 23);
+}
+
 /** @param {Scene} scene */
 function serverGlyph(scene, ring, { name, state, known }) {
   const { radius } = ring;
@@ -131,7 +145,7 @@ function serverGlyph(scene, ring, { name, state, known }) {
     lines.map((text, i) => h("text.term", { y: top + 18 + 14 * i }, text)),
     h(
       "g.caption",
-      { transform: `translate(0 ${isCrowded ? radius + 12 : side * (radius + 23)})` },
+      { transform: `translate(0 ${captionOffset(ring, place)})` },
       h("rect", { x: -width / 2, y: -10, width, height: 20, rx: 10 }),
       h("text", null, caption),
     ),
@@ -222,12 +236,7 @@ export const raftView = {
   draw(scene) {
     const servers = scene.still("servers", () => raftServers(scene));
     if (!servers.length) return h("p.nothing", null, "There is no Raft group yet. docker swarm init creates it.");
-    const ring = scene.still("ring", () =>
-      ringOf(
-        servers.map(({ name }) => name),
-        servers.length > MAX_ROOMY_SERVERS ? 60 : 108,
-      ),
-    );
+    const ring = scene.still("ring", () => serverRing(servers));
     const note = missingMessages(
       scene,
       servers.some(({ state }) => state?.skipsHeartbeats),
