@@ -114,8 +114,8 @@ class Animation:
 
     def page(self, failure: Failure, actions: list[str]) -> str:
         self.note(f"{failure.rule}: {failure.seen}")
-        self.trace.record(
-            ev.RunEnded("a rule is broken"), failure.at, self._cause if self._handled == failure.at else 0
-        )
+        last = self.trace.events[-1]
+        cause = self._cause if self._handled == failure.at else last.seq if last.at == failure.at else 0
+        self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
         return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture | {"view": "raft"})

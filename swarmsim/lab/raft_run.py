@@ -364,7 +364,7 @@ class Run:
         self._note(
             f"{client} requests {command}" if client else f"propose {command} to {', '.join(leaders) or 'no leader'}"
         )
-        step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", ", ".join(leaders))
+        step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", "the cluster")
         seq = self._commands[command] = self.trace.record(step, self.env.now, 0)
         if client:
             self.hosts[client].drivers["client"].serve(self.clients[client].submit, (command,), seq)

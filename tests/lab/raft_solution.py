@@ -122,6 +122,8 @@ class Server(RaftServer):
                 self.commit_index = index
 
     def execute(self, command):
+        if command is None:
+            return
         number, result = self.sessions.get(command.client, (0, ""))
         if command.number > number:
             result = self.values[command.key] = self.values.get(command.key, "") + command.value

@@ -12,7 +12,7 @@ from swarmsim.lab import raft_rules, raft_run
 from swarmsim.lab.check import Job, check_stage
 from swarmsim.lab.raft import Command
 from swarmsim.lab.raft_clients import LINEARIZABLE, Results
-from swarmsim.lab.submission import Submission
+from swarmsim.lab.submission import EXCEPTION, INTERFACE, Submission
 
 from . import bugs
 
@@ -69,12 +69,30 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
             raft_rules.APPEND_ONLY,
         ),
         ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.LOG_MATCHING),
+        ("replication", "Entry(self.current_term, command)", "Entry(command, self.current_term)", INTERFACE),
+        ("elections", 'saved.get("log", [])', "[Entry(0, None)]", INTERFACE),
+        ("elections", "self.current_term += 1", "raise KeyboardInterrupt", EXCEPTION),
         ("key-value", "self.reply(command, result)", "pass", raft_run.ANSWERED),
         ("key-value", "self.reply(command, result)", "self.reply(command, command.value)", LINEARIZABLE),
     ],
 )
 def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rule):
     assert first_failure(written(tmp_path, right, wrong), stage)[1].rule == rule
+
+
+@pytest.mark.parametrize(
+    "variant",
+    [
+        ("self.peers, 0)", "self.peers, 0); self.log.append(Entry(self.current_term, None)); self.persist()"),
+        ("m.match_index) + 1\n            self.replicate(sender)", "self.next_index[sender] - 2) + 1"),
+        ("if m.match_index == self", "self.next_index[sender] = len(self.log) + 1\n        if m.match_index == self"),
+    ],
+    ids=["a no-op opens each term", "next index goes back by one for each heartbeat", "next index runs ahead"],
+)
+def test_other_correct_designs_pass(tmp_path, variant):
+    result = check_stage(Job("raft", written(tmp_path, *variant), "key-value", range(1, 6), explain=False))
+
+    assert result.lines == []
 
 
 def test_state_in_the_class_does_not_survive_a_crash(tmp_path):
