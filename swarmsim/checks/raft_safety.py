@@ -415,7 +415,7 @@ class RaftSafety:
                 f"{e.node}, whose log ends with {ours[1]} of term {ours[0]}, voted for {e.candidate}, "
                 f"whose log ends with {theirs[1]} of term {theirs[0]}, in term {e.term}"
             )
-            self._violated(recorded, "a vote goes to a log that is up to date", text)
+            self._violated(recorded, "voted for a log that is behind", text)
 
     # -- logs --
     def _entries_appended(self, recorded: Recorded) -> None:

@@ -125,7 +125,7 @@ def has_a_lying_disk(patch: pytest.MonkeyPatch) -> None:
     ("broken", "words", "property"),
     [
         (never_refuses, RIVALS, "one vote a term"),
-        (votes_for_old_logs, LEFT_BEHIND, "a vote goes to a log that is up to date"),
+        (votes_for_old_logs, LEFT_BEHIND, "voted for a log that is behind"),
         (votes_for_old_logs, LEFT_BEHIND, "leader completeness"),
         (commits_alone, LEFT_BEHIND, "committed is on a majority"),
         (wins_alone, LEFT_BEHIND, "a leader has a majority"),

@@ -226,7 +226,7 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
             [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), back("m3", 4, "", 2, 2)],
         ),
     ],
-    "a vote goes to a log that is up to date": [
+    "voted for a log that is behind": [
         (
             "the voter's log is longer",
             [*formed(), *append("m1", "m3"), BecameCandidate("m2", 3), VoteGranted("m3", 3, "m2")],
