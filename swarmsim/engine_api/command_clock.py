@@ -8,6 +8,8 @@ such as a timer in a Go program or a terminal, time passes as the wall clock doe
 from __future__ import annotations
 
 import asyncio
+import socket
+import sys
 import time
 from contextlib import suppress
 from dataclasses import dataclass
@@ -97,9 +99,9 @@ class CommandClock:
         self.slept_at, self._polls, self._reads = self.simulation.now, 0, 0
 
     async def _answer(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """A client sends `KIND PID MICROSECONDS` and gets the time. The connection is closed when that has passed."""
+        """A client sends `KIND MICROSECONDS` and gets the time. The connection is closed when that has passed."""
         with suppress(ValueError, OSError, asyncio.CancelledError):
-            kind, pid, length = (await reader.readline()).split()
+            kind, length = (await reader.readline()).split()
             self._reads += 1
             self.start_epoch()
             if kind == b"now" and self._reads > FREE_READS:
@@ -107,7 +109,7 @@ class CommandClock:
                 await self.pacer.until(bool, TICK)
             writer.write(b"%d\n" % self.pacer.wall())
             if kind != b"now":
-                await self._wait(Timer(int(pid), self.simulation.now + int(length), kind == b"sleep"), reader)
+                await self._wait(Timer(_peer(writer), self.simulation.now + int(length), kind == b"sleep"), reader)
         writer.close()
 
     async def _wait(self, timer: Timer, reader: asyncio.StreamReader) -> None:
@@ -255,6 +257,14 @@ class CommandClock:
         await self.pacer.drive(to, interrupted, watched)
         for _ in range(TURNS):
             await asyncio.sleep(0)
+
+
+def _peer(writer: asyncio.StreamWriter) -> int:
+    """The process at the other end; 0 if it cannot be seen from here."""
+    if sys.platform != "linux":
+        return 0
+    credentials = writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
+    return int.from_bytes(credentials[:4], sys.byteorder)
 
 
 def _has_zombie(blocked: dict[int, Process]) -> bool:

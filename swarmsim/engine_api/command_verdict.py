@@ -131,6 +131,8 @@ class Ended:
         return CommandRun(self.command, self.code, result, self.started_at, self.ended_at, self.requests, intent, notes)
 
     def _violations(self, must_wait: bool) -> list[Violation]:
+        if stopped := self.server.simulation.stopped:
+            return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=stopped)]
         if self.hung_after is not None:
             text = "hangs: it was stopped after waiting {limit}; to allow more, add --set command.time_limit={more}"
             limit, more = map(format_duration, (self.hung_after, 3 * self.hung_after))

@@ -22,7 +22,7 @@ def ask(kind: str, seconds: float = 0) -> tuple[_socket.socket, int]:
     try:
         connection.settimeout(None)
         connection.connect(SOCKET)
-        connection.sendall(f"{kind} {os.getpid()} {int(min(seconds, FOREVER) * 1e6 + 0.999)}\n".encode())
+        connection.sendall(f"{kind} {int(min(seconds, FOREVER) * 1e6 + 0.999)}\n".encode())
         return connection, int(connection.recv(64))
     except (OSError, ValueError):
         connection.close()
