@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any
 
 from .engine import RequestFailed
@@ -17,7 +18,7 @@ PERIOD, TIMEOUT = 0.5, 2.0
 class Observer:
     def __init__(self, recording: Recording, names: Sequence[str], services: Sequence[str]) -> None:
         self.recording = recording
-        self.managers: set[str] = set()  # hosts whose engine takes a manager's requests
+        self.managers: set[str] = set()  # as the leader last listed them
         self.converged: set[str] = set()  # services that have all their tasks running
         self._names, self._services = names, services
         self._leading: list[str] = []  # a leader that is cut off stays here, before its successor, until it steps down
@@ -34,23 +35,13 @@ class Observer:
         return next(reversed(self._leading), None)
 
     def poll(self, host: Host) -> None:
-        try:
-            nodes = host.engine.get("/nodes", TIMEOUT) if host.up else []
-        except RequestFailed as error:
-            nodes = []
-            # The API has the same status for this and for a manager that is not ready.
-            (self.managers.discard if "not a swarm manager" in str(error) else self.managers.add)(host.name)
-        if nodes:
-            self.managers.add(host.name)
-        self.claim(
-            host.name, any(_hostname(n) == host.name and n.get("ManagerStatus", {}).get("Leader") for n in nodes)
-        )
+        """Only the leader is asked. A request to a manager without a leader would keep its engine from stopping."""
+        self.claim(host.name, host.up and is_leader(host.log.read_text(errors="replace")))
         if self.leader() == host.name:
-            self.read_nodes(nodes)
-            try:
+            with suppress(RequestFailed):
+                nodes = host.engine.get("/nodes", TIMEOUT)
+                self.read_nodes(nodes)
                 self.read_services(nodes, host.engine.get("/services", TIMEOUT), host.engine.get("/tasks", TIMEOUT))
-            except RequestFailed:
-                return  # the next poll finds out whether it is still the leader
 
     def claim(self, name: str, is_leader: bool) -> None:
         with self._lock:
@@ -60,6 +51,7 @@ class Observer:
 
     def read_nodes(self, nodes: list[Any]) -> None:
         newest = {_hostname(node): node for node in sorted(nodes, key=lambda node: node["CreatedAt"])}
+        self.managers = {name for name, node in newest.items() if "ManagerStatus" in node}
         for name in self._names:
             state = ABSENT
             if node := newest.get(name):
@@ -82,6 +74,12 @@ class Observer:
             desired = max(1, sum(task["DesiredState"] == "running" for task in own))
             is_converged = running == (desired if replicas == "global" else replicas)
             (self.converged.add if is_converged else self.converged.discard)(name)
+
+
+def is_leader(log: str) -> bool:
+    """Is "leader" the last Raft state in an engine's log, and does its manager still run?"""
+    ends = (" became follower at term ", " became candidate at term ", "Stopping manager", "Starting up")
+    return log.rfind(" became leader at term ") > max(map(log.rfind, ends))
 
 
 def _hostname(node: Any) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, field
 from itertools import pairwise
@@ -164,21 +164,26 @@ def simulated(result: Result) -> Recording:
 
 
 def _found_by_client(result: Result, service: str) -> StepFunction[int]:
-    """How many tasks the client's node has heard of; without that node, all. A task that is stopping still counts."""
+    """How many tasks can answer the client: its node has heard of the task, and the task's node of the client.
+
+    Without the client's node, all tasks can. A task that is stopping counts until it exits.
+    """
     periods = {task: some for task, some in result.history.services.served.items() if some[0].service == service}
-    changes = [(some[0].since, task, "runs", True) for task, some in periods.items()]
+    client = result.history.services.get(CLIENT).tasks if CLIENT in result.scenario.services else None
+    changes = [(some[0].since, "runs", task, True) for task, some in periods.items()]
     for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped, ContainerExited):
-        if event.task not in periods:
-            continue
         if isinstance(event, ContainerExited):
-            changes.append((at, event.task, "runs", False))
-        elif event.node == CLIENT and at < (periods[event.task][-1].until or result.ended_at):
-            changes.append((at, event.task, "known", isinstance(event, EndpointLearned)))
-    tasks: dict[str, set[str]] = {"known": set(() if CLIENT in result.scenario.services else periods), "runs": set()}
+            changes.append((at, "runs", event.task, False))
+        elif client and event.task in client:
+            changes.append((at, "knows client", event.node, isinstance(event, EndpointLearned)))
+        elif event.node == CLIENT and event.task in periods and at < (periods[event.task][-1].until or result.ended_at):
+            changes.append((at, "known", event.task, isinstance(event, EndpointLearned)))
+    now: dict[str, set[str]] = defaultdict(set)
     count = StepFunction(0)
-    for at, task, kind, holds in sorted(changes, key=lambda change: change[0]):
-        (tasks[kind].add if holds else tasks[kind].discard)(task)
-        count.put(at, len(tasks["known"] & tasks["runs"]))
+    for at, kind, subject, holds in sorted(changes, key=lambda change: change[0]):
+        (now[kind].add if holds else now[kind].discard)(subject)
+        found = [task for task in now["runs"] & now["known"] if periods[task][0].node in now["knows client"]]
+        count.put(at, len(now["runs"] if client is None else found))
     return count
 
 

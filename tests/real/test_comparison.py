@@ -9,7 +9,7 @@ import pytest
 from swarmsim.runner.run import Scenario, run
 
 from .comparison import side_by_side
-from .observer import Observer
+from .observer import Observer, is_leader
 from .recording import Recording, simulated
 
 
@@ -83,6 +83,15 @@ def test_a_leader_that_is_cut_off_does_not_hide_its_successor() -> None:
         observer.claim(name, True)
 
     assert observer.leader() == "m2"
+
+
+@pytest.mark.parametrize("end", ["a1 became follower at term 3", "Stopping manager", "Starting up"])
+def test_an_engine_leads_from_its_election_until_it_steps_down_or_restarts(end: str) -> None:
+    elected = "a1 became leader at term 2\n"
+
+    assert is_leader(f"{end}\n{elected}")
+    assert not is_leader(f"{elected}{end}\n")
+    assert not is_leader("")
 
 
 def test_a_host_that_has_joined_again_is_shown_as_its_newest_node() -> None:
