@@ -86,8 +86,9 @@ def _previous_files(folder: Path) -> list[str]:
 def _portable(file: str) -> Lesson:
     """The site has only the lesson's own file."""
     lesson = load_lesson(file)
-    for part in filter(None, (*lesson.steps, lesson.challenge)):
-        for path in outside(part.scenario.words):
+    scenarios = [step.scenario for step in lesson.steps] + ([lesson.challenge.scenario] if lesson.challenge else [])
+    for scenario in scenarios:
+        for path in outside(scenario.words):
             raise SwarmsimError(f"{file}: `{path[-1]}` needs another file, so this lesson cannot be part of a site")
     return lesson
 

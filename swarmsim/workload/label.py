@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def _labels(value: Any) -> dict[str, str | None]:
     pairs = value if isinstance(value, list) else [value]
     if all(isinstance(pair, str) and "=" in pair for pair in pairs):  # Docker's spelling
-        value = dict(map(str.strip, pair.split("=", 1)) for pair in pairs)
+        value = {key.strip(): text.strip() for key, _, text in (pair.partition("=") for pair in pairs)}
     if not isinstance(value, dict) or not value:
         raise ValueError("labels must be a mapping; write labels: {zone: b}, or {zone: null} to remove one")
     for key, text in value.items():

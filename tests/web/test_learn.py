@@ -209,6 +209,24 @@ ATTEMPTS: list[Callable[[Student, bool], None]] = [
 ]
 
 
+#: By lesson and step: the texts of all elements of the picture that match a selector, at the end of the step.
+SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
+    ("01-elections", 0): {".logs, .term": [], "#captions p:last-child": ["m1 has a majority"]},
+    ("03-partitions", 3): {".client.waiting": ["x=2"], ".client.answered": ["x=3"], "td.data": ["1", "1", *"333"]},
+    ("04-raft-rules", 4): {".entry .flag s": ["x=1"] * 4, ".violation": ["safety is violated"]},
+    ("04-raft-rules", 5): {".flag, .violation": []},
+    ("06-five-stages", 4): {".chip .detail": ["10.0.0.", "on w1", "10.0.0.", "on w2"]},
+    ("07-reconciliation", 2): {".node.off .countdown.overdue": ["down in"]},
+    ("09-gossip", 4): {".lost-requests.bad": ["Requests lost so far"]},
+    ("10-lost-quorum", 2): {".quorum-card.lost": ["No quorum"]},
+    ("11-log-repair", 5): {"td.data": ["x=3", "x=4", "x=4"]},
+    ("12-persistence", 3): {".server.leader": ["s1", "s2"]},
+    ("13-snapshots", 3): {"td.data": ["x=5y=2"] * 3},
+    ("14-membership-changes", 1): {".server.outside": ["s5"], "td.members": ["s1 s2 s3 s4"] * 4 + ["–"]},
+    ("15-reads", 3): {".client.answered": ["x=2✓ done", "read✓ x=1"]},
+}
+
+
 @pytest.mark.parametrize(("name", "attempt"), list(zip(FILES, ATTEMPTS, strict=True)), ids=list(FILES))
 def test_a_lesson_can_be_played_and_only_a_solution_passes(
     started: Browser, name: str, attempt: Callable[[Student, bool], None]
@@ -223,9 +241,11 @@ def test_a_lesson_can_be_played_and_only_a_solution_passes(
             expect(s.page.locator(".result-text")).not_to_be_empty()
             assert s.page.evaluate("page.time") == step.keys.until
             assert s.page.evaluate(fits), f"`{step.keys.title}` needs scrolling on a laptop"
-            s.page.click("#present")
-            assert s.page.evaluate(fits), f"`{step.keys.title}` needs scrolling in a presentation"
-            s.page.click("#present")
+            presented = f"page.present(true); page.redraw(); {{ const fits = {fits}; page.present(false); fits; }}"
+            assert s.page.evaluate(presented), f"`{step.keys.title}` needs scrolling in a presentation"
+            for selector, texts in SHOWN.get((name, step.number), {}).items():
+                expect(s.page.locator("#stage").locator(selector)).to_have_count(len(texts))
+                expect(s.page.locator("#stage").locator(selector)).to_contain_text(texts)
             s.page.click("#lesson-next")
             s.idle()
 
@@ -245,7 +265,7 @@ def test_the_story_does_not_go_on_before_a_prediction(started: Browser) -> None:
         expect(s.page.locator("#notice")).to_contain_text("Make a prediction first")
         assert s.page.evaluate("page.time") == 190_000
 
-        chosen = "(question) => { question.querySelector('.choice').click(); return question.textContent; }"
+        chosen = "(question) => { question.querySelectorAll('.choice')[1].click(); return question.textContent; }"
         assert "You predict: " in s.page.eval_on_selector(".question", chosen)
         expect(s.page.locator(".question")).to_contain_text("✗ You predicted")
         assert s.page.evaluate("[page.time, page.playing]") == [300_000, False]
@@ -305,32 +325,6 @@ def test_aligned_timers_split_the_vote_although_heartbeats_were_on_their_way(sta
         s.page.click("#leap-next")
 
         expect(s.page.locator("#explanation")).to_contain_text("m2, m3, m4 and m5 are candidates")
-
-
-@pytest.mark.parametrize(
-    ("name", "step", "shown"),
-    [
-        ("01-elections", 0, {".logs, .term": [], "#captions p:last-child": ["m1 has a majority"]}),
-        ("03-partitions", 3, {".client": ["x=2waiting", "x=3✓ done"], "td.data": ["x=1"] * 2 + ["x=3"] * 3}),
-        ("04-raft-rules", 4, {".entry .flag s": ["x=1"] * 3, ".violation": ["safety is violated"]}),
-        ("04-raft-rules", 5, {".flag, .violation": []}),
-        ("06-five-stages", 4, {".chip .detail": ["10.0.0.", "on w1", "10.0.0.", "on w2"]}),
-        ("07-reconciliation", 2, {".node.off .countdown.overdue": ["down in"]}),
-        ("09-gossip", 4, {".lost-requests.bad": ["Requests lost so far"]}),
-        ("10-lost-quorum", 2, {".quorum-card.lost": ["No quorum"]}),
-        ("13-snapshots", 3, {"td.data": ["x=5y=2"] * 3}),
-        ("15-reads", 3, {".client.answered": ["read✓ x=1", "x=2✓ done"]}),
-    ],
-)
-def test_the_picture_shows_what_the_step_says(
-    started: Browser, name: str, step: int, shown: dict[str, list[str]]
-) -> None:
-    with student(started, name, f"#lesson={name}&step={step}") as s:
-        s.watch()
-
-        for selector, texts in shown.items():
-            expect(s.page.locator("#stage").locator(selector)).to_have_count(len(texts))
-            expect(s.page.locator("#stage").locator(selector)).to_contain_text(texts)
 
 
 def test_a_teachers_lesson_has_lists_links_highlights_and_feedback(started: Browser, tmp_path: Path) -> None:
