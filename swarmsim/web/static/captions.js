@@ -47,6 +47,7 @@ function eventCaptions({ model, time, hides }, view) {
   for (let seq = last; seq > Math.max(0, last - MAX_CAPTION_SEARCH) && found.length < MAX_CAPTIONS; seq--) {
     const kind = model.kindOf(seq);
     if (!CAPTIONED[view].test(kind) || !model.time(seq)) continue;
+    if (kind === "ContainerExited" && !model.byName.get(model.host(seq))?.on.at(model.time(seq))) continue;
     /** @type {Record<string, any>} */
     const fields = { ...model.fields(seq), ...(hides("terms") ? { term: "" } : {}) };
     const text = CAPTIONS[kind] ? fill(CAPTIONS[kind], fields) : model.said(seq).replace(/@sha256:\w+/g, "");
