@@ -136,6 +136,7 @@ def _runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], Non
     own = dict(_files_in(Path(__file__).parents[1], "swarmsim/"))
     native = {name: found.pop(name) for name in list(found) if name.startswith("pydantic_core/")}
     modules = {name: data for name, data in (found | own).items() if name.endswith(".py") and _is_needed(name)}
+    modules |= {name: data for name, data in own.items() if name.startswith("swarmsim/web/static/")}  # for reports
     native |= {f"lessons/{name}.yaml": read_text(file).encode() for name, file in lessons.items()}
     _zip(work / "sources.zip", modules)
     _zip(work / "files.zip", native)
