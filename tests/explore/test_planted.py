@@ -10,36 +10,80 @@ from pathlib import Path
 
 import pytest
 
+import swarmsim
 from swarmsim.ablation import RULES
-from swarmsim.explore.search import look
+from swarmsim.explore.search import drawn, judged, look
+from swarmsim.trace.events import ManagerStopped
 
 from .mutants import MADE_UP, MUTANTS, NEUTRAL, PUT_BACK, found, planted
 from .upstream_bugs import RESERVE, UPSTREAM
 
 FIRST = tomllib.loads(Path(__file__).with_name("first_seeds.toml").read_text(encoding="utf-8"))
 NAMES = [*RULES, *MUTANTS]
+#: No seed is known for these. The scenario that one seed draws shows them with another seed, or with other settings.
+FIXED = {
+    "jobs-outlive-leadership": (379, 2, {"engine_start": "0s"}),
+    "unheard-manager-counts-as-reachable": (579, 579, {"engine_start": "0s"}),
+    "replaced-session-sleeps-on": (1149, 4, {}),
+    "long-delay-hides-a-failure": (216, 1, {"engine_start": "0s"}),
+}
+#: Nor for these, which fail a test below, in tests/agent/test_sessions.py and in tests/raft_node/test_group.py.
+TESTED_DIRECTLY = ["demotion-missed-while-joining", "closed-session-registers", "unknown-leader-gets-no-answer"]
 
 
 def test_the_manual_counts_the_bugs_of_the_table() -> None:
     page = (Path(__file__).parents[2] / "docs" / "fuzzing.md").read_text(encoding="utf-8")
 
-    assert sorted(FIRST) == sorted(NAMES)
+    assert sorted([*FIRST, *FIXED, *TESTED_DIRECTLY]) == sorted(NAMES)
     for names in (RULES, PUT_BACK, MADE_UP, UPSTREAM, RESERVE):
-        counts = [len(names), *(sum(FIRST[name] <= runs for name in names) for runs in (10, 100, 1000, 2000))]
+        seeds = [FIRST[name] for name in names if name in FIRST]
+        counts = [len(names), *(sum(seed <= runs for seed in seeds) for runs in (10, 100, 1000, 2000))]
         assert f"| {' | '.join(map(str, counts))} |" in page
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", [name for name in NAMES if name in FIRST])
 @pytest.mark.mostly_slow(keep_every=9)
 def test_a_planted_bug_is_found_at_the_seed_that_the_table_names(name: str) -> None:
     with planted(name) as base:
         assert look(base.words, base.file, FIRST[name]).lines
 
 
-@pytest.mark.parametrize("seed", sorted({FIRST[name] for name in NAMES}))
+@pytest.mark.parametrize("seed", sorted(set(FIRST.values())))
 @pytest.mark.mostly_slow(keep_every=9)
 def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
     assert not look(NEUTRAL.words, NEUTRAL.file, seed).lines
+
+
+@pytest.mark.parametrize("name", FIXED)
+@pytest.mark.slow
+def test_a_bug_without_a_known_seed_fails_a_fixed_scenario(name: str) -> None:
+    drawn_from, seed, cluster = FIXED[name]
+
+    def fails(base: swarmsim.Scenario) -> bool:
+        words = drawn(drawn_from, base)
+        return bool(judged({**words, "seed": seed, "cluster": {**words["cluster"], **cluster}}, base.file).lines)
+
+    with planted(name) as base:
+        assert fails(base)
+    assert not fails(NEUTRAL)
+
+
+@pytest.mark.slow
+def test_a_node_that_is_demoted_while_it_waits_to_join_ignores_the_failure_of_that_join() -> None:
+    """With some seeds it has asked m3, which loses power before it can pass on the leader's answer."""
+    timeline = [
+        {"at": "2s", "promote": "w1"},
+        {"at": "2s", "when": {"event": "MembershipChanged"}, "crash": "m3"},
+        {"at": "6s", "demote": "w1"},
+    ]
+    scenario = swarmsim.Scenario(cluster={"managers": 5, "workers": 1}, timeline=timeline)
+
+    def stops(seed: int) -> bool:
+        return any(swarmsim.run(scenario, seed).trace.of(ManagerStopped))
+
+    with planted("demotion-missed-while-joining"):
+        seed = next(filter(stops, range(1, 31)))
+    assert not stops(seed)
 
 
 @pytest.mark.parametrize(
