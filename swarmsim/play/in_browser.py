@@ -46,6 +46,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
     from ..survive.repair import repair
     from ..survive.report import Report
     from ..survive.runs import run_patiently
+    from ..survive.sensitivity import alternatives
     from ..survive.text import lines
     from ..survive.trial import Policy
 
@@ -61,7 +62,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             survey = surveyor.survey(spec.load, lambda name: spec.adding(failure=name or None))
             # An assumed cluster gets the labels that an override needs by itself.
             repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)
-            report = Report(survey, [1], Policy(), repaired)
+            report = Report(survey, [1], Policy(), repaired, alternatives=alternatives(survey))
             run = None
             for trial in worst_runs(report)[:1]:
                 result = run_patiently(spec.adding(failure=trial.failure or None).load(), trial.seed)
