@@ -59,7 +59,7 @@ class Cause(StrEnum):
     PORT_MOVES = "port-moves", Category.OUTAGE, "a host-mode port changes its address"
     SHARED_STORAGE = "shared-storage", Category.OUTAGE, "down while its shared storage is away"
     CLEAN_EXIT = "clean-exit", Category.OUTAGE, "on-failure does not restart after exit code 0"
-    NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check"
+    NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check in the file"
     EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
     TWO_WRITERS = "two-writers", Category.DATA, "two writers on one volume"
     TWO_INSTANCES = "two-instances", Category.DATA, "a singleton runs twice"

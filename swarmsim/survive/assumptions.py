@@ -58,13 +58,16 @@ def _unnamed_stores(paths: Paths, most: int) -> Iterator[str]:
 def _host_paths(paths: Paths, most: int) -> Iterator[str]:
     found: dict[str, None] = {}
     for name in paths.scenario.services:
-        facts = Facts(paths.scenario, name)
-        behaviour = facts.container.behaviour
-        described = [path for _, some in (*behaviour.paths, *behaviour.missing) for path in some]
-        if len(facts.eligible) > 1:
-            found |= dict.fromkeys(path for path in own_host_paths(facts) if not is_within(path, described))
+        found |= dict.fromkeys(assumed_host_paths(Facts(paths.scenario, name)))
     if found:
         yield f"assumed to exist on every node: {both(list(found), most)}; a node without it rejects the task"
+
+
+def assumed_host_paths(facts: Facts) -> list[str]:
+    """The bind mounts that are taken to exist on several nodes, although nothing says so."""
+    behaviour = facts.container.behaviour
+    described = [path for _, some in (*behaviour.paths, *behaviour.missing) for path in some]
+    return [path for path in own_host_paths(facts) if len(facts.eligible) > 1 and not is_within(path, described)]
 
 
 def own_host_paths(facts: Facts) -> list[str]:

@@ -71,6 +71,9 @@ def _applies(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> b
     role, image = roles(scenario)[spec.name], _image(scenario, spec.name).rpartition("/")[2]
     if dependency.services[0] in role.group:
         return False
+    other = roles(scenario)[dependency.services[0]]
+    if role.family and role.family == other.family and {role.role, other.role} <= {Role.STATEFUL, Role.MEMBER}:
+        return False  # a standby serves without its primary, and Redis without its sentinels
     if not role.store and not _OBSERVER.fullmatch(image):
         return True
     if image == "grafana":

@@ -306,6 +306,8 @@ class _Diagnosis:
             effect = f"has two writers for {seconds(overlap.length)}"
             weight = self.kind.group is Group.UPDATE, overlap.length
             subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
+            if cause is Cause.STALE_WRITER and not subject and self.roles[overlap.service].locks_data:
+                continue
             severe = cause is Cause.TWO_WRITERS and bool(self.roles[overlap.service].store)
             yield ServiceProblem(cause, overlap.service, effect, weight, severe, writers_said(overlap), subject)
 
@@ -348,12 +350,13 @@ class _Diagnosis:
         keeps_data = role.store == "database" or (role.declared and role.role is Role.STATEFUL)
         if facts.anonymous_volumes:
             subject, detail = "anonymous", f"a new anonymous volume at {both(facts.anonymous_volumes)}"
-        elif keeps_data and role.role is not Role.STATELESS and not facts.has_volume:
+        elif (keeps_data or role.embeds_database) and role.role is not Role.STATELESS and not facts.has_volume:
             subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
         else:
             return
         weight = True, keeps_data, True, self.kind.group is Group.UPDATE
-        severe = self._loses_data(facts.name)
+        # An application without any volume may be set up from its configuration at every start.
+        severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
         effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
         yield ServiceProblem(
             Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, f"every new task gets {detail}", subject

@@ -24,6 +24,7 @@ from ..compose.origin import external_volumes
 from ..scenario.loader import Scenario
 from ..scenario.placeable import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from ..scenario.schema import HostWords
+from ..sim.registry import repository
 
 #: Files that a container only reads, although they are often mounted without `:ro`. JSON is also used for data.
 _CONFIG_FILES = (
@@ -32,6 +33,7 @@ _CONFIG_FILES = (
 )  # fmt: skip
 #: Folders in a container whose content is deployed with the stack, or can be lost.
 _NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
+_DOCUMENT_ROOT = re.compile(r"/(var/www(/html)?|usr/share/nginx/html|usr/local/apache2/htdocs)/?")
 _DEPLOYED = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
 _NETWORK_PATH = re.compile(
     r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
@@ -39,7 +41,12 @@ _NETWORK_PATH = re.compile(
 )
 
 
-def _holds_data(mount: Mount) -> bool:
+def _holds_data(mount: Mount, image: str) -> bool:
+    is_from_the_project = mount.type == "bind" and mount.source.startswith(".")
+    if image in ("nginx", "httpd") and is_from_the_project and _DOCUMENT_ROOT.fullmatch(mount.target):
+        return False
+    if mount.target.rstrip("/").endswith("/grafana/plugins"):
+        return False
     if mount.type == "bind" and (mount.source.endswith(_CONFIG_FILES) or _DEPLOYED.search(mount.target)):
         return False
     return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
@@ -53,6 +60,7 @@ class Facts:
         self.name = name
         self.spec = scenario.services[name]
         self.container = self.spec.task.container
+        self.image = repository(self.container.image).rpartition("/")[2]
         self.placement = self.spec.task.placement or Placement()
         self.update = self.spec.update or UpdateConfig()
         self.rollback = self.spec.rollback or UpdateConfig()
@@ -71,7 +79,12 @@ class Facts:
     @cached_property
     def data_sources(self) -> list[str]:
         """Its local data without configuration files, certificates, logs and caches."""
-        return [m.local_data for m in self.container.mounts if m.local_data in self.local_data and _holds_data(m)]
+        mounts = (m for m in self.container.mounts if m.local_data in self.local_data)
+        return [m.local_data for m in mounts if _holds_data(m, self.image)]
+
+    @property
+    def seems_to_share_its_data(self) -> bool:
+        return bool(self.data_sources) and all(map(self.may_be_on_the_network, self.data_sources))
 
     @property
     def has_volume(self) -> bool:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from ..api.values import Micros
-from ..compose.findings import Category, Cause
+from ..compose.findings import Category, Cause, Role
 from ..history.services import is_wanted
 from ..runner.run import Result
 from ..scenario.failure_cases import Failure, Placement, kind_of
@@ -115,8 +115,13 @@ class Survey:
         return {hit.key: hit for hit in kept if hit.fails or not self._is_noise(hit.key, found)}
 
     def _is_noise(self, key: Key, hits: Mapping[Key, Hit]) -> bool:
-        """The short outage of a single writer, if it has a far worse finding or is a cache that cannot start sooner."""
+        """A warning that is part of a worse finding, or about a short outage that the service's role implies."""
         cause, name = key
+        if cause is Cause.SHORT_MONITOR:
+            return (Cause.NO_ROLLBACK, name) in hits
+        if cause in (Cause.ONE_REPLICA, Cause.STOP_FIRST):
+            role = roles(self.scenario)[name]
+            return role.role is Role.SINGLETON and role.runs_alone
         if cause is not Cause.ONE_WRITER:
             return False
         facts, loss = Facts(self.scenario, name), hits.get((Cause.EMPTY_VOLUME, name))

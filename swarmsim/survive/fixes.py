@@ -21,7 +21,7 @@ from ..compose.source import KeyPath
 from ..report.phrases import both
 from ..scenario.failure_cases import LATE_CRASH
 from ..scenario.loader import Scenario
-from .assumptions import own_host_paths
+from .assumptions import assumed_host_paths, own_host_paths
 from .experiment import Experiment
 from .facts import Facts
 from .impact import LONG_DELAY
@@ -37,6 +37,7 @@ _UNCOVERED = (
 )  # fmt: skip
 #: What stopping the old container first can cause.
 _GAPS = (Cause.STOP_FIRST, Cause.ONE_WRITER, Cause.PINNED, Cause.SLOW_ROLLBACK, Cause.SLOW_RECOVERY)
+_COPY = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|[-_.\d]")
 KEEPS_NEW_DATA = "a rollback does not undo changes to the data, and the old version may not start on them"
 
 
@@ -142,7 +143,9 @@ class _Service:
         if self._may_be_one_off:
             return
         if role.may_run_twice:
-            yield fix
+            # The second container goes to another node, which rejects it if a path is missing.
+            paths = assumed_host_paths(self.now) if self.written.replicas == 1 else []
+            yield _manual(fix, f"every node has {both(paths, 2)}") if paths else fix
         elif role.role in (Role.STATELESS, Role.UNKNOWN):
             yield _manual(replace(fix, trade_off=""), "two can run at once; x-sim: {role: stateless} says so")
         elif role.role is Role.SINGLETON and not role.declared:
@@ -388,10 +391,25 @@ class _Service:
         yield self._set("stop_grace_period", grace, "updates and drains take longer", (Cause.SLOW_RECOVERY,))
 
     def pinned(self) -> Iterator[Fix]:
+        if self._has_a_twin:
+            text = "if the others hold copies of its data, let clients fail over to them, then accept pinned"
+            yield self._advice(f"{text}; otherwise use shared storage", "deploy.placement.constraints")
+            return
         change = "use shared storage, remove the constraint"
+        if self.now.seems_to_share_its_data:
+            change = f"allow a second node that mounts its data, and write {self._shared_setting}"
         experiment = Experiment(unconstrained=(self.name,), shared=(self.name,))
         trade_off = "the storage must be redundant, and keep a partitioned node from writing"
         yield Fix(change, self._at("deploy.placement.constraints"), (), experiment, trade_off)
+
+    @property
+    def _has_a_twin(self) -> bool:
+        """Is the same store pinned to another node, under a name that suggests replication?"""
+        scenario = self.written.scenario
+        family = [name for name, role in roles(scenario).items() if role.family and role.family == self.role.family]
+        stems = {name: _COPY.sub("", self.stack.short(name)) for name in family}
+        others = (Facts(scenario, name) for name in family if stems[name] == stems[self.name])
+        return any(one.is_confined and one.data_sources and one.eligible != self.written.eligible for one in others)
 
     def one_node(self) -> Iterator[Fix]:
         now = self.now
@@ -484,7 +502,7 @@ class _Service:
         if not self.now.depends_on_its_node:
             yield self._advice("create it on every node; if it may be lost, x-sim: {accept: empty-volume}", "volumes")
             return
-        if self.now.data_sources and all(map(self.now.may_be_on_the_network, self.now.data_sources)):
+        if self.now.seems_to_share_its_data:
             change = f"{self._shared_setting} if all nodes mount it; if it is on a local disk, pin the service"
             yield Fix(change, self._at("volumes"), (), experiment)
             return

@@ -95,7 +95,7 @@ def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
 def repair(before: Survey, surveyor: Surveyor, load: LoadFixed, thorough: bool) -> Repair:
     with TemporaryDirectory(prefix="swarmsim-") as folder:
         try:
-            return _Search(before, surveyor, load, str(Path(folder) / "override.yml")).run(thorough)
+            return _Search(before, surveyor, load, str(Path(folder) / "override.yml"), thorough).run()
         except SwarmsimError as error:
             if thorough:
                 raise SwarmsimError(f"--fix: the stack cannot be loaded with the fixes: {error}") from None
@@ -108,7 +108,8 @@ def _untested(hit: Hit, scenario: Scenario) -> list[Remedy]:
 
 
 class _Search:
-    def __init__(self, before: Survey, surveyor: Surveyor, load: LoadFixed, path: str) -> None:
+    def __init__(self, before: Survey, surveyor: Surveyor, load: LoadFixed, path: str, thorough: bool) -> None:
+        self.thorough = thorough
         self.before = before
         self.surveyor = surveyor
         self.load = load
@@ -121,7 +122,8 @@ class _Search:
         self.tried: set[tuple[str, str]] = set()
         self.runs = 0
 
-    def run(self, thorough: bool) -> Repair:
+    def run(self) -> Repair:
+        thorough = self.thorough
         is_large = len(self.before.scenario.services) > MANY_SERVICES
         self._improve(ROUNDS if thorough else 1 if is_large else QUICK_ROUNDS, everything=False)
         if thorough and self.before.ready_after is None and self.latest.ready_after is not None:
@@ -194,6 +196,9 @@ class _Search:
                 if identity in new:
                     kinds.add(hit.kind)
                     break
+        rolls_back = any(fix.cause is Cause.NO_ROLLBACK and (fix.service, fix.change) in new for fix in self.applied)
+        if self.thorough and rolls_back:  # `monitor` matters from now on
+            kinds |= {row.failure.name for row in self.unfixed.rows} & {"late-crash"}
         if kinds:  # a fix for one service also helps those that need it
             kinds |= {hit.kind for (cause, _), hit in self.latest.hits.items() if cause is Cause.DEPENDENCY}
         return kinds

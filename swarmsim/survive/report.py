@@ -109,6 +109,13 @@ class Report:
         cause, service = hit.key
         return both([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
 
+    def distinct(self, hits: Sequence[Hit]) -> list[Hit]:
+        """With one hit for a cluster, instead of one for each member."""
+        found: dict[str, Hit] = {}
+        for hit in hits:
+            found.setdefault(self.subject(hit), hit)
+        return list(found.values())
+
     def what(self, hit: Hit, count_cases: bool = True) -> str:
         """`db down forever (gone:w1)`."""
         return f"{self.subject(hit)} {hit.problem.effect} ({self.case(hit, count_cases)})".strip()
@@ -134,7 +141,8 @@ class Report:
         groups = [group for group in Group if any(self.worst(name, group) for name in self.services)]
         table = [["service", *groups]]
         ranks = {name: [one[0].rank for group in groups if (one := self.worst(name, group))] for name in self.services}
-        shown = sorted(self.services, key=lambda name: (not self.is_job(name), ranks[name]), reverse=True)[:most]
+        idle = {name for name in self.services if self.is_job(name) or Facts(self.survey.scenario, name).replicas == 0}
+        shown = sorted(self.services, key=lambda name: (name not in idle, ranks[name]), reverse=True)[:most]
         for name in (name for name in self.services if name in shown):
             service = self.label(name)
             table.append([service, *(self._cell(name, group, name_kinds) for group in groups)])

@@ -43,8 +43,15 @@ _STORES = (
 _IS_CLUSTERED, _IS_CACHE, _IS_STORE = _any_of(f"{_CLUSTERED}, sentinel"), _any_of(_CACHES), _any_of(_STORES)
 #: The name of an image that is the store itself, and not a tool for it: `cp-kafka`, `mysql-server`, not `kafka-ui`.
 _STORE_IMAGE = re.compile(
-    rf"(?:[a-z0-9]+[-_/])?({_IS_STORE.pattern})\d*(?:[-_/](?:server|cluster|stack|ha|oss|repmgr|galera|alpine|\d+))*"
+    rf"(?:[a-z0-9]+[-_/])?({_IS_STORE.pattern})\d*"
+    r"(?:[-_/](?:server|cluster|stack|swarm|ha|oss|repmgr|galera|alpine|\d+))*"
 )
+#: Stores that lock a file in their data folder, so that a second container on the same node cannot open it.
+_LOCKS_ITS_DATA = _any_of("elasticsearch, etcd, kafka, mariadb, mongo(db)?, mysql, opensearch, percona, prometheus")
+#: Applications that keep a database in their container, unless they are given another.
+_EMBEDS_A_DATABASE = re.compile(r"grafana(-oss|-enterprise)?|gitea|forgejo|n8n|portainer(-[ce]e)?|uptime-kuma")
+_OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
+_CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
 _STORE_VARIABLE = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
 _DATABASE = _any_of(f"db, database, {_STORES}")
 _CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
@@ -75,6 +82,10 @@ class ServiceRole(NamedTuple):
     probable: bool = False  # the evidence suggests `stateless`, but is too weak to write changes
     group: tuple[str, ...] = ()  # of a member: the full names of all services of its cluster
     store: str = ""  # "database" or "cache", if its program is known to keep data
+    family: str = ""  # the store with which the name of its image begins: `redis` for `redis-sentinel`
+    embeds_database: bool = False
+    locks_data: bool = False
+    runs_alone: bool = False  # of a singleton: having no standby is what its owner wants
 
     @property
     def may_run_twice(self) -> bool:
@@ -106,13 +117,17 @@ class _Evidence(Facts):
         self.short = self.stack.short(name)
         self.declared = origin.declared_role(self.stack, name)
         self.repository = repository(self.container.image)
-        self.image = self.repository.rpartition("/")[2]
         self.command = " ".join((*self.container.command, *self.container.args))
         self.env = {key: value for key, _, value in (text.partition("=") for text in self.container.env)}
         self.labels = {**self.container.labels, **self.spec.labels}
 
     def role(self, members: Sequence[_Evidence], why_member: str) -> ServiceRole:
-        found = ServiceRole(Role.UNKNOWN, "too little evidence", store=self.store)
+        found = ServiceRole(Role.UNKNOWN, "too little evidence", store=self.store)._replace(
+            family=match[0].lower() if (match := _IS_STORE.match(self.image)) else "",
+            embeds_database=self.embeds_database,
+            locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
+            runs_alone=bool(self.declared or (not self._serves and (self.scheduler or self.fixed_id or self.only_one))),
+        )
         if members:
             return found._replace(
                 role=Role.MEMBER, reason=why_member, declared=bool(self.declared), group=tuple(m.name for m in members)
@@ -124,6 +139,7 @@ class _Evidence(Facts):
             (Role.STATEFUL, self.store and f"a {self.store}"),
             (Role.SINGLETON, self.scheduler),
             (Role.STATEFUL, self.data),
+            (Role.STATEFUL, "keeps its own database" * self.embeds_database),
             (Role.SINGLETON, self.fixed_id if self.replicas == 1 else ""),
             (Role.STATELESS, self.runs_twice),
             (Role.SINGLETON, self.only_one),
@@ -167,6 +183,10 @@ class _Evidence(Facts):
         return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short) else ""
 
     @property
+    def embeds_database(self) -> bool:
+        return bool(_EMBEDS_A_DATABASE.fullmatch(self.image)) and not any(map(_OTHER_DATABASE.search, self.env))
+
+    @property
     def job(self) -> str:
         if self.is_job:
             return "its mode"
@@ -174,6 +194,8 @@ class _Evidence(Facts):
             return "started by swarm-cronjob"
         if self.restart.condition is RestartCondition.ANY or self._serves:
             return ""
+        if self.replicas == 0 and self.restart.condition is RestartCondition.NONE:
+            return "started by hand, and never restarted"
         if self.container.behaviour.run is not None:
             return "it exits by itself"
         found = _ONE_OFF.search(self.short)
@@ -243,10 +265,13 @@ class _Evidence(Facts):
             return ""
         if re.search("acme|letsencrypt", " ".join((self.command, *self.env)), re.IGNORECASE):
             return "requests its own certificates"
+        if any(map(_CRON_VARIABLE.fullmatch, self.container.env)):
+            return "a schedule in its environment"
         written = origin.service_keys(self.stack, self.name).get("deploy") or {}
         if "replicas" in written and (written.get("update_config") or {}).get("order") == "stop-first":
             return "asks for one replica and stop-first"
-        if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not self._is_server_image:
+        only_reads = self._is_server_image and "companion" not in self.image
+        if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not only_reads:
             return "uses the Docker socket"
         return ""
 
@@ -293,7 +318,8 @@ class _Evidence(Facts):
             return ""
         if re.search(rf"tasks\.({re.escape(self.short)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
             return "its replicas look each other up" if self.has_peers or self.is_clustered else ""
-        has_identity = "{{" in self.container.hostname or self.has_peers or re.search("galera|sentinel", self.image)
+        finds_peers = re.search("galera|sentinel|swarm|cluster", self.image)
+        has_identity = "{{" in self.container.hostname or self.has_peers or finds_peers
         return f"replicas of {self.image}" if self.is_clustered and has_identity else ""
 
 
@@ -330,4 +356,4 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
     if len({tuple(v for k, v in one.env.items() if _ID_VARIABLE.fullmatch(k)) for one in members}) == len(members):
         return f"one image, each with {members[0].fixed_id or 'its own ID'}"
     image = members[0].image
-    return f"{image} is always a cluster" if re.search("patroni|spilo|galera", image) else ""
+    return f"{image} is always a cluster" if re.search("patroni|spilo|galera|sentinel", image) else ""

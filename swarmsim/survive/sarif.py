@@ -30,7 +30,7 @@ def sarif(report: Report) -> dict[str, Any]:
     run = {
         "tool": {"driver": {"name": "swarmsim survive", "version": __version__, "rules": rules}},
         "invocations": [{"executionSuccessful": not problems, "toolExecutionNotifications": notifications}],
-        "results": [_result(report, hit) for finding in findings for hit in finding.hits],
+        "results": [_result(report, hit) for finding in findings for hit in report.distinct(finding.hits)],
     }
     return {"version": "2.1.0", "$schema": "https://json.schemastore.org/sarif-2.1.0.json", "runs": [run]}
 

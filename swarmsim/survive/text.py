@@ -87,7 +87,8 @@ def _fitted(report: Report, room: int | None) -> tuple[list[str], list[str]]:
     # A fix that was tested and can be written is worth more than one that is left to the user.
     unwritten = [i for i in order if not findings[i].fails and not _has_written_fix(report, findings[i])]
     steps: list[tuple[int, int | None]] = [(BRIEF, i) for i in order]
-    steps += [(SOME_ROWS, None), *((HEADLINE, i) for i in unwritten), (FEW_ROWS, None), *((HEADLINE, i) for i in order)]
+    steps += [(SOME_ROWS, None), *((HEADLINE, i) for i in unwritten), (FEW_ROWS, None)]
+    steps += [(HEADLINE, i) for i in order if i or not findings[i].fails]  # the worst failure keeps its fix
     for level, i in steps:
         if sum(map(len, blocks)) + 1 + len(roles) + len(tail) <= room:
             break
@@ -111,7 +112,7 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     start = f"{'FAIL' if finding.fails else 'warn'} {finding.cause.category}: {finding.cause.summary}"
     if level == EVERYTHING:
         out = [f"{start} [{finding.cause}]"]
-        for hit in {report.subject(hit): hit for hit in finding.hits}.values():
+        for hit in report.distinct(finding.hits):
             out += wrap(report.what(hit) + (hit.problem.detail and f": {hit.problem.detail}"), WIDTH, "  ", "      ")
             out += [line for remedy in report.remedies(hit) for line in _remedy(remedy, "    ", with_trade_off=True)]
             out.append(f"    again: {hit.trial.command}")
@@ -246,7 +247,7 @@ def _after(report: Report) -> list[str]:
         out.append(f"  {label}  {counts(survey)}; {failing} failing; {len(survey.hits)} if counted for each service")
     for finding in after.findings:
         by_status: dict[str, list[Hit]] = {}
-        for hit in finding.hits:
+        for hit in report.distinct(finding.hits):
             by_status.setdefault(report.status_after(hit), []).append(hit)
         for status, hits in by_status.items():
             also = f"; also {both([report.short_name(hit.problem.service) for hit in hits[1:]])}" * (len(hits) > 1)

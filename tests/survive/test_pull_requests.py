@@ -86,6 +86,6 @@ def test_sixteen_services_fit_on_a_screen_and_a_generic_finding_takes_one_line(s
 
     table = next(i for i, line in enumerate(found.lines) if line.startswith("--failure"))
     assert len(found.lines) - (found.lines.index("", table) - table + 1) <= 50
-    for title in ("no rollback:", "no health check:"):
+    for title in ("no rollback:", "no health check in the file:"):
         (at,) = (i for i, line in enumerate(found.lines) if title in line and line.startswith(("FAIL", "warn")))
         assert not found.lines[at + 1].startswith(" ")

@@ -86,6 +86,15 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("migration-api", {"restart": "on-failure"}, "unknown"),
         ("schema", {"command": "manage.py migrate", "restart": "on-failure"}, "job"),
         ("cron", STATELESS, "stateless"),
+        ("app", {"environment": {"SYNC_CRON": "*/5 * * * *"}}, "singleton"),
+        ("app", {"environment": {"DISABLE_CRON": "true"}}, "unknown"),
+        ("app", {"image": "acme/traefik-dns-companion", "volumes": [SOCKET]}, "singleton"),
+        ("app", {"image": "grafana/grafana", "deploy": START_FIRST}, "stateful"),
+        ("app", {"image": "grafana/grafana", "environment": ["GF_DATABASE_URL=x"], "deploy": START_FIRST}, "stateless"),
+        ("app", {"image": "nginx", "volumes": ["./site:/var/www"]}, "stateless"),
+        ("app", {"image": "wordpress", "volumes": ["./site:/var/www"]}, "stateful"),
+        ("app", {"image": "acme/etcd-swarm", "deploy": {"replicas": 3}}, "member"),
+        ("app", {"deploy": {"replicas": 0, "restart_policy": {"condition": "none"}}}, "job"),
         ("app", {"deploy": {"labels": {"x-sim.role": "singleton"}}}, "singleton"),
     ],
 )
@@ -101,6 +110,7 @@ def test_the_role_follows_from_the_evidence(name: str, keys: dict[str, Any], rol
         (three("acme/shard", SHARD_ID="#"), "singleton"),
         (three("mysql", SERVER_ID="#", CLUSTER_PRIMARY="n1"), "stateful"),
         (three("elasticsearch"), "stateful"),
+        (three("acme/redis-sentinel"), "member"),
     ],
 )
 def test_only_services_that_replicate_to_each_other_are_a_cluster(services: dict[str, Any], role: str) -> None:
@@ -117,8 +127,8 @@ def test_a_wrong_role_option_is_refused(role: str, error: str, capsys: pytest.Ca
 @pytest.mark.parametrize(
     ("services", "options", "is_written"),
     [
-        ({"tick": {"command": "celery beat"}}, "", False),
-        ({"app": {"environment": {"BROKER_ID": "1"}}}, "", False),
+        ({"app": {"environment": {"BROKER_ID": "1"}, "ports": ["80:80"]}}, "", False),
+        ({"app": {"image": "nginx", "volumes": ["./site.conf:/etc/nginx/site.conf:ro"]}}, "", False),
         ({"app": {}}, "", False),
         ({"app": {}}, "--role app=stateless", True),
     ],
