@@ -101,7 +101,7 @@ def grade(
     """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
     from ..batch.junit import junit as as_junit
     from ..lab.check import check as check_file
-    from ..lab.grades import as_csv, submissions
+    from ..lab.grades import as_csv, submissions, summary
 
     files, stages, numbers = submissions(folder, name), _stages(name, stage), parse_seeds(seeds) if seeds else None
     for file in files.values():
@@ -110,9 +110,9 @@ def grade(
     say("Grading executes the students' code with your permissions. It is not a sandbox.")
     grades = {}
     for student, file in files.items():
-        results = grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
-        scores = ", ".join(f"{one.stage} {one.passed}/{one.runs}" for one in results)
-        say(f"{student}: {sum(one.state == 'PASS' for one in results)} of {len(stages)} stages ({scores})")
+        grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
+        for line in summary(student, grades[student]):
+            say(line)
     records = [one for results in grades.values() for one in results]
     if "grades" in outputs:
         outputs.write("grades", [as_csv(grades)])

@@ -36,7 +36,7 @@ _BEGINNINGS = {
     r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
     "markdown": r"## (PASS|FAIL)\\?: \d+ outage, \d+ data, ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
-    "grades": r"submission,stage,state,passed,runs,failure,again\r?\n",
+    "grades": r"submission,stage,state,passed,runs,failure,again(,score)?\r?\n",
     "lab log": r"swarmsim lab check: every call",
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(version:[^\n]*\n)?services: \{\}\s*\Z",
 }

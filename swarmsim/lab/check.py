@@ -17,6 +17,7 @@ from ..batch.record import RunRecord
 from ..batch.time_limit import limited
 from ..errors import shell_word
 from ..explore.shrink import minimal
+from ..runner.collector import collecting_seldom
 from ..scenario.run_spec import RunSpec
 from .submission import ENDLESS, Failure, Lab, Outcome, Submission, Words
 
@@ -93,8 +94,9 @@ def check_stage(job: Job) -> StageResult:
     passed = 0
     for seed in job.seeds:
         failure = stage.run(stage.lab.scenario(job.stage, seed), seed).failure
-        passed += failure is None
-        if failure is not None:
+        if failure is None:
+            passed += 1
+        else:
             failures[seed] = failure
             if failure.rule == ENDLESS:
                 break  # each further run could take as long
@@ -112,7 +114,7 @@ class _Stage:
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
             faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
             try:
-                with limited(limit or RUN_LIMIT):
+                with limited(limit or RUN_LIMIT), collecting_seldom():
                     return self.lab.run(self.submission, self.job.stage, words, seed, record)
             except Exception as error:  # the time limit, or a value of the student's that the checker cannot handle
                 return Outcome(self.submission.failure(error, "the run", 0), [])
@@ -121,8 +123,6 @@ class _Stage:
 
     def shrink(self, seed: int, rule: str) -> Words:
         def fails(words: Words) -> bool:
-            if words["cluster"].get("managers") not in self.lab.sizes:
-                return False
             failure = self.run(words, seed, SHRINK_LIMIT if rule == ENDLESS else RUN_LIMIT).failure
             return failure is not None and failure.rule == rule
 

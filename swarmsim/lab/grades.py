@@ -1,4 +1,4 @@
-"""A folder of submissions, and their grades as CSV."""
+"""A folder of submissions, and their grades as text and CSV."""
 
 from __future__ import annotations
 
@@ -29,17 +29,31 @@ def submissions(folder: str, lab: str) -> dict[str, str]:
     return found
 
 
+def score(results: Sequence[StageResult]) -> int:
+    return sum(one.state == "PASS" for one in results)
+
+
+def summary(name: str, results: Sequence[StageResult]) -> list[str]:
+    """A submission's score, its first failure, and each further error."""
+    runs = ", ".join(
+        f"{one.stage} {'ERROR' if one.state == 'ERROR' else f'{one.passed}/{one.runs}'}" for one in results
+    )
+    failed = [one for one in results if one.state != "PASS"]
+    shown = failed[:1] + [one for one in failed if one.state == "ERROR"]
+    reasons = dict.fromkeys(f"    {line}" for one in shown for line in one.lines)
+    return [f"{name}: {score(results)} of {len(results)} stages ({runs})", *reasons]
+
+
 def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
     """One row for each submission and stage."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again"])
+    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score"])
     for name, results in grades.items():
         for one in results:
             again = one.command if one.lines else ""
-            writer.writerow(
-                [_text(name), one.stage, one.state, one.passed, one.runs, _text("; ".join(one.lines)), again]
-            )
+            failure = _text("; ".join(one.lines))
+            writer.writerow([_text(name), one.stage, one.state, one.passed, one.runs, failure, again, score(results)])
     return text.getvalue()
 
 

@@ -112,10 +112,11 @@ class Animation:
             events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
         return events
 
-    def page(self, failure: Failure, actions: list[str]) -> str:
+    def page(self, failure: Failure, culprit: str, actions: list[str]) -> str:
         self.note(f"{failure.rule}: {failure.seen}")
         last = self.trace.events[-1]
         cause = self._cause if self._handled == failure.at else last.seq if last.at == failure.at else 0
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
-        return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture | {"view": "raft"})
+        picture |= {"view": "raft", "highlight": [{"node": culprit}] if culprit else []}
+        return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture)

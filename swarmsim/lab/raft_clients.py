@@ -55,6 +55,7 @@ class Client(Machine):
         self.results = results
         self.answered = answered
         self.waiting: deque[Command] = deque()
+        self.attempts = 0  # of the first waiting command
 
     def submit(self, command: Command, out: Outbox) -> None:
         self.waiting.append(command)
@@ -64,10 +65,12 @@ class Client(Machine):
     def _begin(self, out: Outbox) -> None:
         if self.waiting:
             self.results.began(self.waiting[0])
+            self.attempts = 0
             self.on_timer("retry", out)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self.waiting:
+            self.attempts += 1
             for server in self.servers:
                 out.send(Address(server, "raft"), self.waiting[0], DATAGRAM)
             out.set_timer("retry", RETRY)

@@ -31,6 +31,7 @@ TIMEOUT = "Without AppendEntries from the current leader or granting a vote, a t
 CONFLICT = "A follower deletes an entry only if it conflicts with a new one: same index, different terms (§5.3)"
 COMMIT = "An entry is committed once the leader has replicated it on a majority of the servers (§5.3)"
 OWN_TERM = "Only entries from the leader's current term are committed by counting replicas (§5.4.2, Figure 8)"
+FOLLOWER_COMMIT = "Set commitIndex = min(leaderCommit, index of last new entry) (Figure 2, AppendEntries, step 5)"
 IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied] (§5.3)"
 PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
 
@@ -81,7 +82,8 @@ class Rules:
             allowed = [one for one in allowed if getattr(one, field) == has]
             if not allowed:
                 had, has = (f"[{', '.join(map(said, one))}]" if field == "log" else one for one in (had, has))
-                return self.fail(PERSISTENT, f"{name} started with {field} = {has}, but before it had {had}")
+                seen = f"{name} started with {field} = {has}, but before it had {had}"
+                return self.fail(PERSISTENT, f"{seen}; attributes and global variables do not survive, only save()")
         self._durable[name] = [state]
         self.states[name] = state._replace(role="follower", commit_index=0)
         self.last_applied[name] = 0
@@ -121,8 +123,10 @@ class Rules:
         if new.role == "leader":
             self._check_leader(name, old, new)
         if new.log != old.log:
-            self._check_log(name, old, new)
+            self._check_log(name, old, new, got)
         if new.commit_index > old.commit_index:
+            if type(got) is AppendEntries:
+                self._check_follower_commit(name, new, sender, got)
             self._check_commit(name, old, new)
 
     def applied(self, name: str, index: int) -> None:
@@ -176,7 +180,7 @@ class Rules:
             if since < term and new.log[index - 1 : index] != (entry,):
                 self.fail(COMPLETENESS, f"{name} leads term {term} without the committed entry {index}, {said(entry)}")
 
-    def _check_log(self, name: str, old: State, new: State) -> None:
+    def _check_log(self, name: str, old: State, new: State, got: Any) -> None:
         kept = common(old.log, new.log)
         for index, entry in enumerate(new.log[kept:], kept + 1):
             content = entry.command, new.log[index - 2].term if index > 1 else 0
@@ -189,9 +193,20 @@ class Rules:
             lost = old.log[kept]
             leader, log = self._leaders.get(new.current_term, ("", ()))
             if log[kept : kept + 1] == (lost,):
-                self.fail(CONFLICT, f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too")
+                seen = f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too"
+                is_late = type(got) is AppendEntries and got.prev_log_index + len(got.entries) <= kept
+                self.fail(CONFLICT, seen + "; the AppendEntries ends before it, as a late one can" * is_late)
             elif kept < len(self.committed) and self.committed[kept][0] == lost:
                 self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {said(lost)}")
+
+    def _check_follower_commit(self, name: str, new: State, sender: str, got: AppendEntries) -> None:
+        prev, last = got.prev_log_index, got.prev_log_index + len(got.entries)
+        seen = f"{name} raised its commit index to {new.commit_index} for an AppendEntries from {sender}"
+        if prev > len(new.log) or _end(new.log[:prev])[0] != got.prev_log_term:
+            self.fail(FOLLOWER_COMMIT, f"{seen} whose previous entry, {prev} of term {got.prev_log_term}, it lacks")
+        elif new.commit_index > min(got.leader_commit, last):
+            limits = f"leader_commit = {got.leader_commit} and prev_log_index + len(entries) = {last}"
+            self.fail(FOLLOWER_COMMIT, f"{seen} with {limits}")
 
     def _check_commit(self, name: str, old: State, new: State) -> None:
         index, known = new.commit_index, len(self.committed)

@@ -30,6 +30,7 @@ from .submission import INTERFACE, LOG_HEADING, Failure, Lab, Outcome, Submissio
 if TYPE_CHECKING:
     from .raft_animation import Animation
 
+SIZES = (3, 5)
 LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
 POLL = 50 * MILLISECOND
 #: How late a delayed message, and the second copy of a message, may be.
@@ -58,7 +59,7 @@ _VERBS = {
 
 def scenario(stage: str, seed: int) -> Words:
     dice = rng.stream(seed, "lab", stage)
-    size = dice.choice((3, 5))
+    size = dice.choice(SIZES)
     names = [f"m{i + 1}" for i in range(size)]
     timeline = []
     for at in sorted(dice.randrange(0, 2500, 10) for _ in range(dice.randint(6, 24))):
@@ -86,6 +87,8 @@ def scenario(stage: str, seed: int) -> Words:
             timeline.append({"at": f"{max(0, at - dice.choice((-10, 5, 20)))}ms", **request})  # so that logs diverge
     if dice.random() < 0.4:  # a minority never returns
         timeline += [{"at": f"{dice.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
+    if stage == "replication" and dice.random() < 0.4:  # so that a follower's log goes on after the last new entry
+        timeline.append({"at": f"{dice.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
     return {"cluster": {"managers": size}, "timeline": sorted(timeline, key=lambda one: parse_duration(one["at"]))}
 
 
@@ -156,9 +159,12 @@ class ServerMachine(Machine):
             self._call(out, "on_message", src.node, message)
 
     def _call(self, out: Outbox, handler: str, *arguments: Any) -> None:
+        if not self.run.failure:
+            self._handle(out, handler, arguments)
+            self.run.blame(self.name)
+
+    def _handle(self, out: Outbox, handler: str, arguments: tuple[Any, ...]) -> None:
         run, name, rules = self.run, self.name, self.run.rules
-        if run.failure:
-            return
         if run.animation:
             run.animation.calls(name, handler, arguments)
         self._sent, self._applied = [], []
@@ -219,6 +225,8 @@ class ServerMachine(Machine):
             message = message._replace(entries=tuple(message.entries))
             if set(map(type, message.entries)) - {Entry}:
                 raise TypeError("entries must be a list of Entry")
+            if self.run.trimming and self.run.trimming.random() < 0.5:
+                message = message._replace(entries=())
         self.run.messages += 1
         if self.run.messages > RUN_BUDGET:
             self.run.fail(BUDGET, f"the servers have sent more than {RUN_BUDGET:,} messages")
@@ -261,12 +269,19 @@ class Run:
         }
         self.animation: Animation | None = None
         self.failure: Failure | None = None
+        self.culprit = ""  # the server that failed, if one did
         self.actions: list[str] = []
         self.messages = 0
+        self.trimming: random.Random | None = None  # during a trim fault, draws the messages that lose their entries
         self._commands: dict[Command, int] = {}  # with the event of each
 
     def fail(self, rule: str, seen: str) -> None:
         self.failure = self.failure or Failure(rule, seen, self.env.now)
+
+    def blame(self, name: str) -> None:
+        """This server has just been judged."""
+        if self.failure and not self.culprit:
+            self.culprit = name
 
     def raised(self, error: BaseException, name: str) -> None:
         self.failure = self.failure or self.submission.failure(error, name, self.env.now)
@@ -295,6 +310,7 @@ class Run:
             yield self.env.timeout(POLL // 2)
             for name in self._up():
                 self.rules.check_timer(name, self.env.now)
+                self.blame(name)
 
     # -- the actions --
     def _note(self, text: str) -> None:
@@ -330,6 +346,7 @@ class Run:
             "crash": f"crash {', '.join(nodes)}",
             "partition": f"cut {', '.join(nodes)} off from {', '.join(peers)}",
             "loss": "lose 30% of the messages",
+            "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
             "delay": "delay half of the messages by up to 300 ms",
             "duplicate": "repeat half of the messages up to 1.5 s later",
         }[kind]
@@ -343,6 +360,8 @@ class Run:
         if off:
             for name in nodes:
                 self.hosts[name].crash(off, seq)
+        elif kind == "trim":
+            self.trimming = rule.dice
         else:
             self.network.install(rule)
         if lasts is None:
@@ -352,6 +371,8 @@ class Run:
         if off:
             for name in nodes:
                 self.hosts[name].start(seq)
+        elif kind == "trim":
+            self.trimming = None
         else:
             self.network.remove(rule, seq)
             yield self.env.timeout(MAX_LATE.get(kind, 0))  # the fault is over when its last message has arrived
@@ -361,9 +382,8 @@ class Run:
         number = 1 + sum(one.client == (client or "c0") for one in self._commands)
         command = Command(client or "c0", number, op, key, ascii_letters[len(self._commands)] * (op == "append"))
         leaders = [name for name, state in self._up().items() if state.role == "leader"]
-        self._note(
-            f"{client} requests {command}" if client else f"propose {command} to {', '.join(leaders) or 'no leader'}"
-        )
+        proposal = f"propose {command} to all servers (leader: {', '.join(leaders) or 'none'})"
+        self._note(f"{client} requests {command}" if client else proposal)
         step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", "the cluster")
         seq = self._commands[command] = self.trace.record(step, self.env.now, 0)
         if client:
@@ -375,13 +395,16 @@ class Run:
         return command
 
     def _answered(self, server: str, command: Command, result: str) -> None:
-        seen = f"{server} answered {command.client}'s {command} with {result!r}"
+        attempts = self.clients[command.client].attempts
+        retried = f" (sent {attempts} times)" * (attempts > 1)
+        seen = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
         entry = f"{command.client} #{command.number}"
         self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])
         if self.animation:
             self.animation.note(seen)
         if problem := self.results.problem(command, result):
             self.fail(LINEARIZABLE, f"{seen}, but {problem}")
+            self.blame(server)
 
     # -- progress --
     def _main(self) -> Process:
@@ -439,6 +462,8 @@ class Run:
 
 
 def run(submission: Submission, stage: str, words: Words, seed: int, record: bool) -> Outcome:
+    if words["cluster"]["managers"] not in SIZES:  # the shrinker tries other sizes
+        return Outcome(None, [])
     one = Run(submission, stage, words, seed)
     if record:
         from .raft_animation import Animation
@@ -449,8 +474,8 @@ def run(submission: Submission, stage: str, words: Words, seed: int, record: boo
     actions = [f"{0:6.3f} s  start {len(one.names)} servers", *one.actions]
     if one.animation is None or one.failure is None:
         return Outcome(one.failure, actions)
-    page = one.animation.page(one.failure, actions)
+    page = one.animation.page(one.failure, one.culprit, actions)
     return Outcome(one.failure, actions, page, LOG_HEADING + one.animation.log.getvalue())
 
 
-LAB = Lab(dict.fromkeys(_VERBS, 200), scenario, run, sizes=(3, 5))
+LAB = Lab(dict.fromkeys(_VERBS, 200), scenario, run)

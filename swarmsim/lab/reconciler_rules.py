@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from .reconciler import Service, Task
@@ -26,28 +26,36 @@ class View(NamedTuple):
         wanted = (task for task in self.tasks if not task.stopped and task.state != "ended")
         return [task for task in wanted if self.nodes.get(task.node or "") != "down"]
 
-
-def _names(tasks: Sequence[Task]) -> str:
-    return ", ".join(f"web.{task.slot}" for task in sorted(tasks, key=lambda task: task.slot))
+    def describe(self, tasks: Iterable[Task]) -> str:
+        """The tasks by slot, with those that are alike together: `web.1, web.2 (running, image web:1)`."""
+        groups: dict[str, list[str]] = {}
+        for task in sorted(tasks, key=lambda task: task.slot):
+            node = self.nodes.get(task.node or "", "ready")
+            facts = f"{task.state}, image {task.image}" + f", node {node}" * (node != "ready")
+            groups.setdefault(facts, []).append(f"web.{task.slot}")
+        return " and ".join(f"{', '.join(names)} ({facts})" for facts, names in groups.items())
 
 
 def violation(view: View, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str] | None:
-    """The rule that these writes break, and how."""
+    """The rule that these writes break, and what the reconciler did."""
     (replicas, image, max_unavailable), live = view.service, view.live()
     kept, gone = [task for task in live if task.id not in stopped], [task for task in live if task.id in stopped]
     if created and len(kept) + len(created) > replicas:
-        return TOO_MANY, f"it created {len(created)} beside {len(kept)} live tasks, and the service wants {replicas}"
+        return TOO_MANY, f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}"
     for slot, count in Counter([*(task.slot for task in kept), *created]).items():
         if count > 1:
-            return ONE_IN_A_SLOT, f"slot {slot} now has {count} live tasks"
+            did = "created a task in" if slot in created else "stopped too few tasks in"
+            return ONE_IN_A_SLOT, f"{did} slot {slot}, which now has {count} live tasks"
     current = [task for task in gone if task.image == image]
     if len(current) > max(0, len(live) - replicas):
-        where = ", ".join(f"web.{one.slot} ({one.state}, node {view.nodes.get(one.node or '')})" for one in current)
-        return NEEDLESS, f"it stopped {where}; there were {len(live)} live tasks, and the service wants {replicas}"
+        counts = f"there were {len(live)} live tasks, and the service wants {replicas}"
+        return NEEDLESS, f"stopped {view.describe(current)}; {counts}"
     running, left = [task for task in gone if task.state == "running"], sum(task.state == "running" for task in kept)
     if running and left < replicas - max_unavailable:
-        seen = f"it stopped {_names(running)}, which leaves {left} available"
-        return AVAILABLE, f"{seen}; the service needs {replicas} - {max_unavailable}"
+        counts = f"{left} task{'s' * (left != 1)} available instead of at least {replicas - max_unavailable}"
+        seen = f"stopped {view.describe(running)}, which leaves {counts}"
+        starting = view.describe(task for task in kept if task.state == "starting")
+        return AVAILABLE, seen + f". It kept {starting}" * bool(starting)
     return None
 
 
@@ -55,10 +63,10 @@ def work_left(view: View) -> str:
     """What a reconciler still has to do; "" if it is done or has to wait for a task to start."""
     live, service = view.live(), view.service
     if len(live) != service.replicas:
-        return f"{len(live)} tasks are live, and the service wants {service.replicas}"
+        return f"the service wants {service.replicas} live tasks and has {len(live)}"
     if dead := [task for task in view.tasks if not task.stopped and task not in live]:
-        return f"these dead tasks are not stopped: {_names(dead)}"
+        return f"these dead tasks are not stopped: {view.describe(dead)}"
     outdated = [task for task in live if task.image != service.image]
     if outdated and all(task.state == "running" for task in live if task.image == service.image):
-        return f"these tasks do not have the image {service.image}: {_names(outdated)}"
+        return f"these tasks do not have the image {service.image}: {view.describe(outdated)}"
     return ""

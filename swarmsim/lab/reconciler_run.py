@@ -36,24 +36,35 @@ _NODE_STATES = {NodeState.READY: "ready", NodeState.DOWN: "down"}
 
 #: The actions of each stage. One that is listed twice is drawn twice as often.
 _VERBS = {
-    "replicas": ["scale", "scale", "kill"],
+    "replicas": ["scale", "scale", "kill", "squeeze"],
     "dead-node": ["scale", "kill", "crash", "partition"],
     "leader-change": ["scale", "kill", "crash", "depose", "depose"],
-    "rolling-update": ["scale", "kill", "crash", "depose", "update", "update", "update", "hang"],
+    "rolling-update": ["scale", "kill", "crash", "depose", "update", "update", "update", "hang", "squeeze"],
 }
 
 
 def scenario(stage: str, seed: int) -> Words:
     dice = rng.stream(seed, "lab", stage)
-    timeline, at = [], 0
+    timeline: list[dict[str, Any]] = []
+    at = 0
     for number in range(dice.randint(3, 7)):
         at += dice.choice((1, 1, 2, 5, 15))
         verb = dice.choice(_VERBS[stage])
+        if verb == "squeeze":  # scale down while tasks in random slots are starting, so that the choice matters
+            replicas, at = dice.randint(5, 6), at + 5
+            timeline += [
+                {"at": f"{at - 5}s", "scale": replicas},
+                {"at": f"{at}s", "kill": 3},
+                {"at": f"{at}.3s", "scale": replicas - 1},
+            ]
+            continue
         node = dice.choice(_WORKERS)
-        target = {"scale": dice.randint(0, 8), "update": number + 2, "hang": number + 2}.get(verb, node)
+        target = {"scale": dice.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}.get(verb, node)
         lasts = {"for": f"{dice.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
         timeline.append({"at": f"{at}s", verb: target, **lasts})
-    return {"cluster": {"managers": 3}, "timeline": timeline}
+    if "hang" in _VERBS[stage] and dice.random() < 0.4:  # last, because a later action can free a stuck update
+        timeline += [{"at": f"{at + 15}s", "hang": 10}, {"at": f"{at + 17}s", "update": 11}]
+    return {"cluster": {}, "timeline": timeline}
 
 
 def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
@@ -62,7 +73,7 @@ def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
     update = {"update": "web", "image": f"web:{target}"}
     entries: dict[str, tuple[dict[str, Any], str]] = {
         "scale": ({"scale": "web", "replicas": target}, f"scale to {target}"),
-        "kill": ({"kill": "one of web"}, "kill a container"),
+        "kill": ({"kill": f"{target} of web"}, f"kill {target} of the containers"),
         "crash": ({"crash": target}, f"crash {target}"),
         "partition": ({"partition": target}, f"cut {target} off"),
         "depose": ({"crash": "leader"}, "crash the leader"),
@@ -98,10 +109,10 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         view = self._view(service)
         created: list[int] = []
         stopped: list[str] = []
+        run.note(f"{self.node}: reconcile", view.service, view.nodes, *sorted(view.tasks, key=lambda task: task.slot))
         try:
             self._reconciler = self._reconciler or run.submission.create("Reconciler", ServiceReconciler)
             self._reconciler._created, self._reconciler._stopped = created, stopped
-            run.note(f"{self.node}: reconcile", view)
             self._reconciler.reconcile(view.service, list(view.tasks), dict(view.nodes))
         except BaseException as error:
             run.failure = run.submission.failure(error, self.node, out.now)
@@ -109,17 +120,20 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
         broken = violation(view, created, stopped)
         if broken:
-            run.failure, run.is_writing = Failure(broken[0], f"on {self.node}, {broken[1]}", out.now), True
+            run.failure, run.is_writing = Failure(broken[0], f"your reconciler {broken[1]}", out.now), True
         self._work_left = "" if created or stopped else work_left(view)
         out.set_timer(("patience",), PATIENCE)
+        if stopped:
+            run.note(f"{self.node}: stops {view.describe(task for task in view.tasks if task.id in stopped)}")
+        if created:
+            run.note(f"{self.node}: creates {', '.join(f'web.{slot}' for slot in created)}")
         if created or stopped:
-            run.note(f"{self.node}: creates tasks in slots {created}, stops {stopped}")
             yield out.update(lambda tx: self._write(tx, service, created, stopped, out))
         run.is_writing = False
 
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self._work_left and not self.run.failure:
-            seen = f"on {self.node}, it has done nothing for {PATIENCE // SECOND} s, but {self._work_left}"
+            seen = f"your reconciler has done nothing for {PATIENCE // SECOND} s, but {self._work_left}"
             self.run.failure = Failure(CONVERGENCE, seen, out.now)
 
     def _view(self, service: StoredService) -> View:
@@ -137,7 +151,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
 
 class Run:
-    def __init__(self, submission: Submission, words: Words, seed: int, record: bool) -> None:
+    def __init__(self, submission: Submission, stage: str, words: Words, seed: int, record: bool) -> None:
         dice = rng.stream(seed, "lab", "service")
         self.submission, self.log = submission, StringIO() if record else None
         self.replicas, self.max_unavailable = dice.randint(3, 6), dice.randint(1, 2)
@@ -145,7 +159,7 @@ class Run:
         self.is_writing = False  # the writes that broke a rule are not in the picture yet
         web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
         keys = {
-            "cluster": {"managers": 3, "workers": len(_WORKERS)},
+            "cluster": {"managers": 3 if "depose" in _VERBS[stage] else 1, "workers": len(_WORKERS)},
             "services": {"web": web},
             "timeline": [_entry(action)[0] for action in words["timeline"]],
             "components": [StudentOrchestrator],
@@ -153,10 +167,9 @@ class Run:
         StudentOrchestrator.run = self
         self.simulation = Simulation(Scenario.of_words(keys, "Scenario"), seed, gossip=False)
 
-    def note(self, text: str, view: View | None = None) -> None:
+    def note(self, text: str, *details: object) -> None:
         if self.log is not None:
-            tasks = [] if view is None else [view.service, view.nodes, *view.tasks]
-            print(f"{self.simulation.now / SECOND:.3f}  {text}", *tasks, sep="\n    ", file=self.log)
+            print(f"{self.simulation.now / SECOND:.3f}  {text}", *details, sep="\n    ", file=self.log)
 
     def go(self) -> None:
         env = self.simulation.env
@@ -167,7 +180,7 @@ class Run:
 
 
 def run(submission: Submission, stage: str, words: Words, seed: int, record: bool) -> Outcome:
-    one = Run(submission, words, seed, record)
+    one = Run(submission, stage, words, seed, record)
     recording = Recording(one.simulation.cluster, MAX_REPORT_ROWS) if record else None
     with nullcontext() if one.log is None else redirect_stdout(one.log):
         one.go()
@@ -177,6 +190,7 @@ def run(submission: Submission, stage: str, words: Words, seed: int, record: boo
     actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
     if failure is None or recording is None or one.log is None:
         return Outcome(failure, actions)
+    one.note(f"{failure.rule}: {failure.seen}")
     now = one.simulation.now
     trace.record(RunEnded("a rule is broken"), now, len(trace) if trace.events[-1].at == now else 0)
     picture = {"recording": recording.since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
@@ -184,4 +198,4 @@ def run(submission: Submission, stage: str, words: Words, seed: int, record: boo
     return Outcome(failure, actions, page, LOG_HEADING + one.log.getvalue())
 
 
-LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run, sizes=(3,))
+LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run)

@@ -73,4 +73,3 @@ class Lab(NamedTuple):
     stages: Mapping[str, int]  # with the number of runs that each gets by default
     scenario: Callable[[str, int], Words]
     run: Callable[[Submission, str, Words, int, bool], Outcome]
-    sizes: tuple[int, ...]  # the numbers of managers that a scenario may have

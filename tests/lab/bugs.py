@@ -74,7 +74,11 @@ RECONCILER = {
 }
 
 
-def source(lab: str, right: str = "", wrong: str = "") -> str:
-    text = Path(__file__).with_name(f"{lab}_solution.py").read_text(encoding="utf-8")
+def solution(name: str) -> Path:
+    return Path(__file__).with_name(f"{name}_solution.py")
+
+
+def source(name: str, right: str = "", wrong: str = "") -> str:
+    text = solution(name).read_text(encoding="utf-8")
     assert not right or text.count(right) == 1, right
     return text.replace(right, wrong)

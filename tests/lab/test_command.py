@@ -72,7 +72,7 @@ def test_an_endless_loop_is_reported_with_its_line(monkeypatch):
 
 
 @pytest.mark.slow
-def test_broken_submissions_do_not_affect_the_others():
+def test_broken_submissions_do_not_affect_the_others(capsys):
     files = {
         "=formula.py": "def (",
         "exits.py": "import sys; sys.exit(0)",
@@ -105,7 +105,11 @@ def test_broken_submissions_do_not_affect_the_others():
     assert main(command) == 1
     assert main(command) == 1  # it may replace its own outputs
 
-    rows = csv.DictReader(Path("grades.csv").read_text().splitlines())
+    printed = capsys.readouterr().out
+    assert "=formula.py: 0 of 1 stages (elections ERROR)\n    SyntaxError at " in printed
+    assert all(reason in printed for reason in ("raft.py cannot be read", "SystemExit", "ended its process"))
+    rows = list(csv.DictReader(Path("grades.csv").read_text().splitlines()))
+    assert [row["submission"] for row in rows if row["score"] == "1"] == ["right"]
     assert {row["submission"]: (row["state"], row["passed"]) for row in rows} == {
         "'=formula.py": ("ERROR", "0"),
         "exits.py": ("FAIL", "0"),

@@ -37,10 +37,22 @@ def first_failure(file, stage):
 
 
 @pytest.mark.parametrize("stage", STAGES)
-def test_a_correct_solution_passes(tmp_path, stage):
-    result = check_stage(Job("raft", written(tmp_path), stage, range(1, 9), explain=True))
+@pytest.mark.parametrize("name", ["raft", "raft_second"])
+def test_a_correct_solution_passes(name, stage):
+    result = check_stage(Job("raft", str(bugs.solution(name)), stage, range(1, 5), explain=True))
 
-    assert (result.state, result.passed, result.lines) == ("PASS", 8, [])
+    assert (result.state, result.passed, result.lines) == ("PASS", 4, [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("entries", ["self.log[prev:]", "self.log[prev : prev + 1]"])
+def test_a_follower_that_commits_to_its_own_end_is_found_whatever_the_leader_sends(tmp_path, entries):
+    source = bugs.source("raft_second", "leader_commit, last)", "leader_commit, len(self.log))")
+    (tmp_path / "raft.py").write_text(source.replace("self.log[prev:]", entries))
+
+    found = islice(failures(str(tmp_path / "raft.py"), "replication"), 5)
+
+    assert [failure.rule for _, failure in found] == [raft_rules.FOLLOWER_COMMIT] * 5
 
 
 @pytest.mark.slow
@@ -70,6 +82,12 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
             "self.log.append(",
             "self.log = []; self.log.append(",
             raft_rules.APPEND_ONLY,
+        ),
+        (
+            "replication",
+            "        if m.prev_log_index > len",
+            "        self.commit_index = min(m.leader_commit, len(self.log))\n        if m.prev_log_index > len",
+            raft_rules.FOLLOWER_COMMIT,
         ),
         ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.LOG_MATCHING),
         ("replication", "Entry(self.current_term, command)", "Entry(command, self.current_term)", INTERFACE),
@@ -117,6 +135,7 @@ def test_the_animation_opens_at_the_mistake_with_the_students_servers(tmp_path):
     data = json.loads(re.search(r'id="data">(.*?)</script>', result.page)[1])
     assert data["verdicts"][0]["link"] == f"#e={len(data['events']['at'])}"
     assert data["raft"]
+    assert data["picture"]["highlight"] == [{"node": re.search(r"(m\d) voted for", result.lines[1])[1]}]
     assert {"server", "timer", "message"} <= {row[0] for row in data["picture"]["recording"]["rows"]}
     assert "on_message('m" in result.log
 

@@ -70,9 +70,10 @@ export class Page extends EventTarget {
   }
 
   /** Start at the moment in the address, or else at what failed, or else at the first fault or command. */
-  open({ recording, pace, view, heartbeats, failed, mistake = "" }) {
+  open({ recording, pace, view, heartbeats, failed, mistake = "", highlight = NO_FOCUS.highlight }) {
     const { model } = this;
     this.mistake = mistake;
+    this.focus = { ...NO_FOCUS, highlight };
     this.recording.extend(recording);
     this.sendsHeartbeats = heartbeats;
     this.setSpeed(Math.max(pace.speed, model.raft ? 0 : model.end / 60e6));
