@@ -15,7 +15,7 @@ from ..machine import DATAGRAM, MILLISECOND, Address, Machine, Outbox
 from .raft import Command
 
 RETRY = 100 * MILLISECOND
-LINEARIZABLE = "Linearizability: each operation appears to execute exactly once, between its call and its response (§8)"
+LINEARIZABLE = "Linearizability: an operation appears to execute once, between its call and its response (section 8)"
 
 
 class Results:

@@ -15,24 +15,26 @@ from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote
 #: The longest election timeout of the handout, and some slack for servers that count ticks.
 LONGEST_TIMEOUT: Micros = 330_000
 
-ELECTION_SAFETY = "Election Safety: at most one leader can be elected in a given term (§5.2)"
-APPEND_ONLY = "Leader Append-Only: a leader never overwrites or deletes entries in its log (§5.3)"
-LOG_MATCHING = "Log Matching: logs with an entry of the same index and term are identical up to that index (§5.3)"
-COMPLETENESS = "Leader Completeness: a committed entry is in the logs of the leaders of all higher terms (§5.4)"
-MACHINE_SAFETY = "State Machine Safety: no two servers apply different entries at the same index (§5.4.3)"
-ONE_VOTE = "A server votes for at most one candidate in a given term (§5.2)"
-MAJORITY = "A candidate becomes leader with votes from a majority of the servers for the same term (§5.2)"
-UP_TO_DATE = "A voter denies its vote if its own log is more up-to-date than the candidate's (§5.4.1)"
+ELECTION_SAFETY = "Election Safety: at most one leader can be elected in a given term (section 5.2)"
+APPEND_ONLY = "Leader Append-Only: a leader never overwrites or deletes entries in its log (section 5.3)"
+LOG_MATCHING = "Log Matching: logs with an entry of the same index and term are identical up to it (section 5.3)"
+COMPLETENESS = "Leader Completeness: a committed entry is in the logs of the leaders of all higher terms (section 5.4)"
+MACHINE_SAFETY = "State Machine Safety: no two servers apply different entries at the same index (section 5.4.3)"
+ONE_VOTE = "A server votes for at most one candidate in a given term (section 5.2)"
+MAJORITY = "A candidate becomes leader with votes from a majority of the servers for the same term (section 5.2)"
+UP_TO_DATE = "A voter denies its vote if its own log is more up-to-date than the candidate's (section 5.4.1)"
 MONOTONIC = "currentTerm increases monotonically (Figure 2, State)"
-NEWER_TERM = "If a request or response has a term T > currentTerm: set currentTerm = T, convert to follower (§5.1)"
-OLDER_TERM = "Reply false if term < currentTerm (§5.1)"
+NEWER_TERM = (
+    "If a request or response has a term T > currentTerm: set currentTerm = T, convert to follower (section 5.1)"
+)
+OLDER_TERM = "Reply false if term < currentTerm (section 5.1)"
 STALE_REPLY = "matchIndex is the highest entry known to be replicated; a reply of an older term says nothing about it"
-TIMEOUT = "Without AppendEntries from the current leader or granting a vote, a timeout starts an election (§5.2)"
-CONFLICT = "A follower deletes an entry only if it conflicts with a new one: same index, different terms (§5.3)"
-COMMIT = "An entry is committed once the leader has replicated it on a majority of the servers (§5.3)"
-OWN_TERM = "Only entries from the leader's current term are committed by counting replicas (§5.4.2, Figure 8)"
+TIMEOUT = "Without AppendEntries from the current leader or granting a vote, a timeout starts an election (section 5.2)"
+CONFLICT = "A follower deletes an entry only if it conflicts with a new one: same index, different terms (section 5.3)"
+COMMIT = "An entry is committed once the leader has replicated it on a majority of the servers (section 5.3)"
+OWN_TERM = "Only entries from the leader's current term are committed by counting replicas (section 5.4.2, Figure 8)"
 FOLLOWER_COMMIT = "Set commitIndex = min(leaderCommit, index of last new entry) (Figure 2, AppendEntries, step 5)"
-IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied] (§5.3)"
+IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied] (section 5.3)"
 PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
 
 

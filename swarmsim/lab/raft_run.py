@@ -42,9 +42,9 @@ ELECTION_LIMIT, APPLY_LIMIT, IDLE = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
 IDLE_BUDGET, RUN_BUDGET = 40, 20_000
 CLIENTS = ("c1", "c2", "c3")
 
-ELECTED = "Progress: once a majority can communicate, it elects a leader and keeps it (§5.2)"
-APPLIED = "Progress: once a majority can communicate, a command is committed and all servers apply it (§5.3)"
-ANSWERED = "Progress: once a majority can communicate, every client gets an answer (§8)"
+ELECTED = "Progress: once a majority can communicate, it elects a leader and keeps it (section 5.2)"
+APPLIED = "Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)"
+ANSWERED = "Progress: once a majority can communicate, every client gets an answer (section 8)"
 BUDGET = "Message budget: an idle leader sends little more than a heartbeat every 50 ms"
 
 _NETWORK = ["partition"] * 4 + ["loss", "delay", "delay", "duplicate"]
