@@ -129,6 +129,11 @@ def parts(history: History, outage: Outage) -> list[tuple[str, Micros]]:
         step = recorded.at - at + waiting
         starting = i > 0 and type(chain[i - 1].event) is EngineStarting and type(recorded.event) is HostStarted
         name = "engine start" if starting else _part(recorded, history)
+        if name == "registration":  # a node cannot register while there is no leader
+            spans = history.nodes.leader.spans(at, recorded.at)
+            if leaderless := sum(end - start for start, end, leader in spans if not leader):
+                times["election"] = times.get("election", 0) + leaderless
+                step -= leaderless
         at = recorded.at
         if name is None or (step < MIN_PART and i + 1 < len(chain)):
             waiting = step

@@ -9,6 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.explore.grid import run_grid
+from swarmsim.report.outages import parts
 from swarmsim.report.summary import services
 
 WORKERS = {"managers": 1, "workers": 2, "nodes": {"m1": {"availability": "drain"}, "w2": {"labels": {"disk": "ssd"}}}}
@@ -85,3 +86,13 @@ def test_a_service_that_could_not_be_created_is_not_measured() -> None:
     late = scenario({}, {"at": "0s", "crash": "m1"})
 
     assert summary(late).startswith("outages not measured")
+
+
+def test_waiting_for_a_leader_is_not_called_registration() -> None:
+    web = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.hostname == m2"]}}}
+    timeline = [{"at": "10s", "crash": ["m1", "m2"], "for": "30s"}]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 2}, services={"web": web}, timeline=timeline))
+
+    waited = dict(parts(result.history, result.history.downtime["web"].outages[0]))
+
+    assert waited["election"] >= 9_000_000 > waited.get("registration", 0)
