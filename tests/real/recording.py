@@ -168,22 +168,24 @@ def _found_by_client(result: Result, service: str) -> StepFunction[int]:
 
     Without the client's node, all tasks can. A task that is stopping counts until it exits.
     """
-    periods = {task: some for task, some in result.history.services.served.items() if some[0].service == service}
-    client = result.history.services.get(CLIENT).tasks if CLIENT in result.scenario.services else None
-    changes = [(some[0].since, "runs", task, True) for task, some in periods.items()]
+    served, has_client = result.history.services.served, CLIENT in result.scenario.services
+    changes = [(some[0].since, "runs", task, True) for task, some in served.items() if some[0].service == service]
     for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped, ContainerExited):
+        last = served[event.task][-1] if event.task in served else None
         if isinstance(event, ContainerExited):
             changes.append((at, "runs", event.task, False))
-        elif client and event.task in client:
+        elif last is None or at >= (last.until or result.ended_at):
+            continue
+        elif last.service == CLIENT:
             changes.append((at, "knows client", event.node, isinstance(event, EndpointLearned)))
-        elif event.node == CLIENT and event.task in periods and at < (periods[event.task][-1].until or result.ended_at):
+        elif event.node == CLIENT:
             changes.append((at, "known", event.task, isinstance(event, EndpointLearned)))
     now: dict[str, set[str]] = defaultdict(set)
     count = StepFunction(0)
     for at, kind, subject, holds in sorted(changes, key=lambda change: change[0]):
         (now[kind].add if holds else now[kind].discard)(subject)
-        found = [task for task in now["runs"] & now["known"] if periods[task][0].node in now["knows client"]]
-        count.put(at, len(now["runs"] if client is None else found))
+        found = [task for task in now["runs"] & now["known"] if served[task][0].node in now["knows client"]]
+        count.put(at, len(found if has_client else now["runs"]))
     return count
 
 

@@ -1,0 +1,7 @@
+duration: 145s
+cluster: {managers: 3, workers: 2}
+services:
+  web: {image: "web:1", deploy: {replicas: 5}}
+  db: {image: "db:1", deploy: {placement: {constraints: [node.hostname == w1]}}}
+timeline:
+  - {at: steady + 5s, crash: [m1, m2, m3, w1, w2], for: 30s}

@@ -1,0 +1,8 @@
+duration: 148s
+cluster: {managers: 2, workers: 2}
+services:
+  web: {image: "web:1", deploy: {replicas: 4}}
+  db: {image: "db:1", deploy: {placement: {constraints: [node.hostname == w1]}}}
+timeline:
+  - {at: steady + 5s, crash: [m1], for: 15s}
+  - {at: steady + 8s, crash: [m1, m2, w1, w2], for: 30s}

@@ -1,0 +1,8 @@
+duration: 131s
+cluster: {managers: 3, workers: 2}
+services:
+  web: {image: "web:1", deploy: {replicas: 5}}
+  db: {image: "db:1", deploy: {placement: {constraints: [node.hostname == w1]}}}
+timeline:
+  - {at: steady + 5s, drain: w1}
+  - {at: steady + 6s, crash: [m2], for: 15s}

@@ -1,0 +1,8 @@
+duration: 123s
+cluster: {managers: 3, workers: 2}
+services:
+  web: {image: "web:1", deploy: {replicas: 5}}
+  db: {image: "db:1", deploy: {placement: {constraints: [node.hostname == w1]}}}
+timeline:
+  - {at: steady + 5s, demote: m2}
+  - {at: steady + 8s, partition: [m1, m3], for: 5s}
