@@ -49,7 +49,7 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
 
     # `serve` needs Unix sockets, and says so where there are none.
     everything = Path(swarmsim.__file__).parent.rglob("*.py")
-    files = [file for file in everything if file.parent.name != "engine_api" and file.name != "serve.py"]
+    files = [file for file in everything if "engine_api" not in file.parts and file.name != "serve.py"]
     found = {(file.name, match[0]) for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
 
     # Each is used only after a check that it exists.

@@ -49,6 +49,7 @@ class FakeScenario:
     expect: list[Any] = field(default_factory=list)
     assumed: tuple[str, ...] = ()
     hosts: tuple[Any, ...] = ()
+    command: None = None
     cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}))
     stack: Any = field(default_factory=lambda: SimpleNamespace(name=""))
 

@@ -113,10 +113,10 @@ def test_a_file_that_cannot_be_compared_is_told(
 
 def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_measured(file: Path) -> None:
     """The first releases counted a task on a partitioned node as serving, and wrote 3.3 s for `db` here."""
-    partitioned = KILLED.replace("DELAY", "10s").replace("kill: web", "partition: w1, for: 8s")
+    partitioned = KILLED.replace("DELAY", "10s").replace("kill: web", "partition: w1, for: 10s")
     file.write_text(partitioned.replace("workers: 1}", "workers: 1, nodes: {m1: {availability: drain}}}"))
     assert compared() == 0
-    assert times()["../killed.yaml"]["db"] == 8
+    assert times()["../killed.yaml"]["db"] == 10
 
     Path("kept/times.json").write_text(
         '{"seconds short": {"../killed.yaml": {"db": 3.3, "web": 7.8}}, "seeds": "1..2"}'
