@@ -309,6 +309,7 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
     )
     say(f"{count_of(len(failures), 'time')}: {text}")
     for line in (
+        *(() if done is None else (f"also: {one.text}" for one in list(violations_of(done))[1:])),
         *(f"with {as_flow(entry)}" for entry in found.words["timeline"]),
         *(() if done is None else done.last_lines),
     ):

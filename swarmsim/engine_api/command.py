@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -23,6 +24,7 @@ from ..errors import ScenarioError, SwarmsimError
 from ..runner.description import needs_gossip
 from ..scenario.loader import Scenario
 from ..scenario.schema import TEN_YEARS, CommandWords
+from ..workload.api_request import ApiRequest
 from .command_clock import EPOCH, LATENCY, CommandClock
 from .command_verdict import CommandRun, Ended
 from .deployments import Deployments
@@ -35,6 +37,14 @@ TIME_LIMIT: Micros = 1_200_000_000
 #: A command starts when the scenario's services run, or after this long.
 MAX_START: Micros = 300_000_000
 _SHIMS = Path(__file__).with_name("shims")
+#: If its daemon is down, `docker login` sends the password to the real registry. Nothing can listen on port 0.
+_DOCKER = """#!/bin/sh
+case " $* " in *" login "*)
+    unset NO_PROXY no_proxy
+    export HTTPS_PROXY=http://127.0.0.1:0 HTTP_PROXY=http://127.0.0.1:0
+esac
+exec {docker} "$@"
+"""
 
 
 class Session:
@@ -50,6 +60,9 @@ class Session:
             python = shlex.join([sys.executable, "-IS", "-c", code, str(_SHIMS), name])
             (folder / "bin" / name).write_text(f'#!/bin/sh\nexec {python} "$@"\n')
             (folder / "bin" / name).chmod(0o755)
+        if docker := shutil.which("docker"):
+            (folder / "bin" / "docker").write_text(_DOCKER.format(docker=shlex.quote(os.path.abspath(docker))))
+            (folder / "bin" / "docker").chmod(0o755)
         # Without any entry, the CLI would look for credentials in the user's keychain.
         auths: dict[str, Any] = {"swarmsim.invalid": {}}
         for prefix in self.simulation.scenario.cluster.private_images:
@@ -194,7 +207,10 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
             await session.await_services()
             return await session.run(command, output if capture else sys.__stderr__)  # type: ignore[arg-type]
 
+    # A command can also watch the scenario's steps, or confirm a declared state.
+    has_steps = any(not one.is_fault and not isinstance(one.what, ApiRequest) for one in scenario.timeline)
+    has_goal = has_steps or scenario.words.get("expect") or (scenario.command and scenario.command.deploys)
     with tempfile.TemporaryFile() as output:
-        done = asyncio.run(server.run(work)).judged(scenario.file)
+        done = asyncio.run(server.run(work)).judged(scenario.file, must_deploy=not has_goal)
         done.result.scenario.origin = origin
         return replace(done, notes=[*notes, *done.notes]).with_output(output)

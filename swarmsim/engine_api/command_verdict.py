@@ -102,10 +102,11 @@ class Ended:
         await self.server.control.settle()
         look()
 
-    def judged(self, file: str = "Scenario", as_test: bool = False) -> CommandRun:
+    def judged(self, file: str = "Scenario", as_test: bool = False, must_deploy: bool = False) -> CommandRun:
         """`as_test`: the command is a test rather than a deploy script, as in `serve`.
 
         Then any exit code but 0 fails, and one that does not wait for its deployments is judged by how they end.
+        `must_deploy`: nothing else says what the command is for, so exit code 0 fails if it has done nothing.
         """
         if self.server.bugs:
             raise self.server.bugs[0]
@@ -119,6 +120,9 @@ class Ended:
         if not found and self.code and (as_test or not self.deployments.had_trouble):
             why = "" if as_test else ", although nothing went wrong in the swarm"
             found = [violation("command-failed", "exited with code {code}{why}", code=self.code, why=why)]
+        if not found and not self.code and must_deploy and self.deployments.is_idle and not self.is_dissolved:
+            text = "exited with code 0, but {summary}. If that is intended, state the result with `expect`"
+            found = [violation("nothing-deployed", text, summary=self.deployments.summary)]
         for program, time in self.real_time.items():
             if time >= 500_000:
                 waited = f"{program} waited for {seconds(time)} on something other than the simulated clock"
@@ -141,6 +145,8 @@ class Ended:
             self.deployments.had_faults and (self.code or self.deployments.expected.changes)
         ):
             text = "exited with code {code} and sent no request to the simulated swarm; does it use DOCKER_HOST?"
+            if self.deployments.had_faults and self.deployments.expected.changes is not None:
+                text = "exited with code {code}, although no request of it reached the swarm"
             return [violation("no-request", text, code=self.code)]
         if self.is_dissolved:
             return []
@@ -151,11 +157,11 @@ class Ended:
             found = [replace(one, at=self.ended_at) for one in found]
             first, *more = (one.message for one in found)
             return Verdict(COMMAND, FAIL, first, details=tuple(more), violations=tuple(found))
-        deployed, failures = ", ".join(self.deployments.current), [one[2] for one in self.deployments.failures()]
+        failures = [one[2] for one in self.deployments.failures()]
         if self.code:
             truth = failures[0] if failures else "its work was not finished"
         else:
-            truth = f"the new version of {deployed} runs" if deployed else "it deployed nothing"
+            truth = self.deployments.summary
         took = seconds(self.ended_at - self.started_at)
         return Verdict(COMMAND, PASS, f"exited with code {self.code} after {took}, and {truth}")
 

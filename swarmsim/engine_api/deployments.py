@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from ..api.image_names import sent
 from ..api.objects import Service
 from ..api.specs import Global, Replicated, ReplicatedJob
 from ..api.states import Availability, TaskState, UpdateState
@@ -35,6 +36,10 @@ class Deployment:
     looked_done: bool = False  # that, or they have called its update complete
     rolled_back: bool = False
     crashes: int = 0
+
+
+def _is_scaled_to_zero(service: ServiceChanged) -> bool:
+    return service.mode == "replicated" and not service.replicas
 
 
 class Deployments:
@@ -180,17 +185,54 @@ class Deployments:
                 yield name, "not-deployed", f"the {verb} of {name} failed: {self._refused[name]}"
         for name in self.expected.changes or ():
             if name not in self.changes:
-                yield name, "not-deployed", f"{name} was not changed, as it is without faults"
+                yield name, "not-deployed", f"{name} was not changed, although the command changes it without faults"
+
+    def _undelivered(self) -> Iterator[tuple[str, str]]:
+        """The services that do not end as `command.deploys` says."""
+        for name, image in self.expected.deploys.items():
+            latest = self._latest.get(name)
+            if latest is None or latest.action == "REMOVE":
+                yield name, f"there is no service {name}"
+            elif image not in (sent(latest.image), sent(latest.image.partition("@")[0])):
+                yield name, f"{name} has the image {latest.image.partition('@')[0]}, not {image}"
+            elif _is_scaled_to_zero(latest):
+                yield name, f"{name} has 0 replicas"
+
+    @property
+    def is_idle(self) -> bool:
+        """The command has deployed nothing that runs, and has changed no node."""
+        return not self._changed_nodes and all(_is_scaled_to_zero(one.event) for one in self.current.values())
+
+    @property
+    def summary(self) -> str:
+        """What the command has done to the services, and what it has left out."""
+        groups: dict[str, list[str]] = {"deployed": [], "scaled to 0": [], "removed": [], "not changed": []}
+        for name, latest in self._latest.items():
+            if latest.action == "REMOVE":
+                groups["removed"] += [name] * (name in self._verbs)
+            elif name not in self.current:
+                groups["not changed"].append(name)
+            elif _is_scaled_to_zero(latest):
+                groups["scaled to 0"].append(name)
+            else:
+                groups["deployed"].append(f"{name} ({latest.image.partition('@')[0]})")
+        deployed = ", ".join(groups.pop("deployed"))
+        first = f"the new version of {deployed} runs" if deployed else "it deployed nothing"
+        return "; ".join([first, *(f"{what}: {', '.join(sorted(names))}" for what, names in groups.items() if names)])
 
     def false_claims(self, code: int, must_wait: bool) -> Iterator[Violation]:
         """With `must_wait`, a deployment has to be finished when the command exits with 0, and not only later."""
         failures = list(self.failures())
+        failed = {one[0] for one in failures}
+        failures += [(name, "not-as-declared", text) for name, text in self._undelivered() if name not in failed]
         if not code:
             for name, kind, text in failures:
                 yield violation(
                     "false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text
                 )
             for name, progress in self._unfinished.items() if must_wait else ():
+                if self.current[name].rolled_back:  # its progress is that of the old version
+                    continue
                 text = "exited with code 0 before the new version of {service} ran: it had {progress}"
                 yield violation("early-success", text, service=name, progress=progress)
         elif self.current and not (failures or self._reverted or self._may_give_up or self._stopped_halfway()):
@@ -219,7 +261,7 @@ class Deployments:
             service, latest = store.by_name(Service, name), self._latest[name]
             if (latest.ends_alone and name not in self.current) or latest.mode.endswith("job"):
                 continue
-            is_meant = service is None or (latest.mode == "replicated" and not latest.replicas)
+            is_meant = service is None or _is_scaled_to_zero(latest)
             is_blamed = name in self._verbs or self._changed_nodes
             if is_blamed and (code or not is_meant) and not (name in self.current and self._is_healthy(name, code)):
                 text = "left {service} without a running container"

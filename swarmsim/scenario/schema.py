@@ -639,11 +639,17 @@ class CommandWords(Words):
 
     time_limit: DurationWord | None = None
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
+    deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
     run: tuple[StrictStr, ...] = ()
     exit: StrictInt | None = None  # if it is set, the live entries of the timeline are that run's actions
     # What the command does without faults: how often it changes each service, and which nodes it leaves unavailable.
     changes: dict[str, StrictInt] | None = None
     drains: tuple[StrictStr, ...] = ()
+
+    @field_validator("deploys")
+    @classmethod
+    def _are_images(cls, deploys: dict[str, str]) -> dict[str, str]:
+        return {name: sent(image) for name, image in deploys.items()}
 
     @field_validator("images")
     @classmethod

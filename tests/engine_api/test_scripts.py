@@ -6,6 +6,7 @@ import json
 import os
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -160,6 +161,7 @@ def test_the_cli_shows_simulated_ages_without_a_command() -> None:
 # ---- the verdict -----------------------------------------------------------------------------------------
 
 BROKEN = keys(command={"images": CRASHING})
+DECLARED = keys(command={"deploys": {"web": "shop:2"}})
 CRASH = {"at": "0s", "crash": "m1", "for": "10s"}
 
 
@@ -178,6 +180,18 @@ CRASH = {"at": "0s", "crash": "m1", "for": "10s"}
         (f"{UPDATE} --constraint-add node.role==none; sleep 60", keys(), "false-success/incomplete"),
         (f"{UPDATE}; docker info; sleep 60; true", keys({**CRASH, "at": "steady"}), "false-success/not-deployed"),
         ("docker service rm web; docker service create -d --name=. shop:2", keys(), "left-broken/service"),
+        ("docker service update -d --image shop:2 wbe; true", keys(), "nothing-deployed"),
+        ("docker service update -d --image shop:1 web", keys(), "nothing-deployed"),
+        ("docker service rm web; docker service create -d --network no shop:2; true", keys(), "nothing-deployed"),
+        (f"{UPDATE} --replicas 0; sleep 60", keys(), "nothing-deployed"),
+        ("docker service scale -d web=0; sleep 60", keys(expect=[{"service": "web", "running": 0}]), ""),
+        ("docker node update --label-add a=b w1", keys(), ""),
+        (f"{UPDATE}; sleep 60", DECLARED, ""),
+        (f"{UPDATE}; sleep 60".replace(":2", ""), keys(command={"deploys": {"web": "docker.io/library/shop"}}), ""),
+        (f"{UPDATE}; sleep 60".replace(":2", ":20"), DECLARED, "false-success/not-as-declared"),
+        (f"{UPDATE} --replicas 0; sleep 60", DECLARED, "false-success/not-as-declared"),
+        ("docker service rm web", DECLARED, "false-success/not-as-declared"),
+        ("docker service create -q --name api api:2", DECLARED, "false-success/not-as-declared"),
         ("docker service inspect nothing", keys(), "command-failed"),
         ("docker service create --name job --mode replicated-job --replicas 2 shop:2", keys(), ""),
         ("docker service create --name each --mode global shop:2 && docker service scale web=3", keys(), ""),
@@ -187,6 +201,37 @@ def test_the_exit_code_must_be_the_truth(script: str, scenario: dict[str, Any], 
     done = sh(script, scenario)
 
     assert (cause_of(done), done.passed) == (cause, not cause), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_pass_names_the_images_and_what_was_left_out() -> None:
+    done = sh("docker service create -q --name api api:2")
+
+    assert done.verdict.seen.endswith("the new version of api (api:2) runs; not changed: web")
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_manager_that_is_down_is_not_mistaken_for_a_wrong_docker_host() -> None:
+    done = sh("docker node update --label-add a=b w1; true", keys({**CRASH, "at": "steady"}))
+
+    assert (cause_of(done), "DOCKER_HOST" in done.verdict.seen) == ("no-request", False), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_login_does_not_go_to_the_real_registry_while_the_manager_is_down(monkeypatch: pytest.MonkeyPatch) -> None:
+    login = "echo secret | timeout 3 docker login -u ci --password-stdin registry.invalid; echo code $?"
+    with socket.create_server(("127.0.0.1", 0)) as proxy:
+        proxy.setblocking(False)
+        monkeypatch.setenv("HTTPS_PROXY", f"http://127.0.0.1:{proxy.getsockname()[1]}")
+
+        done = sh(f"{login}; sleep 60; {login}", keys({**CRASH, "at": "steady"}, command={"changes": {}}))
+
+        with pytest.raises(BlockingIOError):
+            proxy.accept()
+    assert [line for line in done.output.splitlines() if line.startswith("code")] == ["code 1", "code 0"]
 
 
 def test_a_first_deployment_that_keeps_crashing_fails() -> None:
@@ -272,6 +317,15 @@ def test_explore_finds_a_bug_and_prints_a_command_that_fails_again(cli: Any) -> 
     code, output = cli("explore shop.yml --first -j 1 -- sh fixed_sleep.sh")
 
     assert (code, "before the new version" in output, "not deterministic" in output) == (1, True, False), output
+    assert cli(printed_command(output))[0] == 1
+
+
+@pytest.mark.slow
+@needs_cli
+def test_explore_fails_a_script_that_deploys_nothing(cli: Any) -> None:
+    code, output = cli("explore shop.yml -j 1 -- docker service ls")
+
+    assert (code, "it deployed nothing" in output) == (1, True), output
     assert cli(printed_command(output))[0] == 1
 
 
