@@ -62,7 +62,7 @@ x-lesson:
     - title: A refusal
       text: |
         s3 is about to be elected, and s1 is reconnected. A new leader knows nothing about the other logs. It sets each
-        **next index** (▲) to the end of its own, and sends its empty entry "after index 5, term 3".
+        **next index** (▲) to just after its own last entry, and sends its empty entry "after index 5, term 3".
       ask: Does s1 accept it?
       choices: ["Yes, it has an entry at index 5", "Yes, a follower always obeys the leader", "No, its entry at index 5 has another term"]
       answer: 3
@@ -83,8 +83,8 @@ x-lesson:
       result: |
         The logs agree at index 3. s1 deleted everything after it and took the leader's entries. A leader never changes its own log to match a follower.
 
-        In Figure 2 of the paper, the next index goes back by one for each refusal. These servers skip a whole term at once, as
-        the paper allows (Raft section 5.3).
+        In Figure 2 of the paper, the next index goes back by one for each refusal. Here the refusal named term 2, so s3 skipped
+        all of its own entries of later terms. Section 5.3 describes a similar shortcut.
       facts: [{entry: x=2, stored: 0}, {entry: x=3, stored: 0}, {entry: x=4, committed: 3}]
     - title: Without the check
       scenario: {without: [log-matching], timeline: *story}
@@ -94,7 +94,7 @@ x-lesson:
       answer: 3
       start: 195ms
       until: 268ms
-      result: s1 put the new entry after its old ones, and applied them all. It has `x=3` where the others have `x=4`, and nothing will ever repair that.
+      result: s1 put the new entry after its old ones, and applied them all. Its log differs at indexes 4 and 5, and nothing will ever repair that. It has `x=3` where the others have `x=4`.
       facts: [{entry: x=3, committed: 1}, {entry: x=4, committed: 2}, {violates: raft safety}]
   challenge:
     title: Save an entry

@@ -101,13 +101,13 @@ x-lesson:
       without: [persist-log]
       timeline: [{at: 15ms, propose: s1, value: x=1}]
     start: 80ms
-    allow: [crash, campaign, partition, end]
+    allow: [crash, campaign, end]
     wait: 800ms
     goals:
       - text: No log contains `x=1`.
         check: [{entry: x=1, stored: 0}]
-      - text: The cluster has a leader.
-        check: [{leader: any}]
+      - text: The cluster has a leader, and a majority is running.
+        check: [{leader: any}, {members: 2..}]
     hint: As long as one server remembers the entry, it can pass it on. A server that is down counts with the log that it had last.
     explanation: Crash all three servers, then restart them. Copies in memory protect against the loss of a minority, but not against a power failure in the whole room.
     solution:
@@ -115,3 +115,4 @@ x-lesson:
     mistakes:
       - [{at: 80ms, crash: s3, for: 40ms}]
       - [{at: 80ms, crash: [s1, s2, s3]}]
+      - [{at: 80ms, crash: [s1, s2, s3], for: 40ms}, {at: 150ms, campaign: s2}, {at: 300ms, crash: [s1, s3]}]

@@ -79,7 +79,9 @@ x-lesson:
       until: 210ms
       seconds: 16
       result: |
-        s1 also needs s2 or s3, so it cannot commit. s2 is elected, but once it applies the change, it needs two of the new members too. The cluster waits instead of splitting.
+        s1 also needs s2 or s3, so it cannot commit. The cluster waits instead of splitting.
+
+        In the paper, s2 could not even be elected. Here it uses the old members until it has committed index 4. Then it is stuck too.
 
         The simpler way is to change one server at a time, as Docker does. Then an old and a new majority always share a server.
       facts: [{entry: x=1, stored: 1.., committed: 0}]

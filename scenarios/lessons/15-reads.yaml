@@ -34,7 +34,10 @@ x-lesson:
       highlight: [{message: Heartbeat}]
       start: 72ms
       until: 98ms
-      result: s1 noted its commit index, the **read index**. Then it made sure that a majority still follows it, and only then answered. The log has not changed.
+      result: |
+        s1 noted its commit index, the **read index**. Then it made sure that a majority still follows it, and only then answered. The log has not changed.
+
+        A new leader must first commit an entry of its own term, or its commit index could be behind.
       facts: [{event: ReadAnswered, node: s1, index: 3}, {message: Heartbeat, count: 2}, {message: AppendEntries, count: 0}]
     - title: Reading from a follower
       text: Another client asks s3. A follower can be behind without knowing it.
@@ -86,14 +89,18 @@ x-lesson:
     text: |
       In this cluster, a leader answers reads without asking anybody. Get a stale read out of s3, which is a follower now.
 
-      Click a server to time it out, to cut it off or to read from it. Press Play to let time pass.
+      Click a server to time it out, to cut it off or to read from it. Press Propose to add an entry, and Play to let time pass.
     scenario: {without: [read-quorum]}
     start: 80ms
     allow: [read, propose, partition, campaign, end]
     wait: 200ms
     goals:
-      - text: s3 has led a term and has answered a read.
-        check: [{event: BecameLeader, node: s3}, {event: ReadAnswered, node: s3}]
+      - text: s3 has led a term, and is the only server that has answered a read.
+        check:
+          - {event: BecameLeader, node: s3}
+          - {event: ReadAnswered, node: s3}
+          - {event: ReadAnswered, node: s1, count: 0}
+          - {event: ReadAnswered, node: s2, count: 0}
       - text: A read was stale.
         check: [{violates: raft safety}]
     hint: A follower asks the leader, so s3 has to believe that it leads. Then the others must commit something without it.
@@ -107,3 +114,10 @@ x-lesson:
     mistakes:
       - [{at: 80ms, partition: s3}, {at: 90ms, propose: s1, value: x=1}, {at: 150ms, read: s3}]
       - [{at: 80ms, campaign: s3}, {at: 150ms, partition: s3}, {at: 160ms, read: s3}]
+      - - {at: 80ms, campaign: s3}
+        - {at: 150ms, read: s3}
+        - {at: 160ms, campaign: s1}
+        - {at: 230ms, partition: s1}
+        - {at: 240ms, campaign: s2}
+        - {at: 290ms, propose: s2, value: x=1}
+        - {at: 340ms, read: s1}
