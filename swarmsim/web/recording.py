@@ -29,8 +29,7 @@ from ..gossip import Gossip
 from ..gossip import messages as gossip
 from ..machine import Call
 from ..manager.raft_node import RaftNode
-from ..raft.membership import ConfChange, ConfChangeV2
-from ..raft.messages import AppendEntries, Entry, InstallSnapshot
+from ..raft.messages import AppendEntries, Entry, EntryType, InstallSnapshot
 from ..raft.state import LEADER
 from ..sim.network import ANSWER, Packet
 from ..store.actions import Proposal
@@ -242,7 +241,7 @@ def _content(entry: Entry) -> str:
     if isinstance(data, Proposal):
         kinds = Counter(type(action.new).__name__.lower() for action in data.actions)
         return ", ".join(kind if count == 1 else f"{count} {kind}s" for kind, count in kinds.items())
-    if isinstance(data, ConfChange | ConfChangeV2):
+    if entry.type is not EntryType.NORMAL:
         return "members"
     return "" if data is None else str(data)
 

@@ -67,6 +67,17 @@ def test_an_overwritten_entry_is_recorded_with_its_new_value() -> None:
     assert log == {2: "", 3: "", 4: "kept"}
 
 
+def test_the_entry_that_leaves_a_joint_configuration_is_not_shown_as_empty() -> None:
+    timeline = [{"at": "100ms", "change_members": "m1", "drop": ["m4", "m5"]}]
+    _, recording = recorded(RAFT | {"timeline": timeline, "duration": "500ms"})
+    log = {}
+
+    for _, _, _, first, entries in rows(recording, "log", "m1"):
+        log.update(enumerate((text for _, text in entries), first))
+
+    assert log == {2: "", 3: "members", 4: "members"}
+
+
 def test_suspicion_that_a_node_only_heard_of_is_recorded() -> None:
     result, recording = recorded(EXAMPLE | {"timeline": [{"at": "5s", "crash": "w1"}], "duration": "30s"})
     first = next(result.trace.of(PeerSuspected))

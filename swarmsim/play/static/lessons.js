@@ -394,7 +394,7 @@ class Classroom {
       : isPassed
         ? [h("p.good", null, h("b", null, "Challenge passed")), blockMarkup(explanation)]
         : goals && [
-            h("p", null, h("b.bad", null, "Not yet. "), "You can go on from here, or press Start over."),
+            h("p", null, h("b.bad", null, "Not yet. "), "Go on, or press Start over if it is too late."),
             limitations.map(([name, reason]) =>
               h("p.limitation", null, "The run ended in a known limitation, ", h("code", null, name), `: ${reason}`),
             ),

@@ -93,7 +93,7 @@ function raftMessageLook({ highlights }, { kind, fields }) {
 function serverRing(servers) {
   const ring = ringOf(
     servers.map(({ name }) => name),
-    servers.length > MAX_ROOMY_SERVERS ? 60 : 108,
+    servers.length > MAX_ROOMY_SERVERS ? 64 : 108,
   );
   const captions = [...ring.places.values()].map((place) => [place[0], place[1] + captionOffset(ring, place), 38]);
   return { ...ring, captions };
@@ -101,7 +101,7 @@ function serverRing(servers) {
 
 /** How far below a server its role is written. */
 function captionOffset({ places, radius }, place) {
-  return places.size > MAX_ROOMY_SERVERS ? radius + 12 : (isUpperHalf(place) ? -1 : 1) * (radius + 23);
+  return places.size > MAX_ROOMY_SERVERS ? radius + 20 : (isUpperHalf(place) ? -1 : 1) * (radius + 23);
 }
 
 /** @param {Scene} scene */
