@@ -84,7 +84,7 @@ x-lesson:
         The logs agree at index 3. s1 deleted everything after it and took the leader's entries. A leader never changes its own log to match a follower.
 
         In Figure 2 of the paper, the next index goes back by one for each refusal. Here the refusal named term 2, so s3 skipped
-        all of its own entries of later terms. Section 5.3 describes a similar shortcut.
+        all of its own entries of later terms. Section 5.3 of the paper has a similar shortcut.
       facts: [{entry: x=2, stored: 0}, {entry: x=3, stored: 0}, {entry: x=4, committed: 3}]
     - title: Without the check
       scenario: {without: [log-matching], timeline: *story}
