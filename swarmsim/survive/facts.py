@@ -42,8 +42,7 @@ _NETWORK_PATH = re.compile(
 
 
 def _holds_data(mount: Mount, image: str) -> bool:
-    is_from_the_project = mount.type == "bind" and mount.source.startswith(".")
-    if image in ("nginx", "httpd") and is_from_the_project and _DOCUMENT_ROOT.fullmatch(mount.target):
+    if image in ("nginx", "httpd") and mount.type == "bind" and _DOCUMENT_ROOT.fullmatch(mount.target):
         return False
     if mount.target.rstrip("/").endswith("/grafana/plugins"):
         return False

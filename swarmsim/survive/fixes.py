@@ -219,9 +219,10 @@ class _Service:
             return
         label, confirm = None, ""
         volumes = [source for member in group for source in member.data_sources if source in member.local_volumes]
-        if not set(self.now.local_volumes) & set(volumes):
-            sources = both(self.now.data_sources or self.now.local_data or sorted(self.now.local_storage), 2)
-            confirm = f"{sources} is on a local disk; if all nodes mount it, write {self._shared_setting} instead"
+        sources = self.now.data_sources or self.now.local_data or sorted(self.now.local_storage)
+        if sources and not set(self.now.local_volumes) & set(volumes):
+            where = both(sources, 2)
+            confirm = f"{where} is on a local disk; if all nodes mount it, write {self._shared_setting} instead"
         pinned = next((member for member in self.written.data_group if member.is_confined), None)
         if pinned is not None:
             constraints = [one for one in pinned.placement.constraints if one not in self.now.placement.constraints]
@@ -554,7 +555,7 @@ class _Service:
     def short_monitor(self) -> Iterator[Fix]:
         monitor = max(LATE_CRASH, self.behaviour.listen[1] // S) + 30
         if (self.now.update.monitor or 0) < monitor * S:
-            trade_off = "an update is reported as complete that much later"
+            trade_off = "an update is reported as complete only after `monitor` has passed"
             yield self._set(
                 "deploy.update_config.monitor",
                 f"{monitor}s",

@@ -18,6 +18,7 @@ from ..api.behaviour import reachable
 from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
+from ..report.phrases import both
 from ..scenario.failure_cases import Failure, Placement, failures, kind_of
 from ..scenario.loader import Scenario
 from .experiment import Experiment
@@ -363,15 +364,18 @@ def _changes_placement(fix: Fix) -> bool:
 def _measured(fixes: tuple[Fix, ...], hit: Hit, survey: Survey) -> Remedy:
     """What has become of a problem in a survey that ran the kind of its worst failure again."""
     before, (cause, service) = hit.problem.effect, hit.key
-    if hit.key in survey.hits:
-        after = survey.hits[hit.key].problem.effect
+    trials = [trial for trial in survey.trials if kind_of(trial.failure).word == hit.kind]
+    if left := survey.hits.get(hit.key):
+        is_gone_here = trials and all(t.is_judged for t in trials) and hit.key not in _problems_in(survey, hit.kind)
+        if is_gone_here and cause in _GONE:  # the figure of another kind of failure would read as the fix's effect
+            return Remedy(fixes, before, f"{_GONE[cause]}, except in {both(list(left.failures), 3)}")
+        after = left.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
         return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _GONE)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not hit.trial.failure:
         return Remedy(fixes, before, _GONE.get(cause, "it starts"), True)
-    trials = [trial for trial in survey.trials if kind_of(trial.failure).word == hit.kind]
     if not trials or not all(trial.is_judged for trial in trials):
         return Remedy(fixes, before)
     # Losing the only manager is a finding of its own, and would hide what this fix does.

@@ -124,7 +124,10 @@ class Report:
         """`fix failure_action: rollback`, for a generic finding."""
         firsts = [remedy for hit in finding.hits if hit.fails == finding.fails for remedy in self.remedies(hit)[:1]]
         best = max(firsts, key=lambda remedy: remedy.is_written, default=None)
-        return "" if best is None else f"{verb(best)} {best.fixes[0].change}"
+        if best is None:
+            return ""
+        manual = sum(not remedy.is_written for remedy in firsts) if best.is_written else 0
+        return f"{verb(best)} {best.fixes[0].change}" + f", {manual} manual" * bool(manual)
 
     def remedies(self, hit: Hit) -> list[Remedy]:
         return self.repair.remedies.get(hit.key, [])
@@ -276,6 +279,9 @@ class Report:
             comments += [
                 f"  docker node update --label-add {label}=true NODE  # {name}" for label, name in labels.items()
             ]
+        if further := self.further_changes():
+            comments += ["", "Changes for findings that appear only with the other changes:"]
+            comments += [f"  {text}" for text in further]
         trade_offs: dict[str, list[str]] = {}
         for fix in self.repair.written:
             if fix.trade_off:
@@ -284,6 +290,14 @@ class Report:
         comments += [f"  {both(names, 10)}: {text}" for text, names in trade_offs.items()]
         settings = (setting for fix in self.repair.written for setting in fix.settings)
         return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
+
+    def further_changes(self) -> list[str]:
+        """The written changes that no finding of the unchanged stack explains, each with the finding that does."""
+        names: dict[tuple[str, str], list[str]] = {}
+        for fix in self.repair.written:
+            if (fix.cause, fix.service) not in self.survey.hits:
+                names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
+        return [f"{change} for {both(some, 4)} (otherwise: {why})" for (change, why), some in names.items()]
 
     def _acceptances(self) -> Iterator[Setting]:
         """The list replaces that of the stack file. Old file versions allow no `x-sim`, and get it as a label."""

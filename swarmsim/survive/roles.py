@@ -49,12 +49,19 @@ _STORE_IMAGE = re.compile(
 #: Stores that lock a file in their data folder, so that a second container on the same node cannot open it.
 _LOCKS_ITS_DATA = _any_of("elasticsearch, etcd, kafka, mariadb, mongo(db)?, mysql, opensearch, percona, prometheus")
 #: Applications that keep a database in their container, unless they are given another.
-_EMBEDS_A_DATABASE = re.compile(r"grafana(-oss|-enterprise)?|gitea|forgejo|n8n|portainer(-[ce]e)?|uptime-kuma")
+_EMBEDS_A_DATABASE = re.compile(
+    r"grafana(-oss|-enterprise)?|gitea|forgejo|loki|n8n|portainer(-[ce]e)?|tempo|uptime-kuma"
+)
+#: Selects one component of such an application, which may be one that keeps no data.
+_ONE_COMPONENT = re.compile(r"-target[= ](?!all\b)")
 _OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
 _CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
 _STORE_VARIABLE = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
 _DATABASE = _any_of(f"db, database, {_STORES}")
 _CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
+#: The image and the command of a store's own program when it runs as a client.
+_CLIENT_MODE = re.compile(r"vault (vault )?(agent|proxy)\b")
+_PREPARES = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
 _ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
 _ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
 _LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
@@ -174,6 +181,8 @@ class _Evidence(Facts):
         runs_a_tool = any(_CLIENT.search(text) for text in (self.short, self.command[:120]))
         if runs_a_tool and not re.search(r"-server\b|entrypoint", self.command):
             return ""
+        if _CLIENT_MODE.match(f"{self.image} {self.command}"):
+            return ""
         names = (self.image, "/".join(self.repository.split("/")[-2:]))
         if found := next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None):
             if not _CLIENT.search(self.image):
@@ -184,7 +193,18 @@ class _Evidence(Facts):
 
     @property
     def embeds_database(self) -> bool:
-        return bool(_EMBEDS_A_DATABASE.fullmatch(self.image)) and not any(map(_OTHER_DATABASE.search, self.env))
+        may_have_none = any(map(_OTHER_DATABASE.search, self.env)) or _ONE_COMPONENT.search(self.command)
+        return bool(_EMBEDS_A_DATABASE.fullmatch(self.image)) and not may_have_none
+
+    @property
+    def _prepares_a_store(self) -> bool:
+        """It has the image of a store for the tools in it, and is itself neither addressed nor given a volume."""
+        if not (_PREPARES.fullmatch(self.short) and self.store and self.replicas == 1):
+            return False
+        others = [_Evidence(self.scenario, name) for name in self.scenario.services if name != self.name]
+        is_used = self.has_volume or self.data or self._serves or any(other.names(self) for other in others)
+        stores = (other for other in others if other.store and not _PREPARES.fullmatch(other.short))
+        return not is_used and any(other.repository == self.repository for other in stores)
 
     @property
     def job(self) -> str:
@@ -192,6 +212,8 @@ class _Evidence(Facts):
             return "its mode"
         if self.labels.get("swarm.cronjob.enable") == "true":
             return "started by swarm-cronjob"
+        if self._prepares_a_store:
+            return "sets up a store of the same image"
         if self.restart.condition is RestartCondition.ANY or self._serves:
             return ""
         if self.replicas == 0 and self.restart.condition is RestartCondition.NONE:

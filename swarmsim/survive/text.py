@@ -245,6 +245,7 @@ def _after(report: Report) -> list[str]:
     for label, survey in (("before", report.survey), ("after ", after)):
         failing = sum(finding.fails for finding in survey.findings)
         out.append(f"  {label}  {counts(survey)}; {failing} failing; {len(survey.hits)} if counted for each service")
+    out += [line for text in report.further_changes() for line in wrap(f"also written: {text}", WIDTH, "  ", "    ")]
     for finding in after.findings:
         by_status: dict[str, list[Hit]] = {}
         for hit in report.distinct(finding.hits):

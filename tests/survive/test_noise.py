@@ -34,7 +34,8 @@ def test_a_short_monitor_warns_only_with_a_rollback_and_is_fixed_with_it(survive
     found = survive(stack, "--managers 1 --workers 0 --fix fix.yml")
 
     assert [name for cause, name in found.hits if cause == "short-monitor"] == ["careful"]
-    assert Path("fix.yml").read_text().count("monitor: 90s") == 2
+    assert Path("fix.yml").read_text().count("  monitor: 90s\n") == 2
+    assert "also written: monitor: 90s for plain (otherwise: no rollback after monitor ends)" in found.text
 
 
 def test_a_database_that_locks_its_files_has_no_stale_writer_on_its_node(survive: Survive) -> None:
@@ -80,3 +81,37 @@ def test_the_finding_of_a_cluster_is_reported_once(survive: Survive) -> None:
         "cluster-down"
     ]
     assert "also n" not in found.text
+
+
+def test_pinning_on_shared_storage_asks_nothing_about_a_local_disk(survive: Survive) -> None:
+    found = survive({"index": {"volumes": ["nfs:/data"]}}, f"{SMALL} --failure isolate")
+
+    fix = found.hits["stale-writer", "index"]["fixes"][0]
+    assert "constraints" in fix["changes"][0]["change"]
+    assert (fix["written"], fix["confirm"]) == (False, "")
+
+
+def test_a_finding_in_one_line_says_how_many_of_its_fixes_are_manual(survive: Survive) -> None:
+    stack = {"a": {"restart": "on-failure", "ports": ["80:80"]}, "b": {"restart": "on-failure"}}
+
+    assert "fix condition: any, 1 manual" in survive(stack, f"{SMALL} --failure clean-exit").text
+
+
+@pytest.mark.slow
+def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> None:
+    volumes = {"part": {"driver": "san", "name": "part{{.Task.Slot}}"}}
+    ledger = {"x-sim": {"role": "member"}, "volumes": ["part:/data"], **on("node.role == worker", replicas=3)}
+
+    found = survive({"ledger": ledger}, "--failure reboots --failure storage --fix fix.yml", volumes=volumes)
+
+    fix = found.hits["cluster-down", "ledger"]["fixes"][0]
+    assert (fix["after"], fix["removes"]) == ("the quorum holds, except in storage", False)
+
+
+@pytest.mark.slow
+def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) -> None:
+    found = survive({"task": {"x-sim": {"run": "3s"}}}, "--failure broken-image --fix fix.yml")
+
+    reason = "rollback_config.failure_action: continue for task (otherwise: the rollback does not restore"
+    assert reason in found.text
+    assert reason in Path("fix.yml").read_text()

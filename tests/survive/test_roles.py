@@ -92,6 +92,12 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("app", {"image": "grafana/grafana", "deploy": START_FIRST}, "stateful"),
         ("app", {"image": "grafana/grafana", "environment": ["GF_DATABASE_URL=x"], "deploy": START_FIRST}, "stateless"),
         ("app", {"image": "nginx", "volumes": ["./site:/var/www"]}, "stateless"),
+        ("app", {"image": "nginx", "volumes": ["/srv/site:/usr/share/nginx/html"]}, "stateless"),
+        ("app", {"image": "nginx", "volumes": ["/srv/site:/var/cache/uploads/data"]}, "stateful"),
+        ("app", {"image": "hashicorp/vault", "command": "proxy -config=/etc/p.hcl"}, "unknown"),
+        ("app", {"image": "hashicorp/vault", "command": "server"}, "stateful"),
+        ("app", {"image": "grafana/loki"}, "stateful"),
+        ("app", {"image": "grafana/loki", "command": "-target=read", "deploy": {"replicas": 2}}, "stateless"),
         ("app", {"image": "wordpress", "volumes": ["./site:/var/www"]}, "stateful"),
         ("app", {"image": "acme/etcd-swarm", "deploy": {"replicas": 3}}, "member"),
         ("app", {"deploy": {"replicas": 0, "restart_policy": {"condition": "none"}}}, "job"),
@@ -115,6 +121,20 @@ def test_the_role_follows_from_the_evidence(name: str, keys: dict[str, Any], rol
 )
 def test_only_services_that_replicate_to_each_other_are_a_cluster(services: dict[str, Any], role: str) -> None:
     assert titles(services) == [role] * 3
+
+
+@pytest.mark.parametrize(
+    ("keys", "other", "role"),
+    [
+        ({}, DATABASE, "job"),
+        ({"volumes": ["nfs:/var/lib/mysql"]}, DATABASE, "stateful"),
+        ({"ports": ["3306:3306"]}, DATABASE, "stateful"),
+        ({}, {**DATABASE, "environment": {"JOIN": "db-setup:4567"}}, "stateful"),
+        ({}, {"image": "postgres"}, "stateful"),
+    ],
+)
+def test_a_service_that_only_sets_up_a_store_is_a_job(keys: dict[str, Any], other: dict[str, Any], role: str) -> None:
+    assert titles({"db-setup": {"image": "mariadb:11", **keys}, "db": other}) == [role, "stateful"]
 
 
 @pytest.mark.parametrize(("role", "error"), [("web=stateless", "the services are app"), ("app=web", "is not a role")])
