@@ -89,6 +89,8 @@ def scenario(stage: str, seed: int) -> Words:
         timeline += [{"at": f"{dice.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
     if stage == "replication" and dice.random() < 0.4:  # so that a follower's log goes on after the last new entry
         timeline.append({"at": f"{dice.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
+    if stage == "persistence" and dice.random() < 0.7:  # the next append would save an entry that was overwritten
+        timeline.append({"at": "0ms", "restart": "all", "for": "3600ms"})
     return {"cluster": {"managers": size}, "timeline": sorted(timeline, key=lambda one: parse_duration(one["at"]))}
 
 
@@ -186,6 +188,9 @@ class ServerMachine(Machine):
         if before and (after := self.progress(sender)) and after[0] > before[0]:
             seen = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {after[0]}"
             run.fail(STALE_REPLY, f"{seen} for a reply of term {got.term}")
+        had = rules.states[name].log
+        if run.restarting and state.log[: len(had)] != had:
+            run.env.process(run.act({"at": "1ms", "crash": name, "for": "50ms"}))
         rules.handled(name, state, sender, got, self._sent, out.now)
         for index in self._applied:
             rules.applied(name, index)
@@ -273,6 +278,7 @@ class Run:
         self.actions: list[str] = []
         self.messages = 0
         self.trimming: random.Random | None = None  # during a trim fault, draws the messages that lose their entries
+        self.restarting = False  # during a restart fault
         self._commands: dict[Command, int] = {}  # with the event of each
 
     def fail(self, rule: str, seen: str) -> None:
@@ -324,7 +330,7 @@ class Run:
         ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
         return {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}.get(target, [target] * (target in up))
 
-    def _act(self, action: dict[str, Any]) -> Process:
+    def act(self, action: dict[str, Any]) -> Process:
         yield self.env.timeout(parse_duration(action["at"]))
         verb, target = next(item for item in action.items() if item[0] != "at")
         if verb == "propose":
@@ -347,6 +353,7 @@ class Run:
             "partition": f"cut {', '.join(nodes)} off from {', '.join(peers)}",
             "loss": "lose 30% of the messages",
             "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
+            "restart": "crash each server that has just overwritten an entry",
             "delay": "delay half of the messages by up to 300 ms",
             "duplicate": "repeat half of the messages up to 1.5 s later",
         }[kind]
@@ -362,6 +369,8 @@ class Run:
                 self.hosts[name].crash(off, seq)
         elif kind == "trim":
             self.trimming = rule.dice
+        elif kind == "restart":
+            self.restarting = True
         else:
             self.network.install(rule)
         if lasts is None:
@@ -373,6 +382,9 @@ class Run:
                 self.hosts[name].start(seq)
         elif kind == "trim":
             self.trimming = None
+        elif kind == "restart":
+            self.restarting = False
+            yield self.env.timeout(2 * POLL)  # until the last of these servers is back
         else:
             self.network.remove(rule, seq)
             yield self.env.timeout(MAX_LATE.get(kind, 0))  # the fault is over when its last message has arrived
@@ -408,7 +420,7 @@ class Run:
 
     # -- progress --
     def _main(self) -> Process:
-        yield self.env.all_of([self.env.process(self._act(action)) for action in self.timeline])
+        yield self.env.all_of([self.env.process(self.act(action)) for action in self.timeline])
         self._leader: tuple[str, int] | None = None
         self._since = self.env.now
         yield from self._wait(ELECTED, ELECTION_LIMIT, self._no_leader)

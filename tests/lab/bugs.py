@@ -41,6 +41,11 @@ RAFT = {
     "conflicting entry kept": ("replication", " or self.term_at(index) != entry.term", ""),
     "vote not persisted": ("persistence", "self.persist()  # the vote", "pass"),
     "leader does not persist its entry": ("persistence", "self.persist()  # the leader's own copy", "pass"),
+    "log persisted only if its length changes": (
+        "persistence",
+        "self.persist()  # the new entries",
+        "len(self.log) != getattr(self, 'saved', 0) and self.persist(); self.saved = len(self.log)",
+    ),
     "retry applied twice": ("key-value", "if command.number > number:", "if command.number >= number:"),
     "get answered without the log": (
         "key-value",
