@@ -216,6 +216,7 @@ class Deployments:
                 groups["scaled to 0"].append(name)
             else:
                 groups["deployed"].append(f"{name} ({latest.image.partition('@')[0]})")
+        groups["left drained or paused"] = self.drains
         deployed = ", ".join(groups.pop("deployed"))
         first = f"the new version of {deployed} runs" if deployed else "it deployed nothing"
         return "; ".join([first, *(f"{what}: {', '.join(sorted(names))}" for what, names in groups.items() if names)])

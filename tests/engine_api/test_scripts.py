@@ -213,6 +213,14 @@ def test_a_pass_names_the_images_and_what_was_left_out() -> None:
 
 @pytest.mark.slow
 @needs_cli
+def test_a_pass_names_the_nodes_that_were_left_drained() -> None:
+    done = sh("docker node update --availability drain w1")
+
+    assert done.verdict.seen.endswith("left drained or paused: w1")
+
+
+@pytest.mark.slow
+@needs_cli
 def test_a_manager_that_is_down_is_not_mistaken_for_a_wrong_docker_host() -> None:
     done = sh("docker node update --label-add a=b w1; true", keys({**CRASH, "at": "steady"}))
 
