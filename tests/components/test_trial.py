@@ -10,13 +10,13 @@ from swarmsim.explore.search import GeneratedRun, look
 
 #: Each bug, a seed that shows it, and the kind of violation.
 BUGS = [
-    ("StickySlots", 3, "capacity-unused"),
+    ("StickySlots", 11, "capacity-unused"),
     ("LeakyQuota", 42, "task-not-running"),
     ("StaleCursor", 7, "component-error"),
     ("SparesManagers", 8, "task-not-running"),
     ("UncappedBackoff", 30, "task-not-running"),
     ("SymmetricJitter", 3, "restart-too-soon"),
-    ("SharedAttempts", 11, "slot-left-empty"),
+    ("SharedAttempts", 19, "slot-left-empty"),
     ("RejectionIsFinal", 11, "slot-left-empty"),
     ("RestlessRebalancer", 1, "never-rests"),
     ("DuplicateRemover", 1, "too-many-stopped"),

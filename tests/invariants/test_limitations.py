@@ -94,7 +94,7 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("no-quorum", [{"init_swarm": "m1", "force_new_cluster": True}]),
         ("known-managers-gone", _rejoined("w2")),
         ("demoted-before-joining", _rejoined("w1")),
-        ("demoted-manager-rejoins", _rejoined("m1")),
+        ("demoted-manager-rejoins", _rejoined("m2")),
         ("gossip-split", [{"stop_engine": "m2", "for": "5s"}, {"stop_engine": "m3", "for": "5s"}]),
     ],
 )

@@ -273,7 +273,7 @@ def test_an_endless_loop_stops_a_live_simulation_where_it_stops_a_run() -> None:
     job = {"mode": "global-job", "resources": {"reservations": {"cpus": "2"}}}
     services = {"web": {"image": "nginx", "deploy": job, "networks": ["back"]}}
     cluster = {"managers": 3, "nodes": {"m1": {"cpus": 1}}}
-    simulation = Simulation(Scenario(cluster=cluster, services=services, networks={"back": {}}))
+    simulation = Simulation(Scenario(cluster=cluster, services=services, networks={"back": {}}, seed=3))
     simulation.advance(40_126_000)
     simulation.act({"partition": "m3", "for": "27.211s"})
 
