@@ -65,7 +65,7 @@ class Node:
         self.disturbed: StepFunction[int] = StepFunction(0)  # faults in force on its links
         self.running: StepFunction[int] = StepFunction(0)  # containers
         self.event: NodeChanged | None = None  # the latest one; None: not in the store
-        self.has_empty_log = False  # its manager runs, and has not learned of any member
+        self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs, and knows of no member
         self.was_away = False  # was it off, DOWN or drained at some time?
 
     @property
@@ -137,7 +137,8 @@ class Nodes:
     def _crashed(self, recorded: Recorded) -> None:
         node = self.get(recorded.event.node, recorded.at)
         node.on.put(recorded.at, False)
-        node.was_away, node.has_empty_log = True, False
+        node.was_away = True
+        node.has_empty_log.put(recorded.at, False)
         self._take(node, Role.NONE, recorded.at)
 
     def _started(self, recorded: Recorded) -> None:
@@ -185,7 +186,7 @@ class Nodes:
         if recorded.at:
             node = self.get(e.node, recorded.at)
             node.member.put(recorded.at, e.last_index > 0)  # with an empty log it waits to be let in
-            node.has_empty_log = not e.last_index
+            node.has_empty_log.put(recorded.at, not e.last_index)
             node.term.put(recorded.at, e.term)
             self._take(node, Role.FOLLOWER, recorded.at)
         elif e.node in self.by_name:  # a spare server is none of them
@@ -196,7 +197,7 @@ class Nodes:
         e: MembershipChanged = recorded.event
         self.group.changed(e)
         node = self.get(e.node, recorded.at)
-        node.has_empty_log = False
+        node.has_empty_log.put(recorded.at, False)
         node.member.put(recorded.at, e.node in e.members or e.node in e.outgoing)
         if node.role.now in (Role.FOLLOWER, Role.NONE) and node.on.now:
             self._take(node, Role.FOLLOWER, recorded.at)
@@ -211,7 +212,7 @@ class Nodes:
             self._end(self.get(name, recorded.at), recorded.at)
 
     def _end(self, node: Node, at: Micros) -> None:
-        node.has_empty_log = False
+        node.has_empty_log.put(at, False)
         node.member.put(at, False)
         self._take(node, Role.NONE, at)
 

@@ -110,7 +110,7 @@ def manager_status(history: History, name: str) -> str:
     if name == leader:
         return "Leader"
     node = history.nodes.by_name[name]
-    listens = node.role.now is not Role.NONE or node.has_empty_log
+    listens = node.role.now is not Role.NONE or node.has_empty_log.now
     if not node.on.now or not listens or cut_off(history, leader, name):
         return "Unreachable"
     return "Reachable"

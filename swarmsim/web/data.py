@@ -158,6 +158,7 @@ def node_data(node: Node, since: int = 0) -> Plain:
         "state": steps(node.state, said, since),
         "availability": steps(node.availability, said, since),
         "running": steps(node.running, None, since),
+        "empty_log": steps(node.has_empty_log, int, since),
     }
 
 

@@ -112,7 +112,7 @@ press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
         "API,orchestrator,allocator,scheduler,dispatcher,agent",
         "the allocator moves web.2 from NEW to PENDING",
         "3",
-        "allocator",
+        "3\u00a0allocator",
     ]
 
 

@@ -38,11 +38,16 @@ export function managerStatus(model, name, time) {
   if (name === leader) return "Leader";
   const node = model.nodes.find((one) => one.name === name);
   if (!node) return "Unreachable"; // a newcomer that has not told its host's name yet
-  return !node.on.at(time) || !node.role.at(time) || cutOff(model, leader, name, time) ? "Unreachable" : "Reachable";
+  const listens = node.role.at(time) || node.emptyLog.at(time);
+  return !node.on.at(time) || !listens || cutOff(model, leader, name, time) ? "Unreachable" : "Reachable";
 }
 
-/** Have partitions blocked the leader's connection to the member for longer than a stream is kept? */
+/** Is the leader's connection to the member still backing off, or blocked for longer than a stream is kept? */
 function cutOff(model, leader, member, time) {
+  for (const seq of model.ofKind("ConnectionDelayed", time)) {
+    const { node, peer, wait } = model.fields(seq);
+    if (node === leader && peer === member && model.time(seq) + wait > time) return true;
+  }
   const since = time - model.stall;
   const times = [since, ...model.blocks.times.filter((at) => at > since && at <= time)];
   return since >= 0 && times.every((at) => model.blocked(leader, member, at));

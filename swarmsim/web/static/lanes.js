@@ -11,7 +11,7 @@ const [MAX_ACT_ROWS, FEW_ACT_ROWS] = [8, 2];
 const MAX_LANES = 20; // of one kind
 const MAX_ARROWS = 300;
 const LEAST_WAY = 25; // pixels that most messages take, for them to be drawn
-const LEAST_WORDS = 60; // pixels that the words of a fault or command need, for them to be drawn
+const LEAST_WORDS = 30; // pixels that the words of a fault or command need, for them to be drawn
 const MAX_SPANS = 1500; // of a lane that are drawn one by one
 
 export class Lanes {

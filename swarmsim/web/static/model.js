@@ -121,6 +121,7 @@ export class Model {
   readNode(node) {
     const out = { log: [], ...this.byName.get(node.name), name: node.name, since: node.since, manager: node.manager };
     for (const name of NODE_VALUES) out[name] = extended(out[name], node[name]);
+    out.emptyLog = extended(out.emptyLog, node.empty_log ?? [[0], [0]]); // spare servers and older reports lack it
     if (this.spare.includes(node.name)) {
       Object.assign(out, { since: 0, manager: true });
       out.on.values[0] = 1;
