@@ -20,7 +20,7 @@ NAMED = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILI
 #: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
 EXIT_CODES = {
     "README.md": [1, 0, 0, 0, 1, 0],
-    "docs/first-stack.md": [1, 0, 1, 0],
+    "docs/first-stack.md": [1, 1, 1, 0],
     "docs/first-election.md": [0, 0, 1, 0],
     "docs/first-scheduler.md": [1, 0, 0, 1],
 }

@@ -8,7 +8,7 @@ services:
 timeline:
   - {at: steady + 5s, crash: m3, for: 20s, name: away}
   - {at: away + 1s, wipe: m3, what: swarm}
-  - {at: away.end + 10s, join: m3, as: manager}
+  - {at: away.end + 10s, join: m3, as: manager, availability: drain}
   - {at: join.end + 20s, demote: m3}
   - {at: demote.end + 20s, remove_node: m3}
   - {at: remove_node.end + 10s, crash: m2, name: one-of-three}

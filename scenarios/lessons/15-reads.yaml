@@ -8,7 +8,7 @@ cluster:
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 800ms
 expect:
-  - {leader: any}
+  - {leader: s1, nothing_happens: true}
   - {convergence: waived}
 timeline:
   - {at: 15ms, propose: s1, value: x=1}
