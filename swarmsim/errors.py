@@ -30,6 +30,14 @@ def printable(text: str) -> str:
     return _CONTROL.sub(lambda found: found[0].encode("unicode_escape", "surrogatepass").decode("ascii"), text)
 
 
+def spreadsheet_text(cell: str) -> str:
+    """A user's text for a CSV cell: an apostrophe goes before what a spreadsheet would evaluate as a formula.
+
+    Some spreadsheets split cells at semicolons, so a formula could also begin after one.
+    """
+    return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell)
+
+
 def shell_word(text: str) -> str:
     """One argument of a printed command. Control characters need `$'…'`, which bash and zsh read."""
     if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:

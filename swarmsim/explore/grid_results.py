@@ -13,6 +13,7 @@ from math import inf, isinf, isnan, nan
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from ..batch.record import RunRecord
+from ..errors import spreadsheet_text
 from ..history.metrics import METRICS
 from ..report.unused import Unused, in_all
 from ..scenario.settings import Setting
@@ -155,7 +156,7 @@ class Grid:
         for n, record in enumerate(self.runs()):
             for row in ([list(record)] if n == 0 else []) + [list(record.values())]:
                 text = io.StringIO()
-                csv.writer(text).writerow(map(_inert, row))
+                csv.writer(text).writerow(spreadsheet_text(cell) if isinstance(cell, str) else cell for cell in row)
                 yield text.getvalue()
 
     def summary(self) -> dict[str, Any]:
@@ -225,11 +226,6 @@ def _cell(setting: Setting) -> Any:
     """A number as a number, and anything else as text."""
     value = setting.value
     return value if type(value) in (int, float, str) else setting.text
-
-
-def _inert(cell: Any) -> Any:
-    """Some spreadsheets split cells at semicolons, so a formula could also begin after one."""
-    return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell) if isinstance(cell, str) else cell
 
 
 def _short(path: str, texts: list[str]) -> list[str]:

@@ -7,7 +7,7 @@ import io
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from ..errors import SwarmsimError, printable
+from ..errors import SwarmsimError, printable, spreadsheet_text
 from .check import StageResult
 
 
@@ -52,11 +52,6 @@ def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
     for name, results in grades.items():
         for one in results:
             again = one.command if one.lines else ""
-            failure = _text("; ".join(one.lines))
-            writer.writerow([_text(name), one.stage, one.state, one.passed, one.runs, failure, again, score(results)])
+            row = [name, one.stage, one.state, one.passed, one.runs, "; ".join(one.lines), again, score(results)]
+            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in row)
     return text.getvalue()
-
-
-def _text(cell: str) -> str:
-    """A spreadsheet must not take a student's text for a formula."""
-    return "'" * cell.lstrip().startswith(("=", "+", "-", "@")) + printable(cell)

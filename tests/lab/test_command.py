@@ -9,6 +9,9 @@ import pytest
 from swarmsim.cli import main
 from swarmsim.commands.lab import Name
 from swarmsim.lab import check
+from swarmsim.lab.check import StageResult
+from swarmsim.lab.grades import as_csv
+from swarmsim.scenario.run_spec import RunSpec
 
 from . import bugs
 
@@ -121,3 +124,12 @@ def test_broken_submissions_do_not_affect_the_others(capsys):
     }
     suite = ElementTree.parse("grades.xml").getroot()
     assert [suite.get(key) for key in ("tests", "failures", "errors")] == ["7", "3", "3"]
+
+
+def test_no_cell_of_the_grades_has_a_formula_after_a_semicolon() -> None:
+    name = "a;=1+1.py"
+    result = StageResult(RunSpec(name), 1, "FAIL", ["wrong;@SUM(1)"], stage="elections", runs=1)
+
+    text = as_csv({name: [result]})
+
+    assert (text.count(";'"), text.count(";")) == (3, 3)
