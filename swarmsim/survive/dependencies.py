@@ -14,7 +14,7 @@ from ..api.specs import ServiceSpec
 from ..compose.findings import Role
 from ..scenario.loader import Scenario
 from ..sim.registry import repository
-from .roles import roles
+from .roles import name_stem, roles
 
 #: A setting with such a name holds an address, even if its value is only a name.
 _ADDRESS_KEY = re.compile(
@@ -106,7 +106,7 @@ def _grouped(scenario: Scenario, services: list[str], evidence: str) -> Iterator
     """Services stand in for each other if they have one image, and their names differ only in a number or letter."""
     alike: dict[tuple[str, ...], dict[str, None]] = {}
     for name in services:
-        key = roles(scenario)[name].group or (_image(scenario, name), re.sub(r"\d+|[-_.][a-z]$", "", name))
+        key = roles(scenario)[name].group or (_image(scenario, name), name_stem(name))
         alike.setdefault(key, {})[name] = None
     return (Dependency(tuple(names), evidence) for names in alike.values())
 

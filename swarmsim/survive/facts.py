@@ -175,6 +175,10 @@ class Facts:
         return check is not None and first_verdict(check, self.startup).health is Health.UNHEALTHY
 
     @property
+    def has_ports(self) -> bool:
+        return bool(self.spec.endpoint and self.spec.endpoint.ports)
+
+    @property
     def has_host_port(self) -> bool:
         return has_host_port(self.spec)
 

@@ -57,6 +57,9 @@ class Fix:
     cause: Cause = Cause.NO_RECOVERY
     service: str = ""
 
+    def together_with(self, other: Fix) -> Fix:
+        return replace(self, change=f"{self.change}, {other.change}", settings=self.settings + other.settings)
+
     @property
     def is_written(self) -> bool:
         return bool(self.settings) and self.experiment is None
@@ -129,8 +132,7 @@ class _Service:
 
     @property
     def _is_server(self) -> bool:
-        has_ports = self.now.spec.endpoint and self.now.spec.endpoint.ports
-        return self.role.may_run_twice or bool(self.role.store or self.role.group or has_ports)
+        return self.role.may_run_twice or bool(self.role.store or self.role.group or self.now.has_ports)
 
     @property
     def _use_configs(self) -> str:
@@ -239,7 +241,7 @@ class _Service:
         fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=self._owner(volumes))
         # On one node, start-first would put two writers on the volume.
         for order in self._stop_first() if self.now.is_single_writer else ():
-            fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
+            fix = fix.together_with(order)
         yield _manual(fix, confirm) if confirm else fix
 
     def _owner(self, volumes: list[str]) -> str:
@@ -359,9 +361,7 @@ class _Service:
     def clean_exit(self) -> Iterator[Fix]:
         """Several replicas alone are no evidence, because batch workers exit when they are done."""
         fix = self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED)
-        listens = (
-            self.role.store or self.now.has_healthcheck or (self.now.spec.endpoint and self.now.spec.endpoint.ports)
-        )
+        listens = self.role.store or self.now.has_healthcheck or self.now.has_ports
         yield fix if listens and not self._may_be_one_off else _manual(fix, "it is not meant to finish")
 
     def port_moves(self) -> Iterator[Fix]:
@@ -543,7 +543,7 @@ class _Service:
             fix = self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces)
             if self.now.rollback.order is UpdateOrder.START_FIRST and not self.role.may_run_twice:
                 order = self._set("deploy.rollback_config.order", "stop-first")
-                fix = replace(fix, change=f"{fix.change}, {order.change}", settings=fix.settings + order.settings)
+                fix = fix.together_with(order)
             # The update has begun to stop the next slot by then, and the rollback does not wait for that container.
             overlaps = self.now.replicas not in (0, 1) and not self.role.may_run_twice
             yield _manual(fix, "a replica may start while its old container is still stopping") if overlaps else fix

@@ -238,7 +238,7 @@ class _Evidence(Facts):
         is_routed = any(
             key.startswith(("traefik.http", "traefik.port", "traefik.frontend", "caddy")) for key in self.labels
         )
-        return is_routed or bool(self.spec.endpoint and self.spec.endpoint.ports)
+        return is_routed or self.has_ports
 
     @property
     def scheduler(self) -> str:
@@ -345,6 +345,11 @@ class _Evidence(Facts):
         return f"replicas of {self.image}" if self.is_clustered and has_identity else ""
 
 
+def name_stem(name: str) -> str:
+    """What the names of numbered services have in common, such as `etcd1` and `etcd2`, or `broker-a` and `broker-b`."""
+    return re.sub(r"\d+|[-_.][a-z]$", "", name)
+
+
 def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], str]]:
     """The groups that need a quorum, each with the reason. Two members tolerate no failure, so they are no group."""
     alike: dict[tuple[str, ...], list[_Evidence]] = {}
@@ -352,7 +357,7 @@ def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], 
         if one.declared not in (None, Role.MEMBER) or one.job or one.replicas == 0:
             continue
         if one.replicas == 1:
-            stem = re.sub(r"\d+|[-_.][a-z]$", "", one.short) if not one.declared else ""
+            stem = name_stem(one.short) if not one.declared else ""
             alike.setdefault((one.stack.name, one.repository, stem), []).append(one)
         elif reason := "declared" if one.declared else one.cluster_of_replicas:
             yield [one], reason
