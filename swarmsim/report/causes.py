@@ -11,12 +11,14 @@ from ..checks.verdict import Verdict, seconds
 from ..errors import SwarmsimError
 from ..history import History
 from ..history.stages import Stage
-from ..scenario.words import did_you_mean, listed
+from ..scenario.words import count_of, did_you_mean, listed
 from ..trace import events as ev
 from ..trace.recorder import Recorded
 from .chain import chain
 from .columns import WIDTH, wrap
-from .partitions import explain_partitions
+from .missing import Shortfall, shortfall
+from .partitions import MAX_NAMES, explain_partitions
+from .phrases import both
 from .pipeline import task_table
 
 #: Events that make a node what it is, a task, and a service.
@@ -47,25 +49,53 @@ OF_TASKS = (
 )
 OF_SERVICES = (ev.ServiceChanged, ev.ContainerStarted, ev.ContainerExited, ev.ContainerRecovered)
 OF_LEADERS = (ev.SwarmReady, ev.BecameLeader, ev.SteppedDown, ev.HostCrashed, ev.ManagerStopped, ev.NodeLeft)
+#: The most groups of missing replicas that get a chain of causes. Further groups get one line each.
+MAX_CHAINS = 5
 
 
 def causes(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros | None = None) -> list[str]:
     """The chain of a task, a node, a service, `leader` or a check, as it is at `at` (default: the end)."""
     at = history.end if at is None else at
-    found = _of_check(history, verdicts, subject) or _latest(history, subject, at)
+    broken = _of_check(history, verdicts, subject)
+    if broken is None and (missing := shortfall(history, subject, at)):
+        return [*_missing_lines(history, subject, missing, at), *_network_lines(history, at)]
+    found = broken or _latest(history, subject, at)
     if found is None:
         raise SwarmsimError(_unknown(history, verdicts, subject, at))
+    lines = [*_chain_lines(history, subject, found, at), *_network_lines(history, at)]
+    task = history.tasks.by_id.get(getattr(found.event, "task", ""))
+    if task is not None and subject in (task.last.name, task.last.task):
+        lines += ["", *task_table(history, task, at)]
+    return lines
+
+
+def _chain_lines(history: History, subject: str, found: Recorded, at: Micros) -> list[str]:
     first, *before = chain(history, found.seq)
     lines = [f"{subject} at {seconds(at)}: {first.text} (at {seconds(first.at)})"]
     for one in before:
         lines += wrap(one.text, WIDTH, f"{one.at / 1e6:9.3f}  because ", " " * 19)
     if not before:
         lines.append("           the trace records no earlier cause")
-    for text in explain_partitions(history, at):
-        lines += wrap(f"network at {seconds(at)}: {text}", WIDTH, then="  ")
-    task = history.tasks.by_id.get(getattr(found.event, "task", ""))
-    if task is not None and subject in (task.last.name, task.last.task):
-        lines += ["", *task_table(history, task, at)]
+    return lines
+
+
+def _network_lines(history: History, at: Micros) -> list[str]:
+    texts = explain_partitions(history, at)
+    return [line for text in texts for line in wrap(f"network at {seconds(at)}: {text}", WIDTH, then="  ")]
+
+
+def _missing_lines(history: History, service: str, missing: Shortfall, at: Micros) -> list[str]:
+    """One chain for each group of missing replicas, and the leader's chain if there is no leader to replace them."""
+    lines = [f"{service} at {seconds(at)}: {missing.available} of {count_of(missing.desired, 'replica')} available"]
+    without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
+    for number, (reason, event, names) in enumerate(missing.groups):
+        heading = f"{len(names)} missing ({both(names, MAX_NAMES)})" if names else f"{without_task} missing"
+        lines += ["", f"{heading}: {reason}"] if number <= MAX_CHAINS else [f"{heading}: {reason}"]
+        if number < MAX_CHAINS:
+            lines += _chain_lines(history, names[0] if names else service, event, at)
+    if not history.nodes.leader.at(at) and (lost := _of_leader(history, at)):
+        lines += ["", "no task is created or replaced while the swarm has no leader"]
+        lines += _chain_lines(history, "leader", lost, at)
     return lines
 
 

@@ -14,6 +14,7 @@ from ..scenario.words import count_of
 from ..trace.events import TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded, Trace
 from .causes import causes
+from .missing import shortfall
 
 Standing = tuple[int, int, int, int]  # failures that count, tasks of the service, all tasks, nodes
 
@@ -30,11 +31,19 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
     """The answer of `why` and `run --why`: the chain of causes, and for a task also its placement."""
     name = full_name(history, stack, subject)
     if not _is_task(history, name):
-        return "\n".join(causes(history, verdicts, name, at))
+        return "\n".join([*causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
     tasks = [one.last for one in history.tasks.by_id.values()]
     if all(one.name != name for one in tasks):
         name = next(one.task for one in tasks if one.task.startswith(name))
     return "\n".join([*causes(history, verdicts, name, at), "", "placement:", why(history.trace, name, at)])
+
+
+def _pending_placement(history: History, service: str, at: int | None) -> list[str]:
+    """The scheduler's last decision about each group of a service's replicas that cannot be placed."""
+    missing = shortfall(history, service, history.end if at is None else at)
+    events = [group.event for group in missing.groups] if missing else []
+    decisions = [_told(recorded) for recorded in events if isinstance(recorded.event, TaskNotPlaced)]
+    return ["", "placement:", *decisions] if decisions else []
 
 
 def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: str, subject: str) -> str:

@@ -1,0 +1,167 @@
+"""Finds the replicas that a service is missing at a given time, and the event that explains each (`swarmsim why`).
+
+Desired and available replicas are counted as docs/measures.md defines them.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from ..api.states import TaskState
+from ..api.values import Micros
+from ..history import History
+from ..history.downtime import _available, _isolated
+from ..history.services import Service, is_wanted
+from ..trace import events as ev
+from ..trace.recorder import Recorded
+from .tables import natural
+
+#: Events that name a task and tell something about its state.
+_OF_TASKS = (
+    ev.TaskChanged,
+    ev.TaskNotAllocated,
+    ev.TaskNotPlaced,
+    ev.RestartRefused,
+    ev.ContainerBoots,
+    ev.ContainerStarted,
+    ev.ContainerHealthChanged,
+    ev.ContainerFailing,
+    ev.ContainerRecovered,
+    ev.ContainerExited,
+)
+#: Faults that hold up the start of a task on their nodes.
+_HOLDING_FAULTS = {"freeze": "on a node that is frozen", "registry": "on a node with a registry fault"}
+
+#: The latest event of each kind for one task.
+Latest = dict[type, Recorded]
+
+
+class Missing(NamedTuple):
+    """Replicas that are missing for the same reason."""
+
+    reason: str
+    #: The event that explains the first of them.
+    event: Recorded
+    #: The names of their slots, in order. Empty for replicas that have no task.
+    names: list[str]
+
+
+class Shortfall(NamedTuple):
+    available: int
+    desired: int
+    groups: list[Missing]
+
+
+def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
+    """Return the missing replicas of a service, or None if it has all of them or `name` is not a service."""
+    if name not in history.services.by_name or name in history.nodes.by_name:
+        return None
+    isolated = _isolated(history)
+    service, levels = next(one[1:] for one in _available(history, isolated, at + 1) if one[0] == name)
+    if not levels or levels[-1].serving >= levels[-1].wanted:
+        return None
+    available, desired = levels[-1].serving, levels[-1].wanted
+    cut_off = {
+        node: history.trace[seq]
+        for node, periods in isolated.items()
+        for seq, since, _, until in periods
+        if since <= at < until
+    }
+    tasks = _unavailable(history, service, cut_off, at)[: desired - available]
+    groups: dict[tuple[str, str, int], Missing] = {}
+    for latest in sorted(tasks, key=lambda latest: natural(latest[ev.TaskChanged].event.name)):
+        task: ev.TaskChanged = latest[ev.TaskChanged].event
+        reason, event = _reason(history, latest, cut_off, at)
+        key = reason, task.error.replace(task.task, ""), history.roots[event.seq]
+        groups.setdefault(key, Missing(reason, event, [])).names.append(task.name)
+    found = list(groups.values())
+    if len(tasks) < desired - available:
+        requests = (r for r in reversed(service.events) if r.at <= at and r.event.replicas == desired)
+        found.append(Missing("no task exists", next(requests, service.events[0]), []))
+    return Shortfall(available, desired, found)
+
+
+def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded], at: Micros) -> list[Latest]:
+    """The newest task of each slot that has no available task.
+
+    Slots that may not count as missing come last: a container that has done its work counts as available for a while,
+    and a slot whose task was shut down may have been given up.
+    """
+    created = max(r.seq for r in service.events if r.at <= at and r.event.action == "CREATE")
+    tasks: dict[str, Latest] = {}
+    for recorded in history.trace.of(*_OF_TASKS):
+        if recorded.at > at:
+            break
+        e = recorded.event
+        if type(e) is ev.TaskChanged and e.action == "CREATE" and e.service == service.name and recorded.seq > created:
+            tasks[e.task] = {}
+        if e.task in tasks:
+            tasks[e.task][type(e)] = recorded
+    newest: dict[str, Latest] = {}
+    filled, finished = set(), set()
+    for task_id, latest in tasks.items():
+        task: ev.TaskChanged = latest[ev.TaskChanged].event
+        if task.desired is TaskState.REMOVE:
+            newest.pop(task.name, None)
+            continue
+        if is_wanted(task) or task.name not in newest or not is_wanted(newest[task.name][ev.TaskChanged].event):
+            newest[task.name] = latest
+        for served in history.services.served.get(task_id, ()):
+            if served.since <= at and (served.until is None or at < served.until) and served.node not in cut_off:
+                filled.add(task.name)
+        if ev.ContainerStarted in latest:
+            finished.discard(task.name)
+        if (end := latest.get(ev.ContainerExited)) and end.event.why == "exited" and not end.event.code:
+            finished.add(task.name)
+    names = [name for name in newest if name not in filled]
+    names.sort(key=lambda name: (name in finished, not is_wanted(newest[name][ev.TaskChanged].event)))
+    return [newest[name] for name in names]
+
+
+def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: Micros) -> tuple[str, Recorded]:
+    """Why a slot's newest task is not available, and the event that shows it."""
+    task: ev.TaskChanged = latest[ev.TaskChanged].event
+    last = max(latest.values(), key=lambda recorded: recorded.seq)
+    if ev.RestartRefused in latest:
+        return "not restarted", latest[ev.RestartRefused]
+    if task.now > TaskState.RUNNING:
+        return {TaskState.REJECTED: "rejected", TaskState.FAILED: "failed"}.get(task.now, "stopped"), last
+    if task.now is TaskState.NEW and ev.TaskNotAllocated in latest:
+        return "not allocated", latest[ev.TaskNotAllocated]
+    if task.now is TaskState.PENDING and ev.TaskNotPlaced in latest:
+        return "pending", latest[ev.TaskNotPlaced]
+    if task.node in history.nodes.by_name and not history.nodes.by_name[task.node].on.at(at):
+        crashes = [r for r in history.trace.of(ev.HostCrashed) if r.at <= at and r.event.node == task.node]
+        return "on a node that is off", crashes[-1] if crashes else last
+    if task.node in cut_off:
+        return "on a node that is cut off", cut_off[task.node]
+    if ev.ContainerExited in latest:
+        return "exited", latest[ev.ContainerExited]
+    if not is_wanted(task):
+        return "shutting down", latest[ev.TaskChanged]
+    if ev.ContainerStarted in latest:
+        return _not_serving(latest, last, at)
+    for act in history.entries.acts:
+        if isinstance(act.event, ev.FaultStarted) and act.event.kind in _HOLDING_FAULTS:
+            if task.node in act.event.nodes and act.at <= at and (act.over_at is None or at < act.over_at):
+                return _HOLDING_FAULTS[act.event.kind], history.trace[act.seq]
+    if task.desired is TaskState.READY:
+        for restart in history.trace.of(ev.RestartScheduled):
+            if restart.event.replacement == task.task and at < restart.at + restart.event.delay:
+                return "waiting for the restart delay", restart
+        return "waiting for the old task to stop", history.tasks.by_id[task.task].events[0]
+    return "starting", last
+
+
+def _not_serving(latest: Latest, last: Recorded, at: Micros) -> tuple[str, Recorded]:
+    """The same for a task whose container runs."""
+    failing, recovered = latest.get(ev.ContainerFailing), latest.get(ev.ContainerRecovered)
+    if failing is not None and (recovered is None or recovered.seq < failing.seq):
+        return "running but failing", failing
+    boots = latest.get(ev.ContainerBoots)
+    if boots is not None and at < latest[ev.ContainerStarted].at + boots.event.takes:
+        return "not accepting connections yet", boots
+    health = latest.get(ev.ContainerHealthChanged)
+    if health is not None and health.event.health != "healthy":
+        return "not healthy", health
+    return "not in the load balancers", last
