@@ -10,11 +10,13 @@ from __future__ import annotations
 import copy
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import reduce
 from pathlib import Path
 from typing import Any
 
 from ..api.behaviour import of_labels
+from ..api.empty_values import cleared
 from ..api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from ..errors import Problem, ScenarioError
 from . import schema
@@ -155,13 +157,15 @@ class Stack:
         """What the file calls a service. Services of the `others` keep their full names."""
         return next((n for n in self._loaded.config.services if self._naming.scope(n) == name), name)
 
-    def update(self, name: str, patch: Mapping[str, Any]) -> ServiceSpec:
+    def update(self, name: str, patch: Mapping[str, Any], earlier: Sequence[Mapping[str, Any]] = ()) -> ServiceSpec:
         """The service `name`, as it was created, with the keys of `patch` merged over it as a second `-c` would be.
 
+        Unlike in a second file, a zero, false or empty value replaces the old one, as in `docker service update`.
+        `earlier`: the updates that `patch` sums up. A list or mapping that one of them emptied starts empty.
         Problems have no line: the caller knows where the patch stands.
         """
         if self._alone is not None:
-            return self.of(name).update(name, patch)
+            return self.of(name).update(name, patch, earlier)
         before = self._loaded
         short = self.short(name)
         if short not in before.config.services:
@@ -170,7 +174,9 @@ class Stack:
             )
         words = Source.of_sections({"services": {short: patch}}, before.sources[0].file, None, before.sources[0].base)
         loaded = _load([words], before.env, before.stand_in)
-        loaded.config = merge(before.config, loaded.config)
+        base = reduce(cleared, earlier, before.config.services[short])
+        config = replace(before.config, services={**before.config.services, short: base})
+        loaded.config = _merge_inline(config, loaded.config, words.data)
         loaded.sources = [*before.sources, words]
         try:
             spec = self._converter(loaded).service(short)
@@ -237,9 +243,21 @@ def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Load
     stop(sources)
     for source, data in zip(sources, words, strict=True):
         decoder = Decoder(source, env, stand_in)
-        loaded.config = merge(loaded.config, decoder.config(data))
+        config = decoder.config(data)
+        loaded.config = _merge_inline(loaded.config, config, data) if source.inline else merge(loaded.config, config)
         loaded.said += decoder.warnings
     return loaded
+
+
+def _merge_inline(base: Config, over: Config, data: Mapping[str, Any]) -> Config:
+    """Merge a scenario's Compose keys, including their empty values. `data`: the keys before they were decoded."""
+    services = dict(base.services)
+    for name, body in over.services.items():
+        if name in services:
+            # Only the decoded form shows that `0s` is zero. But an empty `env_file` decodes to an empty `environment`.
+            decoded = {key: value for key, value in body.items() if value or key != "environment"}
+            services[name] = cleared(cleared(services[name], data["services"][name]), decoded)
+    return merge(replace(base, services=services), over)
 
 
 def _versions(sources: list[Source]) -> None:
@@ -299,9 +317,9 @@ def load_stack(
     """Stack files, deployed as `docker stack deploy -c … NAME` would; raises `ScenarioError`.
 
     `stand_in`: side files that are missing are taken as empty. `overlay`: Compose sections of the scenario `file`,
-    merged as a last `-c`; `lines` knows the line of each of their paths, and their side files are looked for beside
-    the scenario. `again`: they were written over other files; what they add to services that these have no more is left
-    out. `edits`: values by their path, which replace those in the files.
+    merged as a last `-c`, except that their empty values count; `lines` knows the line of each of their paths, and
+    their side files are looked for beside the scenario. `again`: they were written over other files; what they add to
+    services that these have no more is left out. `edits`: values by their path, which replace those in the files.
     """
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):

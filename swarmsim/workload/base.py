@@ -91,6 +91,8 @@ class Written(NamedTuple):
     spec: ServiceSpec
     stack: Any
     patch: Mapping[str, Any]
+    #: The Compose keys of each update that `patch` sums up, oldest first.
+    updates: tuple[Mapping[str, Any], ...] = ()
 
 
 @dataclass
@@ -126,8 +128,8 @@ class Book:
         """Do the files say so of that network (`driver_opts: {encrypted: "true"}`)?"""
         return any("encrypted" in spec.driver_opts for spec in self.networks(network))
 
-    def note(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any]) -> None:
-        self._sent.setdefault(spec.name, []).append(Written(spec, stack, patch))
+    def note(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any], *updates: Mapping[str, Any]) -> None:
+        self._sent.setdefault(spec.name, []).append(Written(spec, stack, patch, updates))
 
 
 def _file_words(spec: ServiceSpec) -> ServiceSpec:

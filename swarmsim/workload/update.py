@@ -1,7 +1,8 @@
 """`update`: as `docker service update` (docs/scenarios.md#steps): Compose keys merged over the file's, or `force`.
 
 An update is merged over the words of the spec in force, so updates add up, and one that was refused or rolled back is
-gone. What it does not name keeps its present value, also what `scale` or `rollback` changed.
+gone. What it does not name keeps its present value, also what `scale` or `rollback` changed. A zero, false or empty
+value replaces the present one, as `--update-delay 0s` does.
 
 Where Docker's client has no flag, or refuses it (docker/cli cli/command/service/update.go), so do we: only a replicated
 service has `--replicas`, and a job keeps its max concurrent.
@@ -15,10 +16,11 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from pydantic import ConfigDict, StrictBool
 
+from ..api.empty_values import cleared
 from ..api.messages import UpdateService
 from ..api.specs import Placement, Replicated, ServiceMode, ServiceSpec
 from ..errors import ClientError, ScenarioError
-from .base import IMAGE, Asking, Order, ServiceName, Step, call, find_files, find_service
+from .base import IMAGE, Asking, Order, ServiceName, Step, Written, call, find_files, find_service
 from .resolve import keep_credentials, resolve, warn, with_credentials
 
 if TYPE_CHECKING:
@@ -65,9 +67,9 @@ class Update(Step):
         spec = now
         if self.patch:
             written = order.book.words_of(now)
-            patch = merged(written.patch, self.patch)
-            spec = _merged_over(written.stack, now.name, patch)
-            order.book.note(spec, written.stack, patch)
+            patch = merged(cleared(written.patch, self.patch), self.patch)
+            spec = _merged_over(written, now.name, patch)
+            order.book.note(spec, written.stack, patch, *written.updates, self.patch)
             spec = replace(spec, labels=_kept(spec.labels, now.labels), mode=self._mode(spec.mode, now.mode))
             if "image" not in self.patch:
                 spec = _image_of(now, spec)
@@ -88,10 +90,10 @@ class Update(Step):
         return mode
 
 
-def _merged_over(stack: Any, name: str, patch: dict[str, Any]) -> ServiceSpec:
+def _merged_over(written: Written, name: str, patch: dict[str, Any]) -> ServiceSpec:
     """A patch that fitted the file which the scenario begins with may not fit the one that was deployed since."""
     try:
-        spec: ServiceSpec = stack.update(name, patch)
+        spec: ServiceSpec = written.stack.update(name, patch, written.updates)
     except ScenarioError as error:
         raise ClientError(error.problems[0].text) from None
     return spec

@@ -37,7 +37,7 @@ from tests.runner.fake_cluster import ANSWER, FakeCluster, found, spec
 class FakeStack:
     """`update` gives the service another image."""
 
-    def update(self, service: str, patch: dict[str, Any]) -> ServiceSpec:
+    def update(self, service: str, patch: dict[str, Any], earlier: Any = ()) -> ServiceSpec:
         return spec(service, patch.get("deploy", {}).get("replicas", 1))
 
 

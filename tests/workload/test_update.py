@@ -137,3 +137,99 @@ def test_an_update_may_name_a_network_that_no_service_used_before() -> None:
 
     assert [r.event.error for r in result.trace.of(StepAnswered)] == ["", "", ""]
     assert result.passed, result.verdicts
+
+
+PACE = {"parallelism": 2, "delay": "60s", "monitor": "20s", "max_failure_ratio": 0.5}
+
+
+def nested(path: str, value: Any) -> dict[str, Any]:
+    key, _, rest = path.partition(".")
+    return {key: nested(rest, value) if rest else value}
+
+
+@pytest.mark.parametrize(
+    ("path", "old", "empty"),
+    [
+        *((f"deploy.update_config.{key}", old, "0s" if isinstance(old, str) else 0) for key, old in PACE.items()),
+        ("deploy.rollback_config.delay", "60s", "0s"),
+        ("deploy.restart_policy.delay", "60s", "0s"),
+        ("deploy.restart_policy.window", "60s", "0s"),
+        ("deploy.restart_policy.max_attempts", 3, 0),
+        ("deploy.replicas", 2, 0),
+        ("deploy.placement.max_replicas_per_node", 1, 0),
+        ("deploy.placement.constraints", ["node.role == manager"], []),
+        ("deploy.resources.reservations.memory", "1G", "0"),
+        ("deploy.resources.reservations", {"memory": "1G"}, {}),
+        ("deploy.labels", {"a": "b"}, {}),
+        ("stop_grace_period", "60s", "0s"),
+        ("read_only", True, False),
+        ("healthcheck.disable", True, False),
+        ("user", "nobody", ""),
+        ("command", "run", ""),
+        ("ports", ["81:80"], []),
+        ("environment", {"A": "1"}, []),
+        ("environment", {"A": "1"}, {"A": ""}),
+        ("environment", {"A": "1"}, ["A="]),
+        ("x-sim.exit", 1, 0),
+        ("x-sim.start", "1s", "0s"),
+        ("x-sim.needs", {"other": "fail"}, {}),
+    ],
+)
+def test_a_zero_false_or_empty_value_replaces_the_present_one(path: str, old: Any, empty: Any) -> None:
+    expected, _ = after(**nested(path, empty))
+    fill, clear = ({"update": "web", **nested(path, value)} for value in (old, empty))
+
+    assert after(clear, **nested(path, old)) == (expected, [""])
+    assert after(fill, clear) == (expected, ["", ""])
+
+
+def test_a_zero_value_leaves_the_other_settings_alone() -> None:
+    spec, _ = after({"update": "web", **nested("deploy.update_config.delay", "0s")}, deploy={"update_config": PACE})
+
+    assert spec.update == after(deploy={"update_config": {**PACE, "delay": "0s"}})[0].update
+
+
+def test_an_empty_deploy_or_x_sim_clears_nothing() -> None:
+    web = {"deploy": {"update_config": PACE}, "x-sim": {"start": "1s"}}
+
+    assert after({"update": "web", "deploy": {}, "x-sim": {}}, **web)[0] == after(**web)[0]
+
+
+def test_a_list_that_was_emptied_does_not_come_back_with_a_later_update() -> None:
+    spec, _ = after({"update": "web", "ports": []}, {"update": "web", "ports": ["82:80"]}, ports=["81:80"])
+
+    assert spec.endpoint == after(ports=["82:80"])[0].endpoint
+
+
+def test_a_zero_delay_hurries_an_update_that_is_under_way() -> None:
+    """The changed spec cancels the updater, and the new one starts at once (SwarmKit orchestrator/update)."""
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1},
+        services={"web": {"image": "a:1", "deploy": {"replicas": 6, "update_config": {"delay": "60s"}}}},
+        timeline=[
+            {"at": "10s", "update": "web", "image": "a:2"},
+            {"at": "20s", "update": "web", **nested("deploy.update_config.delay", "0s")},
+        ],
+        duration="60s",
+    )
+
+    started = swarmsim.run(scenario).history.services.by_name["web"].started
+
+    assert len([at for at in started if at > 20_000_000]) == 5
+
+
+def test_a_scenario_can_set_a_zero_over_its_stack_but_a_second_file_cannot(tmp_path: Path) -> None:
+    for name, delay in (("shop", "60s"), ("more", "0s")):
+        (tmp_path / f"{name}.yml").write_text(
+            f"services: {{web: {{image: a, deploy: {{update_config: {{delay: {delay}}}}}}}}}"
+        )
+    files = [str(tmp_path / "shop.yml"), str(tmp_path / "more.yml")]
+    path = "services.web.deploy.update_config.delay"
+
+    def delay_in(scenario: swarmsim.Scenario) -> int:
+        delay: int = scenario.stack.services[0].update.delay
+        return delay
+
+    assert delay_in(swarmsim.load(files[0]).but(**nested(path, "0s"))) == 0
+    assert delay_in(swarmsim.load(files[0], set={path: "0s"})) == 0
+    assert delay_in(swarmsim.load(files[0], over=files[1])) == 60_000_000
