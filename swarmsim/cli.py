@@ -161,7 +161,7 @@ STARTER = (
     "pull, start, stop, run, exit, stop_exit\ntimeline:                       # what operators do and what "
     "fails; each entry has one verb\n  - {at: steady + 5s, crash: one of workers, for: 20s}\n  # - {at: "
     "crash.end + 2s, scale: web, replicas: 9}\nexpect:                         # what must hold, besides "
-    "the checks that always run\n  - {service: web, running: 6, within: 30s, after: crash}\n  - "
+    "the checks that always run\n  - {service: web, restored_within: 30s}\n  - "
     "{leader_changes: 0}\n"
 )
 

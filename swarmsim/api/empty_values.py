@@ -1,4 +1,4 @@
-"""Zero, false and empty values in the Compose keys of a scenario, which replace the values that a service has.
+"""Zero, false and empty values in the Compose keys of an `update` step, which replace the values of the service.
 
 That is what a flag such as `docker service update --update-delay 0s` does. Docker's merge of two stack files
 (compose/merge.py) ignores most such values, so they are applied before that merge.

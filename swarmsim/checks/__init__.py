@@ -19,6 +19,7 @@ the run's `History`, where everything that they can be about is a value over tim
     applications      runs where a container fails its requests, runs out of memory, or crashes after an update
     bound leadership  the bound of convergence, part by part; who leads, as *convergence* reads it
     expectations binding    evaluating expectations; from a scenario's words to them
+    properties        the table of what an expectation can ask; `levels`, `counters` and `restored` judge its kinds
     related           which timeline entries may end the period of an expectation
 
 `violates: CHECK` turns that check's FAIL into PASS. `convergence: 90s` and `convergence: waived` change that check's

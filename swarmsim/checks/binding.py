@@ -6,7 +6,8 @@ because checks stand below the language.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Protocol
 
 from ..api.values import Micros
@@ -44,6 +45,9 @@ class ExpectedLike(Protocol):
     waived: bool
     check: str
     nothing_happens: bool
+    must_last: bool
+    restored_within: Micros | None
+    batches: tuple[Any, ...]
 
 
 class ScenarioLike(Protocol):
@@ -70,12 +74,25 @@ class Binding:
         return [Entry(e.label, e.line, getattr(e.what, "refused", None) or "", e.verb == "api") for e in timeline]
 
     def expectations(self) -> list[Expectation]:
-        return [self._bind(words) for words in self.scenario.expect]
+        return [replace(self._bind(words), batches=self._batches(words)) for words in self.scenario.expect]
 
-    def _bind(self, words: ExpectedLike) -> Expectation:
+    def _batches(self, words: ExpectedLike) -> tuple[tuple[str, Expectation], ...]:
+        """Bind the expectation once for each batch. One about nodes skips the batches that hit only other nodes."""
+        every = [(moment.entry, self._bind(words, moment)) for moment in words.batches]
+        if words.subject != "node":
+            return tuple(every)
+        hit = self.happened.hit
+        others = {label for label, e in every if label in hit and not e.missing and not {*e.names} & {*hit[label]}}
+        if len(others) == sum(label in hit for label, _ in every):
+            return tuple(every)
+        return tuple((label, e) for label, e in every if label not in others)
+
+    def _bind(self, words: ExpectedLike, batch: MomentLike | None = None) -> Expectation:
+        """`batch` takes the place of `after`, also in a `.target` that names the same entry."""
         missing: list[str] = []
-        names = self._names(words, missing)
-        after, from_, until = (self._moment(m, missing) for m in (words.after, words.from_, words.until))
+        renamed = {} if batch is None else {words.batches[0].entry: batch.entry}
+        names = self._names(words, missing, renamed)
+        after, from_, until = (self._moment(m, missing) for m in (batch or words.after, words.from_, words.until))
         wanted: Counts | str | None = words.counts if words.counts is not None else words.state or words.check
         return Expectation(
             words.subject,
@@ -95,6 +112,8 @@ class Binding:
             missing[0] if missing else "",
             state=words.state,
             nothing_happens=words.nothing_happens,
+            must_last=words.must_last,
+            restored_within=words.restored_within,
         )
 
     def condition(self, words: Any) -> Expectation:
@@ -121,7 +140,7 @@ class Binding:
             return f"`{label}` did not end before the run did"
         return self._did_not_fire(label)
 
-    def _names(self, words: ExpectedLike, missing: list[str]) -> tuple[str, ...]:
+    def _names(self, words: ExpectedLike, missing: list[str], renamed: Mapping[Any, Any]) -> tuple[str, ...]:
         if words.target is None:
             return ()
         if isinstance(words.target, str):
@@ -133,6 +152,7 @@ class Binding:
                 names.update(dict.fromkeys(part.names))
                 continue
             label = self.scenario.moments.find(entry).label
+            label = renamed.get(label, label)
             if label in self.happened.hit:
                 names.update(dict.fromkeys(self.happened.hit[label]))
             else:

@@ -57,7 +57,8 @@ class Verdict:
     `broken`: the events that were wrong, of a check that judges each event by itself; `at`: when an expectation failed.
     `violations`: what is wrong, as data; `seen` and `details` are the same as text.
     `tolerated`: under-replicated slots that *convergence* allows; they still count for the outcome of the run.
-    `undisturbed`: a `within` passed although its condition was never false, and is not marked `nothing_happens`.
+    `undisturbed`: it passed although its condition was never false, or there was no outage, and it is not marked
+    `nothing_happens`.
     """
 
     name: str
@@ -100,7 +101,7 @@ class Expectation:
 
     subject: str  # service, node, leader, leader_changes, convergence, violates
     names: tuple[str, ...] = ()
-    property: str = ""  # running, serving, pending, started, state
+    property: str = ""  # a key of `properties.PROPERTIES[subject]`
     wanted: Counts | str | None = None  # counts, a node's state, or the name of a check
     text: str = ""
     line: int = 0
@@ -115,6 +116,10 @@ class Expectation:
     missing: str = ""  # why a moment or a name is not there
     state: str = ""  # tasks: which state is meant
     nothing_happens: bool = False  # its author knows that the condition is never disturbed
+    must_last: bool = True  # False for `reached_within`, whose time is in `within`
+    restored_within: Micros | None = None  # `names` is empty if it covers all services
+    #: If the anchor of `after` has several batches or repetitions: the label of each, and the expectation for it.
+    batches: tuple[tuple[str, Expectation], ...] = ()
 
 
 @dataclass(frozen=True)

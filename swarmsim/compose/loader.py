@@ -176,7 +176,7 @@ class Stack:
         loaded = _load([words], before.env, before.stand_in)
         base = reduce(cleared, earlier, before.config.services[short])
         config = replace(before.config, services={**before.config.services, short: base})
-        loaded.config = _merge_inline(config, loaded.config, words.data)
+        loaded.config = _merge_update(config, loaded.config, words.data)
         loaded.sources = [*before.sources, words]
         try:
             spec = self._converter(loaded).service(short)
@@ -243,14 +243,13 @@ def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Load
     stop(sources)
     for source, data in zip(sources, words, strict=True):
         decoder = Decoder(source, env, stand_in)
-        config = decoder.config(data)
-        loaded.config = _merge_inline(loaded.config, config, data) if source.inline else merge(loaded.config, config)
+        loaded.config = merge(loaded.config, decoder.config(data))
         loaded.said += decoder.warnings
     return loaded
 
 
-def _merge_inline(base: Config, over: Config, data: Mapping[str, Any]) -> Config:
-    """Merge a scenario's Compose keys, including their empty values. `data`: the keys before they were decoded."""
+def _merge_update(base: Config, over: Config, data: Mapping[str, Any]) -> Config:
+    """Merge the Compose keys of an update, including their empty values. `data`: the keys before they were decoded."""
     services = dict(base.services)
     for name, body in over.services.items():
         if name in services:
@@ -317,9 +316,9 @@ def load_stack(
     """Stack files, deployed as `docker stack deploy -c … NAME` would; raises `ScenarioError`.
 
     `stand_in`: side files that are missing are taken as empty. `overlay`: Compose sections of the scenario `file`,
-    merged as a last `-c`, except that their empty values count; `lines` knows the line of each of their paths, and
-    their side files are looked for beside the scenario. `again`: they were written over other files; what they add to
-    services that these have no more is left out. `edits`: values by their path, which replace those in the files.
+    merged as a last `-c`; `lines` knows the line of each of their paths, and their side files are looked for beside
+    the scenario. `again`: they were written over other files; what they add to services that these have no more is left
+    out. `edits`: values by their path, which replace those in the files.
     """
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):

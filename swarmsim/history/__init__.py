@@ -17,6 +17,9 @@
     entries         faults and steps: when, and whom they hit
     short           when fewer tasks of a service served than it had before; `starts` finds interrupted starts
     downtime        how long each service was down or degraded: the figures that every report shows
+    crash_loops     when a service's containers kept exiting with an error
+    leaderless      when no leader could commit a write
+    missing         why a service lacked replicas at a given time
     images          versions of images that have the same name
     data            volumes and paths that stayed behind when a task moved; `writers` finds two tasks on one
     requests        clients, and how their requests fared; `traffic` has what decides about that
@@ -36,11 +39,13 @@ from functools import cached_property
 from ..api.values import Micros
 from ..trace.events import ClusterChanged, FaultEnded, FaultStarted, HostsReady, StepAnswered, StepSent, SwarmReady
 from ..trace.recorder import Recorded, Trace
+from .crash_loops import CrashLoops
 from .data import Data, read_data
-from .downtime import Downtime, read_downtime, read_unreachable
+from .downtime import Downtime, Period, read_downtime, read_unreachable
 from .elections import Timeout, read_timeouts
 from .entries import Entries
 from .images import Images, read_images
+from .leaderless import periods_without_leader
 from .logs import Logs
 from .nodes import Nodes
 from .pipeline import Pipeline
@@ -135,6 +140,15 @@ class History:
     def downtime(self) -> dict[str, Downtime]:
         """For each service, how long it was down and how long it was degraded."""
         return read_downtime(self, self.end)
+
+    @cached_property
+    def crash_loops(self) -> CrashLoops:
+        return CrashLoops(self)
+
+    @cached_property
+    def without_leader(self) -> list[Period]:
+        """The periods in which no leader could commit a write."""
+        return periods_without_leader(self)
 
     @cached_property
     def unreachable(self) -> dict[str, StepFunction[int]]:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ..api.values import Micros
 from ..trace.events import ContainerExited, ContainerStarted, FaultEnded, FaultStarted, PortBlocked
+from ..trace.recorder import Recorded
 from .services import Level, Service
 from .short import Outage, outages_of_levels, whole_microseconds
 from .starts import FOREVER, interruptions
@@ -121,6 +122,22 @@ def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
     for name, one in sorted(_partitioned(history, _isolated(history)), key=lambda pair: pair[1].at):
         counts[name].put(one.at, counts[name].now - one.change)
     return counts
+
+
+def availability_at(history: History, name: str, at: Micros) -> Level:
+    """Return the desired number of a service's replicas at that time, with the available ones as `serving`."""
+    levels = next(levels for other, _, levels in _available(history, _isolated(history), at + 1) if other == name)
+    return levels[-1] if levels else Level(0, 0, 0, 0)
+
+
+def cut_off_nodes(history: History, at: Micros) -> dict[str, Recorded]:
+    """Return the nodes that are cut off at that time, each with the event that began its partition."""
+    return {
+        node: history.trace[seq]
+        for node, periods in _isolated(history).items()
+        for seq, since, _, until in periods
+        if since <= at < until
+    }
 
 
 def _available(history: History, isolated: Isolated, end: Micros) -> Iterator[tuple[str, Service, list[Level]]]:

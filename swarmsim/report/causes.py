@@ -10,13 +10,13 @@ from ..checks import FailingContainers
 from ..checks.verdict import Verdict, seconds
 from ..errors import SwarmsimError
 from ..history import History
+from ..history.missing import Shortfall, shortfall
 from ..history.stages import Stage
 from ..scenario.words import count_of, did_you_mean, listed
 from ..trace import events as ev
 from ..trace.recorder import Recorded
 from .chain import chain
 from .columns import WIDTH, wrap
-from .missing import Shortfall, shortfall
 from .partitions import MAX_NAMES, explain_partitions
 from .phrases import both
 from .pipeline import task_table
@@ -57,7 +57,7 @@ def causes(history: History, verdicts: Iterable[Verdict], subject: str, at: Micr
     """The chain of a task, a node, a service, `leader` or a check, as it is at `at` (default: the end)."""
     at = history.end if at is None else at
     broken = _of_check(history, verdicts, subject)
-    if broken is None and (missing := shortfall(history, subject, at)):
+    if broken is None and subject not in history.nodes.by_name and (missing := shortfall(history, subject, at)):
         return [*_missing_lines(history, subject, missing, at), *_network_lines(history, at)]
     found = broken or _latest(history, subject, at)
     if found is None:

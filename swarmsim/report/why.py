@@ -10,11 +10,11 @@ from collections.abc import Iterable
 
 from ..checks.verdict import Verdict
 from ..history import History
+from ..history.missing import shortfall
 from ..scenario.words import count_of
 from ..trace.events import TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded, Trace
 from .causes import causes
-from .missing import shortfall
 
 Standing = tuple[int, int, int, int]  # failures that count, tasks of the service, all tasks, nodes
 
@@ -40,6 +40,8 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
 
 def _pending_placement(history: History, service: str, at: int | None) -> list[str]:
     """The scheduler's last decision about each group of a service's replicas that cannot be placed."""
+    if service in history.nodes.by_name:  # a node of that name takes precedence
+        return []
     missing = shortfall(history, service, history.end if at is None else at)
     events = [group.event for group in missing.groups] if missing else []
     decisions = [_told(recorded) for recorded in events if isinstance(recorded.event, TaskNotPlaced)]

@@ -18,6 +18,7 @@ from ..sim.clock import trigger
 from ..trace.events import NodeChanged, ServiceChanged, SteadyReached
 from ..trace.recorder import Recorded
 from .awaited import Awaited
+from .overtime import Overtime
 from .timeline import LATE, Timeline
 
 if TYPE_CHECKING:
@@ -54,6 +55,7 @@ class Watch:
         self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.heeds}
         self._awaited = Awaited(cluster, bound)
         self._heeds |= {*self._awaited.handlers}
+        self._overtime = Overtime(cluster.trace, bound)
         self._asked = False
         self._changed = simpy.Event(self.env)
 
@@ -141,11 +143,15 @@ class Watch:
                 self._changed = simpy.Event(self.env)
             now = self.env.now
             due, stop = self._due(), self._stop()
+            why = ""
             if due is not None and due <= now:
-                self.ended.succeed("all entries are over and all is decided")
-                return
-            if stop is not None and stop <= now and not self._give_up():
-                self.ended.succeed("convergence was not reached within its bound")
+                why = "all entries are over and all is decided"
+            elif stop is not None and stop <= now and not self._give_up():
+                why = "convergence was not reached within its bound"
+            if why and self._overtime.extend(self.scenario, now, self.converged_since is not None):
+                continue
+            if why:
+                self.ended.succeed(why)
                 return
             waits = [self._changed]
             nexts = [t for t in (due, stop) if t is not None and t > now]
@@ -171,7 +177,7 @@ class Watch:
             over = max(over, self._awaited.listening + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= over:
             over = self.timeline.triggers.since + self.bound.total + 1  # it began to wait when the bound was over
-        return over if self._waiting() else max(over, self._decided())
+        return max(over, self._overtime.until if self._waiting() else self._decided())
 
     def _restarts_for_a_need(self) -> bool:
         """May a service be restarting because one that it needs did not listen yet?"""
@@ -198,11 +204,12 @@ class Watch:
 
     def _decided(self) -> Micros:
         """The time at which the last expectation is decided, as far as anchors have come, and nothing is awaited."""
-        latest = self._awaited.until
+        latest = max(self._awaited.until, self._overtime.until)
         for expectation in self.scenario.expect:
-            start = self.timeline.when(expectation.after) if expectation.after else None
-            if start is not None and expectation.within is not None:
-                latest = max(latest, start + expectation.within[1] + 1)
+            for after in expectation.batches or [expectation.after]:
+                start = self.timeline.when(after) if after else None
+                if start is not None and expectation.within is not None:
+                    latest = max(latest, start + expectation.within[1] + 1)
             until = self.timeline.when(expectation.until) if expectation.until else None
             since = self.timeline.when(expectation.from_) if expectation.from_ else None
             latest = max(latest, until or 0, (since or -1) + 1)

@@ -232,6 +232,7 @@ def entries(
                 via,
                 condition(draft.when, known, (*path, "when"), problems) if ready and draft.when is not None else None,
                 draft.wait,
+                repeats=draft.repeats,
             )
         )
     _created_once(built, stack, problems)

@@ -6,15 +6,31 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+from ..checks import CHECKS
+from ..checks.levels import Level
+from ..checks.properties import PROPERTIES
 from ..errors import quoted_number, said
 from ..faults.base import format_times
 from ..trace.events import EVENTS
 from . import selectors
 from .moments import Moments
 from .problems import Problems, keyed
-from .schema import COUNTERS, SUBJECTS, EventAwaited, Expectation, format_counts
+from .schema import SUBJECTS, AllServices, EventAwaited, Expectation, When, format_counts
 from .selectors import Known
 from .words import KEYS_NOT_YET, did_you_mean, listed
+
+_RESTORED = "to check that the replicas are restored, write restored_within: 30s"
+_DEADLINES = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
+#: Keys that people try, and what to write instead.
+_MISTAKEN_KEYS = {
+    "replicas": f"write `running` to count containers; {_RESTORED}",
+    "always": "write `from` and `until`; from: steady alone means from then to the end of the run",
+    "never": "write `from` and `until` with the values that are allowed, such as running: 1.., from: steady",
+    "for": "write `from` and `until`, such as from: crash, until: crash + 30s",
+    "eventually": f"{_DEADLINES}; {_RESTORED}",
+    "sometime": _DEADLINES,
+    **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED),
+}
 
 
 def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems) -> Expectation | EventAwaited | None:
@@ -25,14 +41,14 @@ def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems
         return None
     if "event" in data:
         return _event(data, path, problems)
-    timed = [key for key in ("within", "after", "from", "until") if key in data]
+    timed = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
     if timed:
         problems.add(
             (*path, timed[0]), f"`{timed[0]}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash"
         )
         return None
     found = _expectation(0, data, known, problems, False, path)
-    if found is not None and (found.counter or found.subject in ("convergence", "violates")):
+    if found is not None and not isinstance(found.kind, Level):
         problems.add(path, f"`{found.text}` is not a state, so `when` cannot wait for it")
         return None
     return found
@@ -81,24 +97,30 @@ def _expectation(
         text = f"an expectation must be a mapping, not {said(words)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
-    subject = _subject(words, path, problems)
+    if _has_mistaken_key(words, path, problems):
+        return None
+    covers_all = "restored_within" in words and not any(did_you_mean(str(key), SUBJECTS) for key in words)
+    subject = "service" if covers_all else _subject(words, path, problems)
     if subject is None:
         return None
     before = len(problems.found)
-    model = problems.model(SUBJECTS[subject], dict(words), path, f"`{subject}`")
+    if "restored_within" in words and not _accepts_restored_within(words, subject, path, problems):
+        return None
+    kind, where = (AllServices, "`restored_within`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
+    model = problems.model(kind, dict(words), path, where)
     if model is None:
         return None
     aspect = _aspect(model, subject, path, problems)
     _check_when(model, subject, aspect, path, problems)
-    target = _expected_target(model, subject, known, path, problems) if known else None
+    target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
     if known and anchors:
         _check_moments(model, known.entries, path, problems)
     if len(problems.found) > before:
         return None
     _check_span(model, path, problems)
-    counts = getattr(model, aspect, None) if aspect and aspect not in ("state", "update") else None
-    if subject == "leader_changes":
-        counts = model.leader_changes
+    value = getattr(model, aspect or subject)
+    after = getattr(model, "after", None)
+    reached_within = getattr(model, "reached_within", None)
     bound = getattr(model, "convergence", None)
     return Expectation(
         index=index,
@@ -107,18 +129,44 @@ def _expectation(
         subject=subject,
         target=target,
         aspect=aspect,
-        counts=counts,
+        counts=value if isinstance(value, tuple) and subject != "leader" else None,
         state=getattr(model, "state", None) or (aspect == "update" and model.update) or "",
         error=getattr(model, "error", None) or "",
-        within=_span(getattr(model, "within", None)),
-        after=getattr(model, "after", None),
+        within=_span(getattr(model, "within", None) or reached_within),
+        after=after,
         from_=getattr(model, "from_", None),
         until=getattr(model, "until", None),
         bound=bound if isinstance(bound, int) else None,
         waived=bound == "waived",
         check=getattr(model, "violates", ""),
         nothing_happens=getattr(model, "nothing_happens", False),
+        must_last=reached_within is None,
+        restored_within=getattr(model, "restored_within", None),
+        batches=known.entries.batches(after) if known and anchors and after else (),
     )
+
+
+def _has_mistaken_key(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> bool:
+    mistaken = [key for key in words if key in _MISTAKEN_KEYS]
+    for key in mistaken:
+        what = f"`{key}` is reserved but not supported yet" if key in KEYS_NOT_YET else f"unknown key `{key}`"
+        problems.add((*path, key), f"{what}; {_MISTAKEN_KEYS[key]}")
+    return bool(mistaken)
+
+
+def _accepts_restored_within(words: Mapping[Any, Any], subject: str, path: tuple[Any, ...], problems: Problems) -> bool:
+    timed = [key for key in ("within", "reached_within", "after") if key in words]
+    if "restored_within" not in PROPERTIES.get(subject, {}) or words.get("leader", "any") != "any":
+        text = "`restored_within` applies to a service, to all services if there is no subject, or to leader: any"
+        problems.add((*path, "restored_within"), text)
+    elif words["restored_within"] is None:
+        problems.add((*path, "restored_within"), "`restored_within`: the value is missing; write restored_within: 30s")
+    elif timed:
+        text = f"`restored_within` counts from the beginning of each outage, so remove `{timed[0]}`"
+        problems.add((*path, timed[0]), f"{text}; to leave out earlier outages, write from: crash")
+    else:
+        return True
+    return False
 
 
 def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
@@ -141,8 +189,8 @@ def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems
             problems.add((*path, key), f"unknown key `{key}` in `{glued}`; a space is missing after the colon")
             return None
     for key in words:
-        close = did_you_mean(str(key), SUBJECTS)
-        if close:
+        close = did_you_mean(str(key), [*SUBJECTS, "restored_within"])
+        if close and key not in ("restored_within", *When.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None
     problems.add(path, f"an expectation needs a subject; write one of {', '.join(SUBJECTS)}")
@@ -150,17 +198,22 @@ def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems
 
 
 def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems) -> str:
-    given = [p for p in type(model).properties if getattr(model, p) is not None]
-    if subject == "service" and given == ["tasks"] and model.state is None:
+    properties = PROPERTIES.get(subject, {"": None})
+    given = [key for key in properties if getattr(model, key, None) is not None]
+    state = getattr(model, "state", None)
+    if subject == "service" and given == ["tasks"] and state is None:
         problems.add(path, "`tasks` requires `state`; add state: running")
-    if subject == "service" and model.state is not None and given != ["tasks"]:
+    if subject == "service" and state is not None and given != ["tasks"]:
         problems.add((*path, "state"), "`state` requires `tasks`; add tasks: 3")
     if len(given) > 1:
         said_ = " and ".join(f"`{p}`" for p in given)
-        problems.add((*path, given[1]), f"{said_} in one expectation; write two expectations")
-    if type(model).properties and not given:
+        advice = "write two expectations"
+        if "restored_within" in given:
+            advice = "`restored_within` needs no count, because it compares with the desired number of replicas"
+        problems.add((*path, given[1]), f"{said_} in one expectation; {advice}")
+    if "" not in properties and not given:
         error = getattr(model, "error", None)
-        instead = "pending: 1.." if error else f"one of {', '.join(type(model).properties)}"
+        instead = "pending: 1.." if error else f"one of {', '.join(properties)}"
         problems.add(path, f"`{subject}` needs a property; write {instead}")
         return ""
     if getattr(model, "error", None) and "pending" not in given:
@@ -169,9 +222,14 @@ def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems)
 
 
 def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], problems: Problems) -> None:
-    has = {key for key in ("within", "after", "from_", "until") if getattr(model, key, None) is not None}
-    if has & {"within", "after"} and has & {"from_", "until"}:
-        problems.add(path, "`within` and `after` cannot be combined with `from` and `until`; write two expectations")
+    has = {key for key in When.model_fields if key != "nothing_happens" and getattr(model, key, None) is not None}
+    within = "reached_within" if "reached_within" in has else "within"
+    kind = PROPERTIES.get(subject, {}).get(aspect)
+    if has >= {"within", "reached_within"}:
+        problems.add((*path, within), "`within` and `reached_within` in one expectation; keep one of them")
+    elif has & {within, "after"} and has & {"from_", "until"}:
+        text = f"`{within}` and `after` cannot be combined with `from` and `until`; write two expectations"
+        problems.add(path, text)
     elif aspect == "lost" and has:
         problems.add(
             path,
@@ -180,13 +238,14 @@ def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], pr
                 "`request` entry"
             ),
         )
-    elif "within" in has and "after" not in has:
-        problems.add((*path, "within"), "`within` needs `after`; write after: 0s, or after: crash")
-    elif "after" in has and "within" not in has:
+    elif within in has and "after" not in has:
+        text = f"`{within}` needs `after`; write after: 0s, or after: crash"
+        problems.add((*path, within), f"{text}; {_RESTORED}" if aspect in ("running", "serving") else text)
+    elif "after" in has and within not in has:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
-    elif "within" in has and aspect in COUNTERS:
-        text = f"`{aspect}` is a counter and cannot be used with `within`; use from: and until: to set the period"
-        problems.add((*path, "within"), text)
+    elif within in has and kind is not None and kind.is_counter:
+        text = f"`{aspect}` is a counter and cannot be used with `{within}`; use from: and until: to set the period"
+        problems.add((*path, within), text)
 
 
 def _span(within: tuple[int, int] | None) -> tuple[int, int] | None:
@@ -231,8 +290,6 @@ def _expected_target(model: Any, subject: str, known: Known, path: tuple[Any, ..
 
 def check_names() -> list[str]:
     """The checks that always run, by the names that reports use."""
-    from ..checks import CHECKS
-
     return [check.name for check in CHECKS]
 
 
@@ -248,7 +305,7 @@ def _known_check(name: Any) -> None:
 
 def _said(model: Any, subject: str, aspect: str) -> str:
     """`web running 12 within 25s after crash`: the expectation as reports show it."""
-    parts = [subject if subject not in ("service", "node") else _target_said(getattr(model, subject))]
+    parts = [subject if subject not in ("service", "node") else _target_said(getattr(model, subject, "all services"))]
     if subject in ("leader", "leader_changes", "convergence", "violates"):
         value = getattr(model, subject)
         if subject == "leader_changes":
@@ -258,6 +315,8 @@ def _said(model: Any, subject: str, aspect: str) -> str:
         parts.append(_target_said(value))
     if aspect in ("state", "update"):
         parts += [aspect, getattr(model, aspect)] if aspect == "update" else [model.state]
+    elif aspect == "restored_within":
+        parts.append(f"restored within {format_times((model.restored_within, model.restored_within))}")
     elif aspect:
         parts += [aspect, format_counts(getattr(model, aspect))]
     if aspect == "tasks":
@@ -266,6 +325,8 @@ def _said(model: Any, subject: str, aspect: str) -> str:
         parts.append(f"with `{model.error}`")
     if getattr(model, "within", None):
         parts.append(f"within {format_times(model.within)} after {model.after}")
+    if getattr(model, "reached_within", None):
+        parts.append(f"reached within {format_times(model.reached_within)} after {model.after}")
     if getattr(model, "from_", None):
         parts.append(f"from {model.from_}")
     if getattr(model, "until", None):

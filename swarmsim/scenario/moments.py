@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
 from ..api.values import Micros, format_duration, parse_duration, parse_times
@@ -101,6 +101,10 @@ class Placed(Protocol):
         """Was it recorded in a live simulation? Then its verb is not an anchor for it."""
 
     @property
+    def repeats(self) -> str:
+        """For a later batch or repetition of an entry, the label of the first one."""
+
+    @property
     def lasts(self) -> tuple[Micros, Micros] | None:
         """A fault's `for`."""
 
@@ -141,6 +145,15 @@ class Moments:
             )
         names = [*self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
         raise ValueError(_unknown(anchor, names))
+
+    def batches(self, moment: Moment) -> tuple[Moment, ...]:
+        """Return the moment for each batch or repetition of its anchor, or nothing if the anchor is not repeated."""
+        if moment.entry is None:
+            return ()
+        first = self.find(moment.entry).label
+        later = [entry.label for entry in self.entries if entry.repeats == first]
+        suffix = ".end" if moment.at_end else ""
+        return tuple(replace(moment, anchor=label + suffix) for label in (first, *later)) if later else ()
 
     def check(self, moment: Moment, *, within: Micros = 0) -> None:
         """Raise `ValueError` where the moment cannot be: unknown anchor, no end, or after `duration`."""

@@ -1,6 +1,6 @@
 """One entry that stands for several: `times` and `every` repeat it, `parallel` takes its nodes in turns.
 
-Each is an entry of its own by the time that the run begins, so anchors, reports, figures and checks know nothing of it.
+Each is an entry of its own by the time that the run begins, so reports and figures know nothing of it.
 The first keeps the name that was written; the others are `NAME-2`, `NAME-3` … (docs/scenarios.md#repeated-entries).
 """
 
@@ -50,6 +50,7 @@ class Draft:
     wait: tuple[Micros, Micros] = (0, 0)
     repeat: Repeat = ONCE
     live: bool = False
+    repeats: str = ""  # as in `Entry`
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:
@@ -142,7 +143,8 @@ def _turns(draft: Draft, known: Known, problems: Problems) -> list[Draft]:
 
 def _another(draft: Draft, n: int, at: Moment, what: Any = None) -> Draft:
     name = f"{draft.label}-{n + 1}"
-    return replace(draft, name=name, label=name, at=at, what=what or draft.what, when=None, wait=(0, 0))
+    what = what or draft.what
+    return replace(draft, name=name, label=name, at=at, what=what, when=None, wait=(0, 0), repeats=draft.label)
 
 
 def _later(draft: Draft, by: Micros) -> Moment:

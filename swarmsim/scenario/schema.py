@@ -22,6 +22,7 @@ from pydantic import (
     StrictInt,
     StrictStr,
     WithJsonSchema,
+    create_model,
     field_validator,
     model_validator,
 )
@@ -31,6 +32,8 @@ from ..api.objects import LINUX
 from ..api.specs import GenericResource, Platform, read_platform, read_platforms
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros, format_duration, parse_duration, parse_size
+from ..checks.answer import Property
+from ..checks.properties import PROPERTIES
 from ..compose.images import sent
 from ..errors import quoted_number, said
 from ..faults.base import Fault, Times, format_times
@@ -414,44 +417,47 @@ UpdateWord = Annotated[str, _one_of(UPDATES, "state of an update"), WithJsonSche
 TaskStateWord = Annotated[str, _one_of(TASK_STATES, "state of a task"), WithJsonSchema({"enum": list(TASK_STATES)})]
 
 
-class When(Words):
-    """`within` and `after`, or `from` and `until`, or neither (docs/scenarios.md#expectations)."""
+class Period(Words):
+    """`from` and `until`, both optional (docs/scenarios.md#expectations)."""
 
-    within: Times | None = None
-    after: MomentWord | None = None
     from_: MomentWord | None = Field(None, alias="from")
     until: MomentWord | None = None
     nothing_happens: StrictBool = False
 
 
-class ServiceWords(When):
+class When(Period):
+    """`within` or `reached_within` with `after`, or `from` and `until`, or neither."""
+
+    within: Times | None = None
+    reached_within: Times | None = None
+    after: MomentWord | None = None
+
+
+class _ServiceKeys(When):
+    """The keys of an expectation about a service, except for the properties that take COUNTS."""
+
     subject: ClassVar[str] = "service"
-    properties: ClassVar[tuple[str, ...]] = (
-        "running",
-        "serving",
-        "pending",
-        "started",
-        "tasks",
-        "completed",
-        "lost",
-        "update",
-    )
     service: ServiceWord
-    running: CountsWord = None
-    serving: CountsWord = None
-    pending: CountsWord = None
-    started: CountsWord = None
-    tasks: CountsWord = None
-    completed: CountsWord = None
-    lost: CountsWord = None
+    restored_within: DurationWord | None = None
     update: UpdateWord | None = None
     state: TaskStateWord | None = None
     error: Text | None = None
 
 
+_COUNTED: dict[str, Any] = {
+    key: (CountsWord, None) for key in PROPERTIES["service"] if key not in _ServiceKeys.model_fields
+}
+ServiceWords = create_model("ServiceWords", __base__=_ServiceKeys, **_COUNTED)
+
+
+class AllServices(Period):
+    """`restored_within` without a subject, which covers all services."""
+
+    restored_within: DurationWord
+
+
 class NodeWordsExpected(When):
     subject: ClassVar[str] = "node"
-    properties: ClassVar[tuple[str, ...]] = ("state", "running")
     node: NodesWord
     state: Literal["ready", "down", "unknown", "disconnected"] | None = None
     running: CountsWord = None
@@ -459,17 +465,13 @@ class NodeWordsExpected(When):
 
 class LeaderWords(When):
     subject: ClassVar[str] = "leader"
-    properties: ClassVar[tuple[str, ...]] = ()
     leader: NodesWord
+    restored_within: DurationWord | None = None
 
 
-class LeaderChangesWords(Words):
+class LeaderChangesWords(Period):
     subject: ClassVar[str] = "leader_changes"
-    properties: ClassVar[tuple[str, ...]] = ()
     leader_changes: CountsWord
-    from_: MomentWord | None = Field(None, alias="from")
-    until: MomentWord | None = None
-    nothing_happens: StrictBool = False
 
 
 def _bound(value: Any) -> Any:
@@ -483,13 +485,11 @@ def _bound(value: Any) -> Any:
 
 class ConvergenceWords(Words):
     subject: ClassVar[str] = "convergence"
-    properties: ClassVar[tuple[str, ...]] = ()
     convergence: Annotated[int | Literal["waived"], BeforeValidator(_bound), WithJsonSchema(_WORDS)]
 
 
 class ViolatesWords(Words):
     subject: ClassVar[str] = "violates"
-    properties: ClassVar[tuple[str, ...]] = ()
     violates: Annotated[str, WithJsonSchema({"type": "string", "description": "a check that must FAIL"})]
 
 
@@ -497,9 +497,6 @@ SUBJECTS: dict[str, type[Words]] = {
     model.subject: model
     for model in (ServiceWords, NodeWordsExpected, LeaderWords, LeaderChangesWords, ConvergenceWords, ViolatesWords)
 }
-
-#: Properties that count over time, rather than hold at a moment.
-COUNTERS = frozenset({"started", "lost", "leader_changes"})
 
 
 @dataclass(frozen=True)
@@ -511,7 +508,7 @@ class Expectation:
     text: str  # `web running 12 within 25s after crash`
     subject: str  # service, node, leader, leader_changes, convergence, violates
     target: Any = None  # a service's full name; a node selector; for `leader` a selector, "any" or "none"
-    aspect: str = ""  # running, serving, pending, started, state; "" where the subject is all
+    aspect: str = ""  # a key of `PROPERTIES[subject]`; "" where the subject is all
     counts: Counts | None = None
     state: str = ""
     error: str = ""
@@ -523,10 +520,18 @@ class Expectation:
     waived: bool = False
     check: str = ""  # violates
     nothing_happens: bool = False  # it documents that the condition is never disturbed
+    must_last: bool = True  # False for `reached_within`, whose time is in `within`
+    restored_within: Micros | None = None  # `target` is None if it covers all services
+    batches: tuple[Moment, ...] = ()  # if the anchor of `after` is repeated: that moment for each batch or repetition
+
+    @property
+    def kind(self) -> Property | None:
+        """How it is judged; None for `convergence` and `violates`, which modify a check."""
+        return PROPERTIES.get(self.subject, {}).get(self.aspect)
 
     @property
     def counter(self) -> bool:
-        return self.aspect in COUNTERS or self.subject in COUNTERS
+        return self.kind is not None and self.kind.is_counter
 
 
 # ---- timeline --------------------------------------------------------------------------------------------
@@ -564,6 +569,7 @@ class Entry:
     wait: tuple[Micros, Micros] = (0, 0)  # and how much later it begins
     live: bool = False  # recorded in a live simulation
     stack: Any = None  # the compose.Stack that a live `deploy` or `create` brings
+    repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
 
     @property
     def stream(self) -> str:
@@ -688,7 +694,10 @@ def json_schema() -> dict[str, Any]:
             "env": {"type": "object", "description": "variables for the stack file"},
             **{key: {"type": "object", "description": "Compose"} for key in COMPOSE_KEYS},
             "timeline": {"type": "array", "items": {"oneOf": [_entry_schema(of, verb) for verb in VERBS]}},
-            "expect": {"type": "array", "items": {"oneOf": [of(model) for model in SUBJECTS.values()]}},
+            "expect": {
+                "type": "array",
+                "items": {"oneOf": [*map(of, SUBJECTS.values()), of(AllServices)]},
+            },
             "without": {"type": "array", "items": {"enum": list(RULES)}, "description": "rules to disable"},
             "components": {
                 "type": "array",

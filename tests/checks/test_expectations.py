@@ -11,7 +11,8 @@ from hypothesis import strategies as st
 
 from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.checks import FAIL, PASS, Expectation, History, Verdict
-from swarmsim.checks.expectations import count_between, evaluate, holds_now
+from swarmsim.checks.counters import count_between
+from swarmsim.checks.expectations import evaluate, holds_now
 from swarmsim.history import StepFunction
 from swarmsim.trace.events import BecameLeader, HostCrashed, SteppedDown
 from tests.checks.story import S, Story, us
@@ -166,7 +167,7 @@ def running(story: Story, **asked: Any) -> Verdict:
     [
         (15.0, "PASS", "after 15.0 s, to the end"),
         (20.0, "PASS", "after 15.0 s, to the end"),
-        (14.9, "FAIL", "only after 15.0 s"),
+        (14.9, "FAIL", "only after 15.0 s; missing replicas: 1 exited"),
         ((14, 16), "PASS", "after 15.0 s, to the end"),
         ((15, 16), "PASS", "after 15.0 s, to the end"),
         ((15.1, 16), "FAIL", "already after 15.0 s, sooner than 15.1 s"),
@@ -198,7 +199,7 @@ def test_true_in_passing_is_not_enough() -> None:
 
     assert said(running(story, after=10, within=5)) == (
         "FAIL",
-        "only temporarily, from 12.0 s to 14.0 s, then 0; again after 30.0 s",
+        "only temporarily, from 12.0 s to 14.0 s, then 0; again after 30.0 s; missing replicas: 1 exited",
     )
     assert running(story, after=10, within=30).state is PASS
 
@@ -225,7 +226,7 @@ def test_a_change_just_before_the_next_disturbance_breaks_the_promise() -> None:
 def test_never_true_is_said_so() -> None:
     story = Story().service().running().at(10).fault("crash", "w1").exits()
 
-    assert said(running(story, after=10, within=5)) == ("FAIL", "0 from 10.0 s to the end")
+    assert said(running(story, after=10, within=5)) == ("FAIL", "0 from 10.0 s to the end; missing replicas: 1 exited")
 
 
 @pytest.mark.parametrize(
@@ -234,7 +235,7 @@ def test_never_true_is_said_so() -> None:
         (9.0, "UNKNOWN", "the run ended at 9.0 s, before the `after` time"),
         (20.0, "UNKNOWN", "the run ended 10.0 s into the `within` period: 0"),
         (24.999999, "UNKNOWN", "the run ended 15.0 s into the `within` period: 0"),
-        (30.0, "FAIL", "0 from 10.0 s to the end"),
+        (30.0, "FAIL", "0 from 10.0 s to the end; missing replicas: 1 exited"),
     ],
 )
 def test_a_run_that_ends_before_the_time_is_over_leaves_it_unknown(end: float, state: str, seen: str) -> None:

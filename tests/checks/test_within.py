@@ -58,11 +58,19 @@ def test_the_shipped_drain_fails_when_containers_start_slowly() -> None:
     assert failed[0].seen.startswith("10 at the deadline")
 
 
-def test_a_condition_that_held_at_after_must_hold_at_the_deadline_despite_a_related_entry() -> None:
-    timeline = [{"at": "10s", "drain": "w1"}, {"at": "25s", "scale": "web", "replicas": 1}]
+def test_a_condition_that_was_not_broken_must_hold_at_the_deadline_despite_a_related_entry() -> None:
+    """The drain would stop a container at 11 s, but the condition ends before that."""
+    timeline = [{"at": "10s", "drain": "node running web.1"}, {"at": "10.1s", "scale": "web", "replicas": 1}]
 
-    assert first_verdict(timeline, running(3, "10s", "drain")).state == "PASS"
     assert first_verdict(timeline, running(3, "30s", "drain")).state == "FAIL"
+
+
+@pytest.mark.parametrize("verb", ["drain", "stop_engine", "crash"])
+@pytest.mark.parametrize(("scale_at", "state"), [("40s", "PASS"), ("12s", "FAIL")])
+def test_a_condition_that_was_restored_before_a_later_entry_has_passed(verb: str, scale_at: str, state: str) -> None:
+    timeline = [{"at": "10s", verb: "node running web.1"}, {"at": scale_at, "scale": "web", "replicas": 1}]
+
+    assert first_verdict(timeline, running(3, "40s", verb)).state == state
 
 
 def test_a_run_that_ends_before_the_deadline_does_not_pass_on_the_earlier_state() -> None:
@@ -256,7 +264,7 @@ def test_an_entry_on_its_node_does_not_excuse_a_container_that_exits_by_itself(e
 
 
 def test_a_failure_at_the_deadline_names_the_entry_that_caused_it() -> None:
-    timeline = [{"at": "10s", "drain": "w1"}, {"at": "28s", "kill": "web.1"}]
+    timeline = [{"at": "10s", "drain": "m1"}, {"at": "28s", "kill": "web.1"}]
 
     assert (
         "it held until 28.0 s, after `kill` began, and again from 3"

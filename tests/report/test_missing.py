@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.report.missing import shortfall
+from swarmsim.history.missing import shortfall
 from swarmsim.report.why import explain
 
 

@@ -218,7 +218,7 @@ def test_a_zero_delay_hurries_an_update_that_is_under_way() -> None:
     assert len([at for at in started if at > 20_000_000]) == 5
 
 
-def test_a_scenario_can_set_a_zero_over_its_stack_but_a_second_file_cannot(tmp_path: Path) -> None:
+def test_set_changes_a_value_to_zero_but_a_second_file_does_not(tmp_path: Path) -> None:
     for name, delay in (("shop", "60s"), ("more", "0s")):
         (tmp_path / f"{name}.yml").write_text(
             f"services: {{web: {{image: a, deploy: {{update_config: {{delay: {delay}}}}}}}}}"
@@ -230,6 +230,5 @@ def test_a_scenario_can_set_a_zero_over_its_stack_but_a_second_file_cannot(tmp_p
         delay: int = scenario.stack.services[0].update.delay
         return delay
 
-    assert delay_in(swarmsim.load(files[0]).but(**nested(path, "0s"))) == 0
     assert delay_in(swarmsim.load(files[0], set={path: "0s"})) == 0
     assert delay_in(swarmsim.load(files[0], over=files[1])) == 60_000_000

@@ -1,20 +1,21 @@
-"""Finds the replicas that a service is missing at a given time, and the event that explains each (`swarmsim why`).
+"""Finds the replicas that a service is missing at a given time, and the event that explains each.
 
+`swarmsim why` and the messages of failed expectations use it.
 Desired and available replicas are counted as docs/measures.md defines them.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import NamedTuple
 
 from ..api.states import TaskState
 from ..api.values import Micros
-from ..history import History
-from ..history.downtime import _available, _isolated
-from ..history.services import Service, is_wanted
 from ..trace import events as ev
 from ..trace.recorder import Recorded
-from .tables import natural
+from . import History
+from .downtime import availability_at, cut_off_nodes
+from .services import Service, is_wanted
 
 #: Events that name a task and tell something about its state.
 _OF_TASKS = (
@@ -31,6 +32,9 @@ _OF_TASKS = (
 )
 #: Faults that hold up the start of a task on their nodes.
 _HOLDING_FAULTS = {"freeze": "on a node that is frozen", "registry": "on a node with a registry fault"}
+
+#: The most reasons that a description of one line names.
+MAX_REASONS = 3
 
 #: The latest event of each kind for one task.
 Latest = dict[type, Recorded]
@@ -54,22 +58,16 @@ class Shortfall(NamedTuple):
 
 def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
     """Return the missing replicas of a service, or None if it has all of them or `name` is not a service."""
-    if name not in history.services.by_name or name in history.nodes.by_name:
+    if name not in history.services.by_name:
         return None
-    isolated = _isolated(history)
-    service, levels = next(one[1:] for one in _available(history, isolated, at + 1) if one[0] == name)
-    if not levels or levels[-1].serving >= levels[-1].wanted:
+    level = availability_at(history, name, at)
+    available, desired = level.serving, level.wanted
+    if available >= desired:
         return None
-    available, desired = levels[-1].serving, levels[-1].wanted
-    cut_off = {
-        node: history.trace[seq]
-        for node, periods in isolated.items()
-        for seq, since, _, until in periods
-        if since <= at < until
-    }
+    service, cut_off = history.services.by_name[name], cut_off_nodes(history, at)
     tasks = _unavailable(history, service, cut_off, at)[: desired - available]
     groups: dict[tuple[str, str, int], Missing] = {}
-    for latest in sorted(tasks, key=lambda latest: natural(latest[ev.TaskChanged].event.name)):
+    for latest in sorted(tasks, key=_slot_order):
         task: ev.TaskChanged = latest[ev.TaskChanged].event
         reason, event = _reason(history, latest, cut_off, at)
         key = reason, task.error.replace(task.task, ""), history.roots[event.seq]
@@ -79,6 +77,44 @@ def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
         requests = (r for r in reversed(service.events) if r.at <= at and r.event.replicas == desired)
         found.append(Missing("no task exists", next(requests, service.events[0]), []))
     return Shortfall(available, desired, found)
+
+
+def describe_missing(history: History, name: str, at: Micros) -> str:
+    """Say in one line what the missing replicas wait for, such as `2 pending: no suitable node`, or return ""."""
+    missing = shortfall(history, name, at)
+    if missing is None:
+        return ""
+    without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
+    counts: Counter[str] = Counter()
+    for reason, recorded, names in missing.groups:
+        detail = _detail(history, recorded.event, at)
+        counts[f"{reason}: {detail}" if detail else reason if names else "without a task"] += len(names) or without_task
+    parts = [f"{count} {reason}" for reason, count in counts.most_common(MAX_REASONS)]
+    if len(counts) > MAX_REASONS:
+        parts.append("and others")
+    if any(period.since <= at < period.until for period in history.without_leader):
+        parts.append("there is no leader that can replace tasks")
+    return "; ".join(parts)
+
+
+def _detail(history: History, event: object, at: Micros) -> str:
+    """Return what the event adds to the reason why a replica is missing."""
+    if isinstance(event, ev.TaskNotPlaced | ev.TaskNotAllocated):
+        return event.explanation
+    if isinstance(event, ev.RestartScheduled):
+        previous = history.tasks.by_id[event.task].at(at)
+        return f"the last task ended with `{previous.error}`" if previous is not None and previous.error else ""
+    if isinstance(event, ev.RestartRefused):
+        return event.reason
+    if isinstance(event, ev.ContainerFailing):
+        return f"{event.needs} is not serving" if event.needs else "it hangs"
+    return event.error if isinstance(event, ev.TaskChanged) else ""
+
+
+def _slot_order(latest: Latest) -> tuple[int, str]:
+    """Sort `web.2` before `web.10`."""
+    name = latest[ev.TaskChanged].event.name
+    return len(name), name
 
 
 def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded], at: Micros) -> list[Latest]:

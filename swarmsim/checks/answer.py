@@ -1,0 +1,50 @@
+"""The interface between `expectations.evaluate` and the kinds of property in `properties.PROPERTIES`."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import NamedTuple
+
+from ..api.values import Micros
+from ..history import History
+from ..history.services import Service
+from .verdict import UNKNOWN, Expectation, State, seconds
+
+
+class Answer(NamedTuple):
+    """The result of judging one expectation."""
+
+    state: State
+    #: What was seen, as the report prints it.
+    seen: str
+    #: With FAIL: the time from which the failure was certain.
+    failed_at: Micros = 0
+    #: With FAIL: tells different failures of one expectation apart when a scenario is minimized.
+    variant: str = ""
+    #: With PASS: nothing happened that could have made the expectation fail.
+    undisturbed: bool = False
+
+
+class Property(ABC):
+    """Something that an expectation can ask about its subject."""
+
+    #: A counter counts events in a period. It has no value at one time, so `within` and `when` do not apply to it.
+    is_counter = False
+
+    @abstractmethod
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        """Judge the expectation for a run that ended at `end`."""
+
+
+def service_in(e: Expectation, history: History) -> Service:
+    """Return the expectation's service, or an empty one if it was never created."""
+    return history.services.by_name.get(e.names[0]) or Service(e.names[0])
+
+
+def empty_period(e: Expectation, end: Micros) -> Answer | None:
+    """Return UNKNOWN if the run contains no instant between `from` and `until`."""
+    if e.from_ > end:
+        return Answer(UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(e.from_)}")
+    if e.until is not None and e.until <= e.from_:
+        return Answer(UNKNOWN, f"the period from {seconds(e.from_)} to {seconds(e.until)} is empty")
+    return None

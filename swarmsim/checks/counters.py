@@ -1,0 +1,84 @@
+"""Judges the properties that count events: between `from` and `until`, or in the whole run."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Callable
+from typing import Any
+
+from ..api.values import Micros
+from ..history import History
+from ..history.services import Service
+from ..history.traffic import SERVED
+from .answer import Answer, Property, empty_period, service_in
+from .verdict import FAIL, PASS, UNKNOWN, Expectation, counts_said, in_counts, seconds
+
+
+class EventCount(Property):
+    """Counts events of a service. `read` returns their times in ascending order."""
+
+    is_counter = True
+
+    def __init__(self, read: Callable[[Service], list[Micros]]) -> None:
+        self._read = read
+
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        return _judge_count(e, self._read(service_in(e, history)), end)
+
+
+class LeaderChanges(Property):
+    """Counts how often a manager became leader."""
+
+    is_counter = True
+
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        answer = _judge_count(e, history.nodes.elected, end)
+        stop = end + 1 if e.until is None else e.until
+        if answer.state is not PASS or count_between(history.nodes.elected, e.from_, stop):
+            return answer
+        leaders = [value for _, _, value in history.nodes.leader.spans(e.from_, stop)]
+        if len(leaders) == 1 and leaders[0]:
+            return Answer(PASS, f"{leaders[0]} led throughout")
+        return Answer(PASS, "no other manager became leader")
+
+
+class LostRequests(Property):
+    """Counts the requests to a service that were not served, of all clients together."""
+
+    is_counter = True
+
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        clients = [client for client in history.clients if client.event.service == e.names[0]]
+        sent = sum(client.sent for client in clients)
+        if not sent:
+            return Answer(UNKNOWN, "no requests were sent")
+        lost = sent - sum(client.counts[SERVED] for client in clients)
+        first = min((client.lost[0].since for client in clients if client.lost), default=0)
+        counts: Any = e.wanted
+        seen = f"{lost} of {sent}" + (f", the first at {seconds(first)}" if lost else "")
+        return Answer(PASS, seen) if in_counts(lost, counts) else Answer(FAIL, seen, end, "count")
+
+
+def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
+    """How many of the ascending times lie in [start, end)."""
+    return bisect_left(times, end) - bisect_left(times, start)
+
+
+def _judge_count(e: Expectation, times: list[Micros], end: Micros) -> Answer:
+    if (unknown := empty_period(e, end)) is not None:
+        return unknown
+    counts: Any = e.wanted
+    start, stop = e.from_, end + 1 if e.until is None else e.until
+    n = count_between(times, start, min(stop, end + 1))
+    seen = f"{n}, not {counts_said(counts)}"
+    _, most = counts
+    if most is not None and n > most:
+        over = times[count_between(times, 0, start) + most]
+        return Answer(FAIL, f"{seen}; the limit was exceeded at {seconds(over)}", end, "count")
+    if stop > end + 1:
+        return Answer(UNKNOWN, f"{n} when the run ended at {seconds(end)}, before {seconds(stop)}")
+    if not in_counts(n, counts):
+        return Answer(FAIL, seen, end, "count")
+    if start == 0 and stop > end:
+        return Answer(PASS, f"{n} in all")
+    return Answer(PASS, f"{n} between {seconds(start)} and {seconds(min(stop, end))}")

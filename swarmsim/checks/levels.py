@@ -1,0 +1,250 @@
+"""Judges the properties that have a value at every instant, such as `running` (docs/scenarios.md#expectations).
+
+An expectation says when the value must be right, in one of four ways:
+
+    within, after           it becomes right by the deadline, and stays so until a related entry or the end of the run
+    reached_within, after   it becomes right by the deadline, however briefly
+    from, until             it is right at every instant of [from, until)
+    none of these           it is right at the end of the run
+"""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from ..api.values import Micros
+from ..history import History, StepFunction
+from ..history.downtime import Period
+from . import related
+from .answer import Answer, Property, empty_period
+from .verdict import FAIL, PASS, UNKNOWN, Expectation, seconds
+
+
+class Quantity(NamedTuple):
+    """Something that an expectation is about: its value over time, when that is right, and how to say it."""
+
+    steps: StepFunction[Any]
+    right: Callable[[Any], bool]
+    said: Callable[[Any], str]
+    relation: related.Relation
+    whose: str = ""
+    #: Containers that run only briefly are a problem, so a failure does not advise the user to ask for less.
+    counts_containers: bool = False
+
+
+class Level(Property):
+    """A property with a value at every instant. A subclass says how to read it, and may refine the answer."""
+
+    @abstractmethod
+    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+        """Return one quantity, or one for each node that the expectation names."""
+
+    def outages(self, e: Expectation, history: History) -> list[Period]:
+        """Return the outages of the subject."""
+        return []
+
+    def holds_now(self, e: Expectation, history: History) -> bool:
+        return all(q.right(q.steps.now) for q in self.quantities(e, history))
+
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        quantities = self.quantities(e, history)
+        answers = [self._judge_one(e, q, history, end) for q in quantities]
+        answer = answers[0] if len(answers) == 1 else _together(quantities, answers)
+        if answer.state is FAIL:
+            return answer._replace(variant="met-at-end" if self.holds_now(e, history) else "not-met")
+        return answer
+
+    def _judge_one(self, e: Expectation, q: Quantity, history: History, end: Micros) -> Answer:
+        if e.at_end:
+            value = q.steps.at(end)
+            return Answer(PASS if q.right(value) else FAIL, f"{q.said(value)} at the end, {seconds(end)}", end)
+        if e.within is None:
+            return empty_period(e, end) or _always(e.from_, e.until, q, end)
+        assert e.after is not None, f"`{e.text}`: within without after"
+        if e.after > end:
+            return Answer(UNKNOWN, f"the run ended at {seconds(end)}, before the `after` time")
+        if e.must_last:
+            answer = _within(e.within, e.after, q, history, end)
+        else:
+            answer = _reached(e.within, e.after, q, end, e.nothing_happens)
+        stop = min(e.after + e.within[1], end) + 1
+        if answer.state is not PASS or e.nothing_happens or not _held(q, e.after - 1, stop):
+            return answer
+        outage = _missed_outage(self.outages(e, history), e.after, q, history)
+        if outage is None:
+            return answer._replace(undisturbed=True)
+        seen = f"it was never false, so it says nothing about the outage that began at {seconds(outage.since)}"
+        return Answer(UNKNOWN, f"{seen}; to check the recovery, use `restored_within`")
+
+
+def _together(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
+    """Each of several nodes: the worst counts, and is named."""
+    for state in (FAIL, UNKNOWN):
+        bad = [(q.whose, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
+        if bad:
+            others = f" (and {len(bad) - 1} more)" if len(bad) > 1 else ""
+            return Answer(state, f"{bad[0][0]}: {bad[0][1].seen}{others}", min(answer.failed_at for _, answer in bad))
+    seen = f"each of {len(answers)}; {quantities[-1].whose}: {answers[-1].seen}"
+    return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))
+
+
+def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
+    """Return whether the value was right at every instant of [start, stop)."""
+    return all(q.right(value) for _, _, value in q.steps.spans(start, stop))
+
+
+def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, history: History) -> Period | None:
+    """Return an outage that a condition has not noticed, if one began before the next related entry.
+
+    An outage that is under way at `after` counts only if the condition is older. Otherwise the condition describes that
+    outage, as `leader: none` does.
+    """
+
+    def is_next_entry(history: History, disturbance: related.Disturbance, change: Micros) -> bool:
+        return not disturbance.is_end and q.relation(history, disturbance, change)
+
+    for outage in outages:
+        if outage.until > after and _held(q, outage.since - 1, after):
+            return None if related.last_related(history, is_next_entry, after, outage.since) else outage
+    return None
+
+
+class Stretch(NamedTuple):
+    """A time in which the value was right, or not; `until` None: to the end of the run."""
+
+    since: Micros
+    until: Micros | None
+    right: bool
+    value: Any
+
+
+def _stretches(q: Quantity, start: Micros, end: Micros) -> list[Stretch]:
+    """Right and wrong by turns from `start` to the end of the run, the last microsecond included."""
+    out: list[Stretch] = []
+    for since, until, value in q.steps.spans(start, end + 1):
+        right = q.right(value)
+        if out and out[-1].right == right:
+            since, value = out[-1].since, value if not right else out[-1].value
+            out.pop()
+        out.append(Stretch(since, None if until > end else until, right, value))
+    return out
+
+
+def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
+    low, high = within
+    deadline = after + high
+    stretches = _stretches(q, after, end)
+    for stretch in stretches:
+        if stretch.since > deadline or (stretch.until is None and end < deadline):
+            break
+        is_left_over = stretch.since == after and _held_before(q, after)
+        if not stretch.right or (is_left_over and stretch.until is not None and stretch.until <= deadline):
+            continue
+        until = _until(stretch, q, history)
+        if until is None:
+            continue
+        took = stretch.since - after
+        if took < low:
+            return Answer(FAIL, _too_soon(took, low), min(end, deadline))
+        return Answer(PASS, f"held throughout, {until}" if is_left_over else f"after {seconds(took)}, {until}")
+    if end < deadline:
+        return _cut_short(q, after, end)
+    return Answer(FAIL, _too_late(stretches, after, deadline, q, history), deadline)
+
+
+def _reached(within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
+    """Judge `reached_within`. As with `within`, the state from before `after` proves nothing by itself."""
+    low, high = within
+    deadline = after + high
+    stretches = [stretch for stretch in _stretches(q, after, end) if stretch.right]
+    left_over = stretches.pop(0) if _held_before(q, after) and not nothing_happens else None
+    if stretches and stretches[0].since <= deadline:
+        took = stretches[0].since - after
+        if took < low:
+            return Answer(FAIL, _too_soon(took, low), stretches[0].since)
+        return Answer(PASS, f"after {seconds(took)}")
+    if end < deadline:
+        return _cut_short(q, after, end)
+    if left_over is not None:
+        return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
+    late = f"; true only after {seconds(stretches[0].since - after)}" if stretches else ""
+    return Answer(FAIL, _at_deadline(q, deadline) + late, deadline)
+
+
+def _too_soon(took: Micros, low: Micros) -> str:
+    text = f"already after {seconds(took)}" if took else "already true at the `after` time"
+    return f"{text}, sooner than {seconds(low)}"
+
+
+def _cut_short(q: Quantity, after: Micros, end: Micros) -> Answer:
+    return Answer(UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {q.said(q.steps.at(end))}")
+
+
+def _at_deadline(q: Quantity, deadline: Micros) -> str:
+    return f"{q.said(q.steps.at(deadline))} at the deadline, {seconds(deadline)}"
+
+
+def _held_before(q: Quantity, after: Micros) -> bool:
+    """What a fault brings about in its own microsecond is not left over from before it."""
+    return q.right(q.steps.at(after - 1)) and q.right(q.steps.at(after))
+
+
+def _until(stretch: Stretch, q: Quantity, history: History) -> str | None:
+    """How the stretch ended, if that was with the run or after a related entry; None if it ended by itself."""
+    if stretch.until is None:
+        return "to the end"
+    disturbance = related.last_related(history, q.relation, stretch.since, stretch.until)
+    if disturbance is None:
+        return None
+    if stretch.until - disturbance.at <= 1_000_000:
+        return f"until {disturbance}"
+    return f"until {seconds(stretch.until)}, after {disturbance}"
+
+
+def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, history: History) -> str:
+    """`7 from 85.3 s to the end`; `only after 31.2 s`; `only temporarily, from 2.0 s to 3.1 s, then 0`."""
+    late = next((s for s in stretches if s.right and s.since > deadline), None)
+    passing = next((s for s in reversed(stretches) if s.right and s.since <= deadline), None)
+    if passing is not None and passing.until is not None:
+        if _held_before(q, after) and passing.until <= deadline:
+            text = f"{_at_deadline(q, deadline)}; it held until {seconds(passing.until)}"
+            if cause := related.last_related(history, q.relation, max(after, passing.since), passing.until):
+                text += f", after {cause}"
+            return f"{text}, and again from {seconds(late.since)}" if late is not None else text
+        then = q.said(q.steps.at(passing.until))
+        text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
+        if late is not None:
+            return f"{text}; again after {seconds(late.since - after)}"
+        return text if q.counts_containers else f"{text}; if it need not last, use `reached_within`"
+    if late is not None:
+        cause = related.last_related(history, q.relation, deadline, late.since)
+        text = f"only after {seconds(late.since - after)}"
+        return text if cause is None else f"{_at_deadline(q, deadline)}; true {text}, after {cause}"
+    last_change = max(after, q.steps.times[-1])
+    if last_change > deadline:
+        return _at_deadline(q, deadline)
+    return f"{q.said(q.steps.now)} from {seconds(last_change)} to the end"
+
+
+def _always(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
+    stop = end + 1 if until is None else until
+    values: dict[str, None] = {}
+    for since, to, value in q.steps.spans(start, min(stop, end + 1)):
+        values[q.said(value)] = None
+        if not q.right(value):
+            length = "to the end" if to > end else f"to {seconds(to)}"
+            return Answer(FAIL, f"{q.said(value)} from {seconds(since)} {length}", since)
+    if stop > end + 1:
+        return Answer(UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(stop)}; it held until then")
+    return Answer(PASS, _values_said(list(values)) + " throughout")
+
+
+def _values_said(values: list[str]) -> str:
+    if len(values) == 1:
+        return values[0]
+    if all(v.isdigit() for v in values):
+        numbers = sorted(map(int, values))
+        return f"{numbers[0]} to {numbers[-1]}"
+    return ", ".join(values[:3])

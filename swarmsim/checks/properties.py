@@ -1,0 +1,176 @@
+"""Everything that an expectation can ask about, and how each property is read and judged.
+
+`PROPERTIES`, at the end of this file, is the only list of them. The scenario schema takes its keys from it, and
+`expectations.evaluate` its judges. The kinds of property are in `levels`, `counters` and `restored`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from ..api.states import NodeState, TaskState, UpdateState
+from ..api.values import Micros
+from ..history import History, StepFunction
+from ..history.crash_loops import outage_periods
+from ..history.downtime import Period
+from ..history.missing import describe_missing
+from ..history.nodes import Node
+from ..history.services import Service
+from . import related
+from .answer import Answer, Property, service_in
+from .counters import EventCount, LeaderChanges, LostRequests
+from .levels import Level, Quantity
+from .restored import Restored
+from .verdict import FAIL, PASS, UNKNOWN, Expectation, in_counts
+
+
+class ServiceCount(Level):
+    """A number of a service's tasks or containers. `read` also gets the expectation, for keys such as `state`."""
+
+    def __init__(self, read: Callable[[Service, Expectation], StepFunction[int]], of_containers: bool = False) -> None:
+        self._read = read
+        self._of_containers = of_containers
+
+    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+        steps = self._read(service_in(e, history), e)
+        relation = partial(related.to_service, e.names[0])
+        return [Quantity(steps, partial(_has_count, e), str, relation, counts_containers=self._of_containers)]
+
+    def outages(self, e: Expectation, history: History) -> list[Period]:
+        return outage_periods(history, e.names[0])
+
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        answer = super().judge(e, history, end)
+        if e.within is None:
+            return answer
+        if answer.state is FAIL:
+            return answer._replace(seen=answer.seen + self._explain(e, history, answer.failed_at))
+        if answer.state is PASS and e.must_last and self._of_containers and self._is_about_to_break(e, history, end):
+            seen = "the run ended before it could be seen to last: the containers keep exiting with an error"
+            return Answer(UNKNOWN, seen)
+        return answer
+
+    def _explain(self, e: Expectation, history: History, deadline: Micros) -> str:
+        """Add to the message of an expectation that asks for all replicas, and found more or fewer."""
+        service, counts = service_in(e, history), e.wanted
+        assert isinstance(counts, tuple), f"`{e.text}` has no counts"
+        value, desired = self._read(service, e).at(deadline), service.wanted.at(deadline)
+        if in_counts(value, counts) or not desired or not in_counts(desired, counts):
+            return ""
+        if value > desired:
+            return "; old tasks count too, so to check that the replicas are restored, use `restored_within`"
+        reason = describe_missing(history, service.name, deadline)
+        return f"; missing replicas: {reason}" if reason else ""
+
+    def _is_about_to_break(self, e: Expectation, history: History, end: Micros) -> bool:
+        """Return whether the condition was reached for good only thanks to containers that are known to crash."""
+        assert e.after is not None
+        assert e.within is not None
+        steps = self._read(service_in(e, history), e)
+        if not all(_has_count(e, value) for _, _, value in steps.spans(min(e.after + e.within[1], end), end + 1)):
+            return False  # a related entry has ended it
+        crashing = sum(one.will_crash for one in history.crash_loops.timed_containers() if one.service == e.names[0])
+        return not _has_count(e, max(0, steps.at(end) - crashing))
+
+
+class UpdateStatus(Level):
+    """The state of a service's rolling update."""
+
+    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+        wanted = None if e.wanted == "none" else UpdateState[str(e.wanted).upper()]
+
+        def text(state: UpdateState | None) -> str:
+            return "no update" if state is None else state.name.lower()
+
+        relation = partial(related.to_service, e.names[0])
+        return [Quantity(service_in(e, history).update, lambda state: state is wanted, text, relation)]
+
+    def outages(self, e: Expectation, history: History) -> list[Period]:
+        return outage_periods(history, e.names[0])
+
+
+class NodeStatus(Level):
+    """A node's state in the store."""
+
+    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+        wanted = NodeState[str(e.wanted).upper()]
+
+        def text(state: NodeState | None) -> str:
+            return "not in the swarm" if state is None else state.name
+
+        return [
+            Quantity(node.state, lambda state: state is wanted, text, partial(related.to_node_state, name), name)
+            for name, node in _nodes(e, history).items()
+        ]
+
+
+class NodeContainers(Level):
+    """The number of containers that run on a node."""
+
+    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+        return [
+            Quantity(node.running, partial(_has_count, e), str, partial(related.to_node_containers, name), name, True)
+            for name, node in _nodes(e, history).items()
+        ]
+
+
+class Leader(Level):
+    """The manager that leads in the highest term, whether or not it can commit."""
+
+    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+        def is_right(leader: str) -> bool:
+            if e.names == ("any",):
+                return leader != ""
+            return leader == "" if e.names == ("none",) else leader in e.names
+
+        def text(leader: str) -> str:
+            return f"{leader} leads" if leader else "no leader"
+
+        return [Quantity(history.nodes.leader, is_right, text, related.to_leader)]
+
+    def outages(self, e: Expectation, history: History) -> list[Period]:
+        """Leave out the periods after which the same leader commits again by the deadline: it was never lost."""
+        assert e.after is not None
+        assert e.within is not None
+        leader, deadline = history.nodes.leader, e.after + e.within[1]
+        return [
+            period
+            for period in history.without_leader
+            if period.until > deadline or leader.at(period.until) != leader.at(period.since)
+        ]
+
+
+def _has_count(e: Expectation, value: int) -> bool:
+    counts: Any = e.wanted
+    return in_counts(value, counts)
+
+
+def _nodes(e: Expectation, history: History) -> dict[str, Node]:
+    """Return the expectation's nodes. One that the trace does not know has no containers and no state."""
+    return {name: history.nodes.by_name.get(name) or Node(name) for name in e.names}
+
+
+def _tasks_in_state(service: Service, e: Expectation) -> StepFunction[int]:
+    return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
+
+
+#: By subject, and then by the property's key. The key is "" where the subject's own value is the condition.
+#: A property of a service takes COUNTS, unless the scenario schema declares another type for its key.
+PROPERTIES: dict[str, dict[str, Property]] = {
+    "service": {
+        "running": ServiceCount(lambda service, _: service.running, of_containers=True),
+        "serving": ServiceCount(lambda service, _: service.serving, of_containers=True),
+        "pending": ServiceCount(lambda service, e: service.pending(e.error)),
+        "started": EventCount(lambda service: service.started),
+        "tasks": ServiceCount(_tasks_in_state),
+        "completed": ServiceCount(lambda service, _: service.completed),
+        "lost": LostRequests(),
+        "update": UpdateStatus(),
+        "restored_within": Restored(),
+    },
+    "node": {"state": NodeStatus(), "running": NodeContainers()},
+    "leader": {"": Leader(), "restored_within": Restored()},
+    "leader_changes": {"": LeaderChanges()},
+}

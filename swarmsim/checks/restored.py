@@ -1,0 +1,148 @@
+"""Judges `restored_within`: every outage ends in time (docs/scenarios.md#check-that-the-replicas-are-restored).
+
+The outages come from `History`, so the verdict agrees with the measure "recovery" of every report. Timeline entries
+appear only in the message. They never change the verdict.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from functools import partial
+from typing import NamedTuple
+
+from ..api.values import Micros
+from ..history import History
+from ..history.crash_loops import outage_periods
+from ..history.missing import describe_missing
+from ..history.starts import FOREVER
+from . import related
+from .answer import Answer, Property, empty_period
+from .verdict import FAIL, PASS, UNKNOWN, Expectation, seconds
+
+
+class Recovery(NamedTuple):
+    """An outage, a crash loop with all its outages, or a period without a leader."""
+
+    #: The service's name, or "" for a period without a leader.
+    service: str
+    since: Micros
+    #: `FOREVER` if the subject is not restored when the run ends.
+    until: Micros
+    is_crash_loop: bool = False
+
+    def length(self, end: Micros) -> Micros:
+        return min(self.until, end) - self.since
+
+
+class Restored(Property):
+    """`restored_within`, for one service, for all services, or for the leader."""
+
+    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+        assert e.restored_within is not None, f"`{e.text}` has no time limit"
+        if (unknown := empty_period(e, end)) is not None:
+            return unknown
+        overlapping = recoveries(e, history)
+        # A crash loop that is older than `from` has further outages that begin in the period.
+        covered = [one for one in overlapping if one.since >= e.from_ or one.is_crash_loop]
+        late = [one for one in covered if min(one.until, end) > deadline_of(one, e)]
+        if late:
+            deadline = deadline_of(late[0], e)
+            seen = _describe_failure(late, deadline, history, end)
+            return Answer(FAIL, seen, deadline, "not-met" if late[0].until == FOREVER else "met-at-end")
+        if reason := _why_undecided(e, overlapping, history, end):
+            return Answer(UNKNOWN, reason)
+        if not covered:
+            seen = "no outage" if e.at_end else "no outage began in that period"
+            return Answer(PASS, seen, undisturbed=not e.nothing_happens)
+        longest = max(covered, key=lambda recovery: recovery.length(end))
+        seen = f"after {seconds(longest.length(end))}"
+        if longest.service and not e.names:
+            seen = f"{longest.service} {seen}"
+        return Answer(PASS, f"{seen}, the longest of {len(covered)} outages" if len(covered) > 1 else seen)
+
+
+def recoveries(e: Expectation, history: History) -> list[Recovery]:
+    """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
+    if e.subject == "leader":
+        every = [Recovery("", since, until) for since, until in history.without_leader]
+    else:
+        every = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
+    until = FOREVER if e.until is None else e.until
+    return sorted((one for one in every if e.from_ < one.until and one.since < until), key=lambda one: one.since)
+
+
+def deadline_of(recovery: Recovery, e: Expectation) -> Micros:
+    """Return when the recovery must be over. One that is under way at `from` is timed from there."""
+    assert e.restored_within is not None
+    return max(recovery.since, e.from_) + e.restored_within
+
+
+def _services(e: Expectation, history: History) -> list[str]:
+    """Return the services that the expectation covers. Jobs have no outages."""
+    services = history.services.by_name
+    return [name for name in e.names or services if name in services and not services[name].is_job]
+
+
+def _of_service(name: str, history: History) -> list[Recovery]:
+    loops = history.crash_loops.of(name)
+    result = [Recovery(name, since, until, is_crash_loop=True) for since, until in loops]
+    for since, until in outage_periods(history, name):
+        earlier = bisect_right(loops, since, key=lambda loop: loop.since)
+        if not earlier or loops[earlier - 1].until < until:
+            result.append(Recovery(name, since, until))
+    return result
+
+
+def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History, end: Micros) -> str:
+    """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
+    for recovery in overlapping:
+        if min(recovery.until, end) > deadline_of(recovery, e):
+            # It is not covered, but no other outage can begin while it lasts, so it hides what happens in the period.
+            text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
+            return f"{text}, {seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
+        if recovery.until == FOREVER:
+            return f"the run ended {seconds(recovery.length(end))} into {_describe(recovery, history)}"
+    if e.until is not None and e.until > end + 1:
+        return f"the run ended at {seconds(end)}, before {seconds(e.until)}"
+    if e.subject != "leader" and e.until is None:
+        for container in history.crash_loops.timed_containers():
+            if not container.has_precedent and container.service in _services(e, history):
+                return f"the run ended before a container of {container.service} reached the end of its `run` time"
+    if not overlapping and history.why_not_measured:
+        return f"there was no outage, but {history.why_not_measured}"
+    if e.subject == "leader" or _services(e, history):
+        return ""
+    if not e.names:
+        return "there is no service to measure"
+    if e.names[0] in history.services.by_name:
+        return f"{e.names[0]} is a job, which has no outages; use `completed`"
+    return f"{e.names[0]} was never created"
+
+
+def _describe(recovery: Recovery, history: History) -> str:
+    """Name the outage and its cause."""
+    began = f"that began at {seconds(recovery.since)}"
+    if recovery.is_crash_loop:
+        return f"the crash loop of {recovery.service} {began} (its containers keep exiting with an error)"
+    if recovery.service:
+        text = f"the outage of {recovery.service} {began}"
+        cause = related.last_related(history, partial(related.to_service, recovery.service), -1, recovery.since)
+    else:
+        text = f"the period without a working leader {began}"
+        cause = related.last_related(history, related.to_leader, -1, recovery.since)
+    return text if cause is None else f"{text} (after {cause})"
+
+
+def _describe_failure(late: list[Recovery], deadline: Micros, history: History, end: Micros) -> str:
+    """Describe the first of the late recoveries, and the state at its deadline."""
+    first = late[0]
+    length = seconds(first.length(end))
+    text = _describe(first, history) + (
+        f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
+    )
+    if not first.service:
+        leader = history.nodes.leader.at(deadline)
+        text += "; at the deadline, " + (f"{leader} leads but cannot commit" if leader else "no manager leads")
+    elif not first.is_crash_loop and (missing := describe_missing(history, first.service, deadline)):
+        text += f"; replicas missing at the deadline: {missing}"
+    return f"{text}; {len(late) - 1} more also took too long" if len(late) > 1 else text

@@ -1,0 +1,148 @@
+"""Finds the periods in which a service's containers keep exiting with an error (docs/measures.md#crash-loops).
+
+Each crash is a short outage of its own, so the measure "recovery" alone makes such a service look restored. A crash
+loop joins these outages and the times between them. It has one of three sources:
+
+- A version of the service exits with an error by itself (`x-sim: {run, exit}`). All its containers will do the same.
+- Containers on a full node kill each other: each replacement makes the kernel kill another container.
+- The containers exit because a service that they need is in a crash loop.
+
+Containers that a fault of the timeline kills are no crash loop, however often that happens.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, NamedTuple
+
+from ..api.values import Micros
+from ..trace.events import ContainerExited, ContainerFailing, ContainerStarted, OutOfMemory, ServiceChanged
+from ..trace.recorder import Recorded
+from .downtime import Period
+from .starts import FOREVER
+
+if TYPE_CHECKING:
+    from . import History
+
+#: A service's name, and the fingerprint of its task template.
+Version = tuple[str, str]
+
+
+class TimedContainer(NamedTuple):
+    """A container that is running at the end of the run, and will exit by itself."""
+
+    service: str
+    started: Micros
+    exits_by: Micros  # the latest time at which its `run` time can be over
+    has_precedent: bool  # another container of its version has exited by itself, so its exit code is known
+    will_crash: bool  # that exit code was not 0
+
+
+class CrashLoops:
+    """The crash loops of all services of one run."""
+
+    def __init__(self, history: History) -> None:
+        self._history = history
+        self._exited: set[Version] = set()
+        self._first_crash: dict[Version, Micros] = {}
+        self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> needed service -> exits for lack of it
+        self._loops: dict[str, list[Period]] = {}
+        for recorded in history.trace.of(ContainerExited):
+            if recorded.event.why == "exited":
+                self._read_exit(recorded)
+        self._doomed: dict[str, list[Period]] = {}  # by service: when containers served that were going to crash
+        for task in history.services.served:
+            if (first_crash := self._first_crash.get(self._version(task))) is not None:
+                self._add_doomed(task, first_crash)
+        self._read_memory_kills()
+
+    def of(self, service: str) -> list[Period]:
+        """Return the service's crash loops in order. One that lasts to the end has `until` set to `FOREVER`."""
+        if service not in self._loops:
+            self._loops[service] = []  # services may need each other
+            loops = list(self._doomed.get(service, ()))
+            for needed, exits in self._missed.get(service, {}).items():
+                for loop in self.of(needed):
+                    during = [at for at in exits if loop.since <= at < loop.until]
+                    if during:
+                        loops.append(Period(during[0], loop.until))
+            self._loops[service] = self._joined_with_outages(service, loops)
+        return self._loops[service]
+
+    def timed_containers(self) -> list[TimedContainer]:
+        """Return the running containers that have a `run` time, except those of jobs."""
+        specs: dict[Version, ServiceChanged] = {
+            (service.name, write.event.template): write.event
+            for service in self._history.services.by_name.values()
+            if not service.is_job
+            for write in service.events
+        }
+        containers = []
+        for task in self._history.tasks.containers:
+            version = self._version(task)
+            spec = specs.get(version)
+            if spec is not None and spec.ends_alone:
+                started = self._history.tasks.by_id[task].container.times[-1]
+                known = version in self._exited, version in self._first_crash
+                containers.append(TimedContainer(spec.service, started, started + spec.run_time, *known))
+        return containers
+
+    def _version(self, task: str) -> Version:
+        known = self._history.tasks.by_id.get(task)
+        return ("", "") if known is None else (known.last.service, known.last.template)
+
+    def _read_exit(self, recorded: Recorded) -> None:
+        exited: ContainerExited = recorded.event
+        cause = self._history.trace[recorded.cause].event if recorded.cause else None
+        if isinstance(cause, ContainerFailing):
+            self._missed.setdefault(exited.service, {}).setdefault(cause.needs, []).append(recorded.at)
+            return
+        version = self._version(exited.task)
+        self._exited.add(version)
+        if exited.code:
+            self._first_crash.setdefault(version, recorded.at)
+
+    def _read_memory_kills(self) -> None:
+        """Find the containers that were killed to make room for the replacement of another killed container."""
+        killed: set[str] = set()
+        first_kill: dict[str, Micros] = {}
+        for recorded in self._history.trace.of(OutOfMemory):
+            victim: OutOfMemory = recorded.event
+            cause = self._history.trace[recorded.cause].event if recorded.cause else None
+            if not isinstance(cause, ContainerStarted):
+                continue
+            first_kill.setdefault(victim.service, recorded.at)
+            restart = self._history.tasks.restarts.get(cause.task)
+            if restart is not None and restart.task in killed:
+                self._add_doomed(victim.task, first_kill[victim.service])
+            killed.add(victim.task)
+
+    def _add_doomed(self, task: str, since: Micros) -> None:
+        for served in self._history.services.served.get(task, ()):
+            until = FOREVER if served.until is None else served.until
+            if until >= since:
+                self._doomed.setdefault(served.service, []).append(Period(max(since, served.since), until))
+
+    def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
+        """Extend the parts by the outages that they touch, and keep what holds more than one outage."""
+        if not parts:
+            return []
+        outages = outage_periods(self._history, service)
+        plain = set(outages)
+        return [period for period in _merged([*parts, *outages]) if period.length and period not in plain]
+
+
+def outage_periods(history: History, service: str) -> list[Period]:
+    """Return the outages of a service. One that is not over at the end has `until` set to `FOREVER`."""
+    outages = history.downtime[service].outages if service in history.downtime else ()
+    return [Period(outage.since, outage.until if outage.is_over else FOREVER) for outage in outages]
+
+
+def _merged(periods: Iterable[Period]) -> list[Period]:
+    merged: list[Period] = []
+    for period in sorted(periods):
+        if merged and period.since <= merged[-1].until:
+            merged[-1] = Period(merged[-1].since, max(merged[-1].until, period.until))
+        else:
+            merged.append(period)
+    return merged

@@ -1,0 +1,95 @@
+"""Decides how much longer a run without `duration` must last for its expectations to be decided.
+
+`Watch` ends a run when the swarm has converged, or has had its time. That is too early for an outage that is still
+within its `restored_within`, and for a `within` whose containers have not had the time to exit. These questions need
+the run's `History`, so they are asked only when the run is about to end (docs/scenarios.md#time).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from ..api.behaviour import reachable
+from ..api.values import Micros
+from ..checks import PASS, Binding, Bound, Expectation
+from ..checks.expectations import evaluate
+from ..checks.restored import deadline_of, recoveries
+from ..history import History
+from ..history.starts import FOREVER
+from ..trace.events import RunEnded
+from ..trace.recorder import Trace
+from .awaited import AFTERWARDS
+
+if TYPE_CHECKING:
+    from ..scenario.loader import Scenario
+
+#: A service whose outages never stop could be in a new one at every check. Its verdict is then UNKNOWN.
+MAX_EXTENSIONS = 20
+
+
+class Overtime:
+    """`until` is the earliest time at which the run may end."""
+
+    def __init__(self, trace: Trace, bound: Bound) -> None:
+        self.until: Micros = 0
+        self._trace = trace
+        self._bound = bound
+        self._extensions = 0
+
+    def extend(self, scenario: Scenario, now: Micros, converged: bool) -> bool:
+        """Move `until` past `now` and return True if an expectation needs more time."""
+        if self._extensions == MAX_EXTENSIONS or not self._may_need_more(scenario, converged):
+            return False
+        trace = self._trace.copy()
+        trace.record(RunEnded(""), now, 0)
+        history = History(trace)
+        times = [self.until]
+        for e in Binding(scenario, history).expectations():
+            if e.restored_within is not None and not e.missing:
+                times += self._for_recovery(e, _services(e, scenario, history), history, converged)
+            elif e.within is not None and e.must_last and isinstance(e.wanted, tuple):
+                times += self._for_lasting(e, _services(e, scenario, history), history, converged)
+        self.until = max(times)
+        self._extensions += 1
+        return self.until > now
+
+    def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
+        """Spare most runs the cost of building a second `History`."""
+        is_at_rest = converged and not any(service.ends_alone for service in self._bound.services.values())
+        return any(e.restored_within is not None or (e.within is not None and not is_at_rest) for e in scenario.expect)
+
+    def _for_recovery(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
+        """Wait for the outages that are not over, and for the first exit of each version that has a `run` time."""
+        overlapping = recoveries(e, history)
+        unfinished = next((recovery for recovery in overlapping if recovery.until == FOREVER), None)
+        if unfinished is not None:
+            # An ordinary start counts as an outage if the run ends during it, so it gets the time to finish.
+            yield max(deadline_of(unfinished, e), self._bound.last + self._bound.total) + 1
+        if e.subject == "leader" or e.until is not None:
+            return
+        for container in history.crash_loops.timed_containers():
+            if container.service in names and not container.has_precedent:
+                yield container.exits_by + AFTERWARDS
+        if overlapping and not converged and evaluate(e, history, history.end).state is PASS:
+            yield deadline_of(overlapping[-1], e) + self._bound.total  # its containers may be between two crashes
+
+    def _for_lasting(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
+        """Wait for the containers that were running at the deadline, if they have a `run` time or do not serve."""
+        assert e.within is not None
+        anchors = [batch.after for _, batch in e.batches] or [e.after]
+        deadline = max(after or 0 for after in anchors) + e.within[1]
+        for container in history.crash_loops.timed_containers():
+            if container.service in names and container.started <= deadline:
+                yield container.exits_by + AFTERWARDS
+        services = [history.services.by_name[name] for name in names]
+        if not converged and any(service.serving.now < service.running.now for service in services):
+            yield deadline + self._bound.total
+
+
+def _services(e: Expectation, scenario: Scenario, history: History) -> list[str]:
+    """Return the services whose containers can affect the expectation: its own, and those that it needs."""
+    if e.subject != "service" or not e.names:
+        return list(history.services.by_name)
+    needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
+    return [name for name in (*e.names, *reachable(needs, e.names[0])) if name in history.services.by_name]
