@@ -13,5 +13,5 @@ timeline:
   - {at: steady + 2s, kill: one of web}
 expect:
   - {service: web, running: 5, from: kill, until: kill + 5s}
-  - {service: web, running: 6, within: 8s, after: kill}
+  - {service: web, restored_within: 8s}
   - {service: web, started: 7}

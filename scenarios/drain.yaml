@@ -14,7 +14,7 @@ timeline:
   - {at: drain + 20s, activate: w1}
 expect:
   - {node: w1, running: 0, within: 10s, after: drain}
-  - {service: web, running: 12, within: 15s, after: drain}
+  - {service: web, restored_within: 15s}
   - {service: web, running: 10..12, from: drain}
   - {node: w1, running: 0}                       # nothing was moved back
   - {service: web, started: 14}                  # two were started again, no others

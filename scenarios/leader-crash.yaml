@@ -13,8 +13,8 @@ timeline:
   - {at: steady + 5s, crash: leader, for: 90s}
 expect:
   - {leader: none, from: crash, until: crash + 8s}           # nobody can know yet
-  - {leader: any, within: 45s, after: crash}                 # a split vote costs another round
+  - {leader: any, restored_within: 45s}                      # a split vote costs another round
   - {leader_changes: 1..2}
   - {node: crash.target, state: down, within: 35s..85s, after: crash}
   - {service: web, running: 10, from: crash, until: crash + 30s}   # containers elsewhere run on without a leader
-  - {service: web, running: 12, within: 89s, after: crash}
+  - {service: web, restored_within: 89s}

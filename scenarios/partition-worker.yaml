@@ -14,6 +14,7 @@ timeline:
 expect:
   - {node: partition.target, state: down, within: 8s..17s, after: partition}
   - {node: partition.target, running: 2, from: partition, until: partition.end}      # they know nothing of it
+  - {service: web, restored_within: 25s}
   - {service: web, running: 14, within: 25s, after: partition}                       # two too many
   - {service: web, running: 12, within: 20s, after: partition.end}
   - {node: partition.target, state: ready, within: 15s, after: partition.end}

@@ -18,7 +18,7 @@ timeline:
 expect:
   - {service: db, running: 1, from: steady, nothing_happens: true}    # it is bound to a manager
   - {service: visualizer, running: 3, from: steady, nothing_happens: true}
-  - {service: vote, running: 4, within: 25s, after: crash}
+  - {service: vote, restored_within: 25s}
   - {service: vote, running: 4..6, from: update}
   - {service: worker, running: 2}
   - {leader_changes: 0}

@@ -14,5 +14,5 @@ timeline:
   - {at: steady + 5s, crash: w1, for: 30s}
 expect:
   - {node: w1, state: down, within: 8s..17s, after: crash}
-  - {service: web, running: 12, within: 25s, after: crash}
+  - {service: web, restored_within: 25s}
   - {leader_changes: 0}

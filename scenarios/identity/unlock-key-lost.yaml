@@ -17,4 +17,4 @@ expect:
   - {leader: m1, nothing_happens: true}
   - {node: m3, state: down, from: 30s, until: remove_node}
   - {node: m3, state: ready, within: 5s, after: anew}
-  - {service: web, running: 5, within: 30s, after: crash}
+  - {service: web, restored_within: 30s}

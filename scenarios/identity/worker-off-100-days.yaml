@@ -10,6 +10,6 @@ timeline:
   - {at: holidays.end + 10m, leave: w2}
   - {at: holidays.end + 11m, join: w2, name: again}
 expect:
-  - {service: web, running: 4, within: 25s, after: holidays}
+  - {service: web, restored_within: 25s}
   - {node: w2, state: down, from: holidays + 20s, until: again}
   - {node: w2, state: ready, within: 5s, after: again}

@@ -8,6 +8,6 @@ services:
 timeline:
   - {at: steady + 5s, crash: w1}
 expect:
-  - {service: web, running: 4, within: 30s, after: crash}
+  - {service: web, restored_within: 30s}
   - {service: web, tasks: 6, state: running, from: 60s, until: 23h}
   - {service: web, tasks: 2, state: orphaned}

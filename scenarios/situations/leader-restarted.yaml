@@ -14,7 +14,7 @@ timeline:
   - {at: 2.5s, stop_engine: leader, for: 2s}
 expect:
   - {leader: none, from: stop_engine + 100ms, until: stop_engine + 7s}
-  - {leader: any, within: 60s, after: stop_engine}
+  - {leader: any, restored_within: 60s}
   - {service: web, running: 10, from: stop_engine + 100ms, until: stop_engine + 12s}
   - {service: web, started: 14}
   - {service: web, running: 12}

@@ -16,7 +16,7 @@ timeline:
   - {when: {node: w1, state: down}, wait: 2s, remove_node: w1, name: dead}
   - {at: 35s, remove_node: w2, force: true, name: alive}
 expect:
-  - {service: web, running: 8, within: 22s, after: crash}
+  - {service: web, restored_within: 22s}
   - {service: web, tasks: 2, state: orphaned, from: dead + 100ms, until: alive}
   - {service: web, running: 5..6, from: alive + 1.2s, until: alive + 5s}
   - {service: web, running: 8, from: alive + 5.5s}
