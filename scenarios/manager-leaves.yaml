@@ -15,7 +15,7 @@ timeline:
   - {at: goes + 40s, crash: m2, for: 30s}
 expect:
   - {node: m3, state: down, within: 8s..17s, after: goes}
-  - {service: web, restored_within: 25s}
+  - {service: web, restored_within: 25s, until: crash}
   - {leader: m1, from: goes, until: crash + 5s}
   - {leader: none, from: crash + 25s, until: crash.end}
   - {leader: any}

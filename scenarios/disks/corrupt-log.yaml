@@ -16,7 +16,7 @@ timeline:
 expect:
   - {service: web, running: 8, within: 5s, after: unnoticed}
   - {node: m2, state: down, within: 17s, after: restart}
-  - {service: web, restored_within: 30s}
+  - {service: web, restored_within: 30s, until: too-many}
   - {node: m2, state: down, from: restart + 17s}
   - {leader: m1, until: too-many}
   - {leader: none, from: too-many + 1s}

@@ -11,5 +11,5 @@ timeline:
   - {at: disk + 2s, crash: m2, torn: true, for: 5s, name: power-cut}
   - {at: power-cut.end + 40s, crash: m1, name: then-the-leader, for: 20s}     # what m2 got again counts: it can lead
 expect:
-  - {service: web, restored_within: 20s}
+  - {service: web, restored_within: 20s, until: then-the-leader}
   - {leader: [m2, m3], within: 45s, after: then-the-leader}

@@ -12,7 +12,7 @@ timeline:
   - {at: 10s, crash: w1}
 expect:
   - {service: jvm, running: 4, from: 5s, until: crash}
-  - {service: jvm, restored_within: 40s}
+  - {service: jvm, running: 3, within: 40s, after: crash}
   - {service: jvm, tasks: 5.., state: failed}
   - {node: m1, state: ready}
   - {violates: applications}

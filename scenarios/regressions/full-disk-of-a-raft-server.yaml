@@ -5,4 +5,4 @@ timeline:
   - {at: 10s, disk: m2, is: full, for: 4s}
   - {at: 11s, propose: m1}
 expect:
-  - {leader: any, restored_within: 20s}      # m1 cannot commit without m2
+  - {leader: any, from: disk + 90s, nothing_happens: true}      # without m2, m1 would have stepped down by now

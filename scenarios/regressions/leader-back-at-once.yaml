@@ -5,5 +5,5 @@ timeline:
   - {at: 2705ms, read: m1}
   - {at: 2705ms, when: {event: ReadAnswered}, crash: m1, for: 13ms}
 expect:
-  - {leader: any, within: 45s, after: crash.end}
+  - {leader: any, restored_within: 45s}
 seed: 678

@@ -33,6 +33,6 @@ expect:
   - {node: w1, running: 3, from: 300ms, until: kill}           # two trainers and the cache
   - {service: cache, running: 1, from: 300ms}
   - {node: [w2, w3], running: 1, from: 300ms, until: kill}
-  - {service: train, restored_within: 5.3s, from: kill}
+  - {service: train, running: 3, within: 5.3s, after: kill}
   - {service: train, pending: 1}
   - {convergence: waived}

@@ -10,5 +10,5 @@ timeline:
   - {at: drain + 50s, activate: workers, parallel: 1, every: 1m}
 expect:
   - {service: web, running: 5.., from: drain}
-  - {service: web, running: 8, from: drain + 15s, until: drain-2}
+  - {service: web, restored_within: 15s}
   - {node: workers, state: ready}

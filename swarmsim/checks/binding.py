@@ -77,15 +77,18 @@ class Binding:
         return [replace(self._bind(words), batches=self._batches(words)) for words in self.scenario.expect]
 
     def _batches(self, words: ExpectedLike) -> tuple[tuple[str, Expectation], ...]:
-        """Bind the expectation once for each batch. One about nodes skips the batches that hit only other nodes."""
+        """Bind the expectation once for each batch. A node that some batches hit is left out of the others."""
         every = [(moment.entry, self._bind(words, moment)) for moment in words.batches]
         if words.subject != "node":
             return tuple(every)
-        hit = self.happened.hit
-        others = {label for label, e in every if label in hit and not e.missing and not {*e.names} & {*hit[label]}}
-        if len(others) == sum(label in hit for label, _ in every):
-            return tuple(every)
-        return tuple((label, e) for label, e in every if label not in others)
+        hit_by_any = {name for label, _ in every for name in self.happened.hit.get(label, ())}
+        batches = []
+        for label, e in every:
+            skipped = hit_by_any.difference(self.happened.hit.get(label, ()))
+            names = tuple(name for name in e.names if name not in skipped)
+            if names or e.missing:
+                batches.append((label, replace(e, names=names)))
+        return tuple(batches)
 
     def _bind(self, words: ExpectedLike, batch: MomentLike | None = None) -> Expectation:
         """`batch` takes the place of `after`, also in a `.target` that names the same entry."""

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from ..api.values import Micros
 from ..history import History, StepFunction
+from ..history.crash_loops import TimedContainer
 from ..history.downtime import Period
 from . import related
 from .answer import Answer, Property, empty_period
@@ -30,8 +31,8 @@ class Quantity(NamedTuple):
     said: Callable[[Any], str]
     relation: related.Relation
     whose: str = ""
-    #: Containers that run only briefly are a problem, so a failure does not advise the user to ask for less.
-    counts_containers: bool = False
+    #: If the value is a number of containers: returns whether a container is one of them.
+    counts: Callable[[TimedContainer], bool] | None = None
 
 
 class Level(Property):
@@ -148,10 +149,20 @@ def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: 
         took = stretch.since - after
         if took < low:
             return Answer(FAIL, _too_soon(took, low), min(end, deadline))
+        if stretch.until is None and _is_about_to_break(q, history):
+            return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
         return Answer(PASS, f"held throughout, {until}" if is_left_over else f"after {seconds(took)}, {until}")
     if end < deadline:
         return _cut_short(q, after, end)
     return Answer(FAIL, _too_late(stretches, after, deadline, q, history), deadline)
+
+
+def _is_about_to_break(q: Quantity, history: History) -> bool:
+    """Return whether the value is right at the end only thanks to containers that are known to crash."""
+    if q.counts is None:
+        return False
+    crashing = sum(one.will_crash and q.counts(one) for one in history.crash_loops.timed_containers())
+    return not q.right(max(0, q.steps.now - crashing))
 
 
 def _reached(within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
@@ -217,7 +228,8 @@ def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: 
         text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
         if late is not None:
             return f"{text}; again after {seconds(late.since - after)}"
-        return text if q.counts_containers else f"{text}; if it need not last, use `reached_within`"
+        # Containers that run only briefly are a problem, so the user is not advised to ask for less of them.
+        return text if q.counts is not None else f"{text}; if it need not last, use `reached_within`"
     if late is not None:
         cause = related.last_related(history, q.relation, deadline, late.since)
         text = f"only after {seconds(late.since - after)}"

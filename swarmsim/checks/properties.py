@@ -23,7 +23,7 @@ from .answer import Answer, Property, service_in
 from .counters import EventCount, LeaderChanges, LostRequests
 from .levels import Level, Quantity
 from .restored import Restored
-from .verdict import FAIL, PASS, UNKNOWN, Expectation, in_counts
+from .verdict import FAIL, Expectation, in_counts
 
 
 class ServiceCount(Level):
@@ -36,20 +36,16 @@ class ServiceCount(Level):
     def quantities(self, e: Expectation, history: History) -> list[Quantity]:
         steps = self._read(service_in(e, history), e)
         relation = partial(related.to_service, e.names[0])
-        return [Quantity(steps, partial(_has_count, e), str, relation, counts_containers=self._of_containers)]
+        counts = (lambda container: container.service == e.names[0]) if self._of_containers else None
+        return [Quantity(steps, partial(_has_count, e), str, relation, counts=counts)]
 
     def outages(self, e: Expectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
 
     def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
         answer = super().judge(e, history, end)
-        if e.within is None:
-            return answer
-        if answer.state is FAIL:
+        if answer.state is FAIL and e.within is not None:
             return answer._replace(seen=answer.seen + self._explain(e, history, answer.failed_at))
-        if answer.state is PASS and e.must_last and self._of_containers and self._is_about_to_break(e, history, end):
-            seen = "the run ended before it could be seen to last: the containers keep exiting with an error"
-            return Answer(UNKNOWN, seen)
         return answer
 
     def _explain(self, e: Expectation, history: History, deadline: Micros) -> str:
@@ -63,16 +59,6 @@ class ServiceCount(Level):
             return "; old tasks count too, so to check that the replicas are restored, use `restored_within`"
         reason = describe_missing(history, service.name, deadline)
         return f"; missing replicas: {reason}" if reason else ""
-
-    def _is_about_to_break(self, e: Expectation, history: History, end: Micros) -> bool:
-        """Return whether the condition was reached for good only thanks to containers that are known to crash."""
-        assert e.after is not None
-        assert e.within is not None
-        steps = self._read(service_in(e, history), e)
-        if not all(_has_count(e, value) for _, _, value in steps.spans(min(e.after + e.within[1], end), end + 1)):
-            return False  # a related entry has ended it
-        crashing = sum(one.will_crash for one in history.crash_loops.timed_containers() if one.service == e.names[0])
-        return not _has_count(e, max(0, steps.at(end) - crashing))
 
 
 class UpdateStatus(Level):
@@ -110,10 +96,11 @@ class NodeContainers(Level):
     """The number of containers that run on a node."""
 
     def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        return [
-            Quantity(node.running, partial(_has_count, e), str, partial(related.to_node_containers, name), name, True)
-            for name, node in _nodes(e, history).items()
-        ]
+        def quantity(name: str, node: Node) -> Quantity:
+            relation = partial(related.to_node_containers, name)
+            return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda one: one.node == name)
+
+        return [quantity(name, node) for name, node in _nodes(e, history).items()]
 
 
 class Leader(Level):

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from ..api.values import Micros
 from ..history import History
 from ..history.crash_loops import outage_periods
-from ..history.missing import describe_missing
+from ..history.missing import describe_missing, shortfall
 from ..history.starts import FOREVER
 from . import related
 from .answer import Answer, Property, empty_period
@@ -44,7 +44,7 @@ class Restored(Property):
         overlapping = recoveries(e, history)
         # A crash loop that is older than `from` has further outages that begin in the period.
         covered = [one for one in overlapping if one.since >= e.from_ or one.is_crash_loop]
-        late = [one for one in covered if min(one.until, end) > deadline_of(one, e)]
+        late = [one for one in covered if _is_late(one, e, history, end)]
         if late:
             deadline = deadline_of(late[0], e)
             seen = _describe_failure(late, deadline, history, end)
@@ -77,6 +77,13 @@ def deadline_of(recovery: Recovery, e: Expectation) -> Micros:
     return max(recovery.since, e.from_) + e.restored_within
 
 
+def _is_late(recovery: Recovery, e: Expectation, history: History, end: Micros) -> bool:
+    deadline = deadline_of(recovery, e)
+    if deadline == end and recovery.service and not recovery.is_crash_loop and recovery.until > end:
+        return shortfall(history, recovery.service, end) is not None  # outages leave out the last microsecond of a run
+    return deadline <= end and deadline < recovery.until
+
+
 def _services(e: Expectation, history: History) -> list[str]:
     """Return the services that the expectation covers. Jobs have no outages."""
     services = history.services.by_name
@@ -96,7 +103,7 @@ def _of_service(name: str, history: History) -> list[Recovery]:
 def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History, end: Micros) -> str:
     """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
     for recovery in overlapping:
-        if min(recovery.until, end) > deadline_of(recovery, e):
+        if _is_late(recovery, e, history, end):
             # It is not covered, but no other outage can begin while it lasts, so it hides what happens in the period.
             text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
             return f"{text}, {seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
@@ -109,7 +116,7 @@ def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History
             if not container.has_precedent and container.service in _services(e, history):
                 return f"the run ended before a container of {container.service} reached the end of its `run` time"
     if not overlapping and history.why_not_measured:
-        return f"there was no outage, but {history.why_not_measured}"
+        return f"no outage was seen, but {history.why_not_measured}"
     if e.subject == "leader" or _services(e, history):
         return ""
     if not e.names:
@@ -143,6 +150,6 @@ def _describe_failure(late: list[Recovery], deadline: Micros, history: History, 
     if not first.service:
         leader = history.nodes.leader.at(deadline)
         text += "; at the deadline, " + (f"{leader} leads but cannot commit" if leader else "no manager leads")
-    elif not first.is_crash_loop and (missing := describe_missing(history, first.service, deadline)):
+    elif missing := describe_missing(history, first.service, deadline):
         text += f"; replicas missing at the deadline: {missing}"
     return f"{text}; {len(late) - 1} more also took too long" if len(late) > 1 else text

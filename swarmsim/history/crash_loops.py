@@ -12,6 +12,7 @@ Containers that a fault of the timeline kills are no crash loop, however often t
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -32,6 +33,7 @@ class TimedContainer(NamedTuple):
     """A container that is running at the end of the run, and will exit by itself."""
 
     service: str
+    node: str
     started: Micros
     exits_by: Micros  # the latest time at which its `run` time can be over
     has_precedent: bool  # another container of its version has exited by itself, so its exit code is known
@@ -78,13 +80,13 @@ class CrashLoops:
             for write in service.events
         }
         containers = []
-        for task in self._history.tasks.containers:
+        for task, node in self._history.tasks.containers.items():
             version = self._version(task)
             spec = specs.get(version)
             if spec is not None and spec.ends_alone:
                 started = self._history.tasks.by_id[task].container.times[-1]
                 known = version in self._exited, version in self._first_crash
-                containers.append(TimedContainer(spec.service, started, started + spec.run_time, *known))
+                containers.append(TimedContainer(spec.service, node, started, started + spec.run_time, *known))
         return containers
 
     def _version(self, task: str) -> Version:
@@ -124,12 +126,17 @@ class CrashLoops:
                 self._doomed.setdefault(served.service, []).append(Period(max(since, served.since), until))
 
     def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
-        """Extend the parts by the outages that they touch, and keep what holds more than one outage."""
+        """Extend the parts by the outages that they touch. An outage in which no part begins later is no loop."""
         if not parts:
             return []
         outages = outage_periods(self._history, service)
-        plain = set(outages)
-        return [period for period in _merged([*parts, *outages]) if period.length and period not in plain]
+        plain, starts = set(outages), sorted(part.since for part in parts)
+        return [
+            period
+            for period in _merged([*parts, *outages])
+            if period.length
+            and (period not in plain or bisect_right(starts, period.since) < bisect_right(starts, period.until))
+        ]
 
 
 def outage_periods(history: History, service: str) -> list[Period]:

@@ -54,8 +54,8 @@ def test_the_shipped_drain_fails_when_containers_start_slowly() -> None:
 
     failed = [verdict for verdict in swarmsim.run(scenario).verdicts if not verdict.passed]
 
-    assert [verdict.name for verdict in failed] == ["web running 12 within 15s after drain"]
-    assert failed[0].seen.startswith("10 at the deadline")
+    assert [verdict.name for verdict in failed] == ["web restored within 15s"]
+    assert failed[0].seen.endswith("missing at the deadline: 2 starting")
 
 
 def test_a_condition_that_was_not_broken_must_hold_at_the_deadline_despite_a_related_entry() -> None:
@@ -279,3 +279,181 @@ def test_a_registry_fault_that_delays_a_pull_is_related() -> None:
     ]
 
     assert first_verdict(timeline, {"convergence": "30s"}).state == "PASS"
+
+
+# ---- "and then lasts" is tested ----
+def exiting(run: str, code: int = 1) -> dict[str, Any]:
+    return {"web": {**WEB, "x-sim": {"run": run, "exit": code}}}
+
+
+@pytest.mark.parametrize("run", ["15s", "5m", "1d"])
+def test_a_run_without_duration_lasts_until_containers_with_a_run_time_have_exited(run: str) -> None:
+    verdict = first_verdict([], running(3, "30s", "0s"), services=exiting(run))
+
+    assert (verdict.state, verdict.seen[:16]) == ("FAIL", "only temporarily")
+    assert "reached_within" not in verdict.seen
+
+
+def test_the_run_also_waits_for_the_containers_of_a_needed_service() -> None:
+    services = {"web": {**WEB, "x-sim": {"needs": "db"}}, "db": {"image": "db:1", "x-sim": {"run": "5m", "exit": 1}}}
+
+    assert first_verdict([], running(3, "30s", "0s"), services=services).state == "FAIL"
+
+
+def test_the_run_does_not_wait_for_the_containers_of_an_unrelated_service() -> None:
+    services = {"web": WEB, "backup": {"image": "backup:1", "x-sim": {"run": "1h"}}}
+
+    result = swarmsim.run(swarmsim.Scenario(cluster=CLUSTER, services=services, expect=[running(3, "30s", "0s")]))
+
+    assert (result.state, result.ended_at) == ("PASS", 30_000_001)
+
+
+@pytest.mark.parametrize("subject", [{"service": "web"}, {"node": "m1"}])
+def test_a_duration_that_ends_between_two_crashes_is_unknown(subject: dict[str, Any]) -> None:
+    expect = {**subject, "running": 3, "within": "30s", "after": "0s"}
+
+    verdict = first_verdict([], expect, cluster={"managers": 1}, services=exiting("15s"), duration="32s")
+
+    assert verdict.state == "UNKNOWN"
+
+
+# ---- batches and repetitions ----
+@pytest.mark.parametrize(("times", "state"), [(2, "PASS"), (3, "FAIL")])
+def test_every_repetition_of_the_anchor_is_judged(times: int, state: str) -> None:
+    web = {"image": "web:1", "deploy": {"replicas": 3, "restart_policy": {"max_attempts": 2}}}
+    timeline = [{"at": "10s", "kill": "web.1", "every": "30s", "times": times}]
+
+    verdict = first_verdict(timeline, running(3, "15s", "kill"), services={"web": web})
+
+    assert (verdict.state, f"`kill-{times}`: " in verdict.seen) == (state, True)
+
+
+@pytest.mark.parametrize(("after", "state"), [("drain", "FAIL"), ("drain.end", "FAIL"), ("drain-2", "PASS")])
+def test_every_batch_of_the_anchor_is_judged_unless_one_is_named(after: str, state: str) -> None:
+    timeline = [{"at": "10s", "drain": "workers", "parallel": 1, "every": "60s"}, {"at": "300s", "activate": "workers"}]
+
+    assert first_verdict(timeline, running(3, "20s", after)).state == state
+
+
+@pytest.mark.parametrize(
+    ("node", "state"),
+    [("crash.target", "PASS"), ("w2", "PASS"), ("w4", "FAIL"), ("w1..w3", "PASS"), ("workers", "FAIL")],
+)
+def test_an_expectation_about_nodes_follows_the_batches_that_hit_them(node: str, state: str) -> None:
+    timeline = [{"at": "10s", "crash": "w1..w3", "for": "30s", "parallel": 1}]
+
+    assert first_verdict(timeline, {"node": node, "state": "down", "within": "17s", "after": "crash"}).state == state
+
+
+def test_a_run_without_duration_lasts_until_the_deadline_of_the_last_batch() -> None:
+    timeline = [{"at": "10s", "kill": "web.1", "every": "5m", "times": 2}]
+
+    assert first_verdict(timeline, running(3, "4m", "kill")).state == "PASS"
+
+
+# ---- a condition that missed an outage ----
+FULL = {"web": {"image": "web:1", "deploy": {"replicas": 4, "resources": {"reservations": {"memory": "6G"}}}}}
+
+
+@pytest.mark.parametrize(
+    ("verb", "what"),
+    [("partition", {"running": 4}), ("partition", {"serving": 4}), ("crash", {"tasks": 4, "state": "running"})],
+)
+@pytest.mark.parametrize("after", ["{}", "{} + 5s"])
+def test_a_condition_that_missed_an_outage_is_unknown(verb: str, what: dict[str, Any], after: str) -> None:
+    timeline = [{"at": "10s", verb: "w1", "for": "2m"}]
+    expect = {"service": "web", **what, "within": "40s", "after": after.format(verb)}
+
+    verdict = first_verdict(timeline, expect, services=FULL)
+
+    assert (verdict.state, "`restored_within`" in verdict.seen) == ("UNKNOWN", True)
+    assert first_verdict(timeline, {**expect, "nothing_happens": True}, services=FULL).state == "PASS"
+
+
+@pytest.mark.parametrize("between", [[], [{"at": "crash + 10s", "label": "m1", "labels": {"a": "b"}}]])
+def test_an_outage_after_the_deadline_makes_it_unknown_too(between: list[dict[str, Any]]) -> None:
+    timeline = [{"at": "steady + 5s", "crash": "node running web.1", "how": "engine", "for": "5s"}, *between]
+    services = {"web": {**WEB, "x-sim": {"start": "60s"}}}
+
+    assert first_verdict(timeline, running(3, "2s", "crash"), services=services).state == "UNKNOWN"
+
+
+def test_an_outage_that_a_later_entry_causes_is_not_missed() -> None:
+    timeline = [{"at": "10s", "crash": "m3"}, {"at": "60s", "kill": "web.1"}]
+
+    assert first_verdict(timeline, running(3, "30s", "crash")).state == "PASS"
+
+
+def test_a_condition_that_describes_an_outage_has_not_missed_it() -> None:
+    expect = {"leader": "none", "within": "5s", "after": "crash + 5s"}
+
+    assert first_verdict([{"at": "10s", "crash": ["m1", "m2"]}], expect).state == "PASS"
+
+
+@pytest.mark.parametrize("seed", range(1, 6))
+def test_a_leader_that_is_cut_off_does_not_pass_for_any_leader(seed: int) -> None:
+    expect = {"leader": "any", "within": "3s", "after": "partition"}
+
+    assert first_verdict([{"at": "10s", "partition": "leader", "for": "60s"}], expect, seed=seed).state != "PASS"
+
+
+@pytest.mark.parametrize(("within", "state"), [("3s", "UNKNOWN"), ("30s", "PASS")])
+def test_a_leader_that_commits_again_by_the_deadline_was_not_lost(within: str, state: str) -> None:
+    expect = {"leader": "any", "within": within, "after": "freeze"}
+
+    assert first_verdict([{"at": "10s", "freeze": "leader", "for": "5s"}], expect).state == state
+
+
+# ---- messages ----
+def test_too_many_containers_after_a_partition_point_to_restored_within() -> None:
+    timeline = [{"at": "10s", "partition": "node running web.1", "for": "2m"}]
+
+    verdict = first_verdict(timeline, running(3, "40s", "partition"))
+
+    assert (verdict.state, verdict.seen.endswith("use `restored_within`")) == ("FAIL", True)
+    assert first_verdict(timeline, {"service": "web", "restored_within": "40s"}).state == "PASS"
+
+
+@pytest.mark.parametrize("later", [{"scale": "web", "replicas": 2}, {"activate": "managers"}])
+def test_a_failure_reports_the_value_at_the_deadline_and_not_after_a_later_command(later: dict[str, Any]) -> None:
+    timeline = [{"at": "10s", "scale": "web", "replicas": 7, "name": "up"}, {"at": "60s", **later}]
+
+    seen = first_verdict(timeline, running(7, "30s", "up"), services=FULL).seen
+
+    assert seen.startswith("4 at the deadline, 40.0 s")
+    assert "3 pending: no suitable node (insufficient resources" in seen
+
+
+# ---- reached_within ----
+UPDATE = [{"at": "10s", "update": "web", "image": "web:2"}]
+
+
+def test_a_state_that_does_not_last_points_to_reached_within() -> None:
+    expect = {"service": "web", "update": "updating", "after": "update"}
+
+    assert first_verdict(UPDATE, {**expect, "within": "5s"}).seen.endswith("use `reached_within`")
+    assert first_verdict(UPDATE, {**expect, "reached_within": "5s"}).state == "PASS"
+
+
+@pytest.mark.parametrize(
+    ("update", "limit", "duration", "state"),
+    [
+        ("completed", "60s", "2m", "PASS"),
+        ("completed", "5s", "2m", "FAIL"),
+        ("completed", "50s..60s", "2m", "FAIL"),
+        ("paused", "60s", "2m", "FAIL"),
+        ("completed", "60s", "12s", "UNKNOWN"),
+        ("updating", "60s", "12s", "PASS"),
+    ],
+)
+def test_reached_within_is_decided_by_the_first_time(update: str, limit: str, duration: str, state: str) -> None:
+    expect = {"service": "web", "update": update, "reached_within": limit, "after": "update"}
+
+    assert first_verdict(UPDATE, expect, duration=duration).state == state
+
+
+@pytest.mark.parametrize(("nodes", "state"), [("node running web.1", "PASS"), ("workers", "UNKNOWN")])
+def test_reached_within_is_not_satisfied_by_the_state_from_before(nodes: str, state: str) -> None:
+    expect = {"service": "web", "running": 3, "reached_within": "30s", "after": "drain"}
+
+    assert first_verdict([{"at": "10s", "drain": nodes}], expect).state == state
