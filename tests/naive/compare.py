@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import json
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
+from collections.abc import Callable
 from math import isnan
 from typing import NamedTuple
 
@@ -16,9 +17,13 @@ import swarmsim
 from swarmsim.history.metrics import METRICS
 
 from . import judge, outages
-from .expectations import expectations
+from .expectations import expectations, recovery_expectations
 from .sampler import observe
-from .scenarios import Words, scenario
+from .scenarios import Words
+from .states import FAIL, PASS, UNKNOWN
+from .variations import varied_scenario
+
+FORMS = ("restored_within", "reached_within", "within")
 
 
 class Answer(NamedTuple):
@@ -26,31 +31,40 @@ class Answer(NamedTuple):
     product: object
     naive: object
     remark: str = ""
+    form: str = "measurements"
 
 
-def case(seed: int) -> Words:
+def case(seed: int, generate: Callable[[int], Words] = varied_scenario) -> Words:
     """A generated scenario with its expectations."""
-    words = scenario(seed)
-    return words | {"expect": expectations(words, observe(words)[1])}
-
-
-def answers(seed: int) -> list[Answer]:
-    words = scenario(seed)
+    words = generate(seed)
     seen = observe(words)[1]
-    words["expect"] = expectations(words, seen)
+    return words | {"expect": expectations(words, seen) + recovery_expectations(words, seen)}
+
+
+def answers(seed: int, generate: Callable[[int], Words] = varied_scenario) -> list[Answer]:
+    words = generate(seed)
+    seen = observe(words)[1]
+    words["expect"] = expectations(words, seen) + recovery_expectations(words, seen)
     if "stop_at" in words:
         result = swarmsim.run(swarmsim.Scenario(**words), gossip=seed % 4 == 0)
     else:  # the expectations decide when the run ends
         result, seen = observe(words)
     found = []
     for expect, verdict in zip(words["expect"], result.verdicts, strict=False):
-        found.append(Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), verdict.seen))
+        found.append(Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), verdict.seen, _form(expect)))
     for service in sorted(words["services"].keys() - {"job"}):
         for name, naive in outages.measures(service, seen).items():
             value = METRICS[name].read(result.history, [service]).value
             product = None if isnan(value) else round(value * 1e6)
             found.append(Answer(f"{service} {name} in microseconds", product, naive))
     return found
+
+
+def _form(expect: Words) -> str:
+    form = next((form for form in FORMS if form in expect), "other expectations")
+    if form != "restored_within":
+        return form
+    return f"{form}, {'leader' if 'leader' in expect else 'one service' if 'service' in expect else 'all services'}"
 
 
 def disagreements(seed: int, found: list[Answer]) -> list[str]:
@@ -64,17 +78,22 @@ def disagreements(seed: int, found: list[Answer]) -> list[str]:
 
 def main(seeds: str) -> int:
     first, _, last = seeds.partition("..")
-    counts: Counter[str] = Counter()
+    counts: dict[str, Counter[object]] = defaultdict(Counter)
+    different = 0
     for seed in range(int(first), int(last or first) + 1):
         if not last:
             print(json.dumps(case(seed)))
         found = answers(seed)
-        counts.update(str(one.naive) if isinstance(one.naive, str) else "measurements" for one in found)
+        for one in found:
+            counts[one.form][one.naive] += 1
         for line in disagreements(seed, found):
-            counts["disagreements"] += 1
+            different += 1
             print(line, flush=True)
-    print(", ".join(f"{counts[key]} {key}" for key in ("PASS", "FAIL", "UNKNOWN", "measurements", "disagreements")))
-    return 1 if counts["disagreements"] else 0
+    measurements = counts.pop("measurements").total()
+    for form in sorted(counts):
+        print(f"{form}: " + ", ".join(f"{counts[form][state]} {state}" for state in (PASS, FAIL, UNKNOWN)))
+    print(f"{measurements} measurements, {different} disagreements")
+    return 1 if different else 0
 
 
 if __name__ == "__main__":

@@ -6,9 +6,11 @@ of the times lie on a change of the state, or one microsecond beside it.
 
 from __future__ import annotations
 
+from itertools import pairwise
 from random import Random
 
-from .judge import moment
+from . import restored
+from .judge import holds, moment
 from .sampler import Observed, Sample
 from .scenarios import Words
 
@@ -31,6 +33,49 @@ def expectations(words: Words, seen: Observed, count: int = 12) -> list[Words]:
     return found
 
 
+def recovery_expectations(spec: Words, seen: Observed) -> list[Words]:
+    """Expectations with `restored_within`, `reached_within` and `nothing_happens`, from their own random stream."""
+    rng = Random(f"recovery expectations {spec['seed']}")
+    found = [_restored(rng, spec, seen) for _ in range(6)]
+    return found + [_deadline(rng, spec, seen, key) for key in ["reached_within"] * 3 + ["within"] * 2]
+
+
+def _restored(rng: Random, spec: Words, seen: Observed) -> Words:
+    """Most limits are the length of an outage, and most periods begin or end where an outage does."""
+    service = rng.choice(sorted(spec["services"].keys() - {"job"}))
+    expect = rng.choice([{"service": "web"}, {"service": service}, {}, {"leader": "any"}]).copy()
+    start, end = rng.choice(restored.spans(expect, seen) or [(0, seen.end)])
+    edges = [max(0, time + rng.choice([-1, 0, 1])) for time in (start, start, end, rng.randint(start, end))]
+    moments = [*(f"{time}us" for time in edges), "steady", rng.choice(_anchors(spec))]
+    first, until = sorted(rng.sample(moments, 2), key=lambda text: moment(text, seen) or 0)
+    periods = [{}, {}, {"from": first}, {"from": until}]
+    if (moment(first, seen) or 0) < (moment(until, seen) or 0):
+        periods += [{"until": until}, {"from": first, "until": until}]
+    period = rng.choice(periods)
+    since = rng.choice([start, moment(period.get("from", f"{start}us"), seen) or start])
+    limit = end - since + rng.choice([-1, 0, 1])
+    if limit < 1 or rng.random() < 0.3:
+        limit = rng.choice([1, 5, 15, 30, 60]) * SECOND
+    return expect | {"restored_within": f"{limit}us"} | period
+
+
+def _deadline(rng: Random, spec: Words, seen: Observed, key: str) -> Words:
+    """A `within` or `reached_within` after an entry. Most deadlines are on a change of the condition itself."""
+    anchor = rng.choice(_anchors(spec))
+    after = moment(anchor, seen) or 0
+    what = {"started": 0}
+    while what.keys() & {"started", "leader_changes"}:
+        time = rng.choice([after - 1, after + _span(rng, seen, after), after + _span(rng, seen, after)])
+        what = _condition(rng, spec, seen, seen.at(time))
+    spans = [_span(rng, seen, after)]
+    if "node" not in what:
+        states = [(time, holds(what, sample, seen)) for time, sample in seen.during(after, seen.end)]
+        spans += [time - after for (_, before), (time, now) in pairwise(states) if before != now] * 2
+    short, long = sorted(max(1, rng.choice(spans) + rng.choice([-1, 0, 1])) for _ in range(2))
+    limit = rng.choice([f"{short}us", f"{long}us", f"{long}us", f"{short}us..{max(long, short + 1)}us"])
+    return what | {key: limit, "after": anchor} | ({"nothing_happens": True} if rng.random() < 0.25 else {})
+
+
 def _anchors(words: Words) -> list[str]:
     lasting = ("crash", "stop_engine", "freeze", "partition", "unhealthy", "kill")
     ending = [entry for entry in words["timeline"] if "for" in entry or not any(verb in entry for verb in lasting)]
@@ -44,7 +89,7 @@ def _condition(dice: Random, words: Words, seen: Observed, sample: Sample) -> Wo
     state = dice.choice(["running", "failed", "shutdown", *(task.state for task in tasks)])
     nodes = list(sample.store.nodes)
     node = dice.choice(nodes)
-    hit = [f"{name}.target" for name, entry in seen.entries.items() if entry.nodes]
+    hit = [f"{name}.target" for name, entry in seen.entries.items() if entry.nodes and name == entry.words["name"]]
     target = dice.choice([node, node, "workers", "nodes", dice.sample(nodes, 2), *hit])
     stored = sample.store.services.get(service)
     started = sum(of == service for _, of in seen.starts)

@@ -10,23 +10,52 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Any
 
+from . import leaderless, restored
+from .crash_loops import has_crashed
+from .outages import outages
 from .sampler import Entry, Observed, Sample, Task
+from .states import FAIL, PASS, UNKNOWN, worst
 
 Words = dict[str, Any]
 
-PASS, FAIL, UNKNOWN = "PASS", "FAIL", "UNKNOWN"
 FINISHED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
 FAULTS = ("crash", "stop_engine", "freeze", "partition", "kill", "unhealthy", "eavesdrop")
 NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "kill", "unhealthy", "eavesdrop")
 
 
 def verdict(expect: Words, seen: Observed) -> str:
+    return worst(_verdict(part, seen) for part in _repetitions(expect, seen))
+
+
+def _repetitions(expect: Words, seen: Observed) -> list[Words]:
+    """The expectation once for each repetition or batch of the entry that its `after` names."""
+    anchor = expect.get("after", "").partition(" + ")[0].removesuffix(".end")
+    names = [name for name, entry in seen.entries.items() if entry.words["name"] == anchor]
+    if len(names) < 2:
+        return [expect]
+    parts = {name: expect | {"after": expect["after"].replace(anchor, name)} for name in names}
+    if expect.get("node") == f"{anchor}.target":
+        return [part | {"node": f"{name}.target"} for name, part in parts.items()]
+    if "node" not in expect or not _nodes(expect["node"], seen):
+        return list(parts.values())
+    found = []
+    for node in _nodes(expect["node"], seen):
+        hit = [name for name in names if node in seen.entries[name].nodes and "parallel" in seen.entries[name].words]
+        found += [parts[name] | {"node": node} for name in hit or names]
+    return found
+
+
+def _verdict(expect: Words, seen: Observed) -> str:
     times = {key: moment(expect[key], seen) for key in ("after", "from", "until") if key in expect}
     if None in times.values() or ("node" in expect and not _nodes(expect["node"], seen)):
         return UNKNOWN
     if "node" in expect and len(nodes := _nodes(expect["node"], seen)) > 1:
-        verdicts = [verdict(expect | {"node": node}, seen) for node in nodes]
-        return FAIL if FAIL in verdicts else UNKNOWN if UNKNOWN in verdicts else PASS
+        return worst(_verdict(expect | {"node": node}, seen) for node in nodes)
+    if "restored_within" in expect:
+        limit = duration(expect["restored_within"])
+        return restored.verdict(expect, seen, limit, times.get("from", 0), times.get("until"))
+    if "reached_within" in expect:
+        return _reached_within(expect, seen, times["after"])
     if "within" in expect:
         return _within(expect, seen, times["after"])
     first, until = times.get("from", 0), times.get("until", seen.end + 1)
@@ -46,21 +75,71 @@ def verdict(expect: Words, seen: Observed) -> str:
 
 
 def _within(expect: Words, seen: Observed, after: int) -> str:
-    earliest, _, latest = expect["within"].rpartition("..")
-    deadline = after + duration(latest)
+    earliest, deadline = _window(expect["within"], after)
     if after > seen.end:
         return UNKNOWN
     periods = list(_periods(expect, seen, after))
     too_short = seen.end < deadline
-    if holds(expect, seen.at(after), seen) and holds(expect, seen.at(after - 1), seen):
-        if too_short:
+    never_false = False
+    if _already_held(expect, seen, after):
+        never_false = periods[0][1] is None or deadline < periods[0][1]
+        if never_false and too_short:
             return UNKNOWN
-        periods = [(start, end) for start, end in periods if start <= deadline and (end is None or deadline < end)]
+        periods = periods if never_false else periods[1:]
     for start, end in periods:
         lasts = not too_short if end is None else _excused(expect, seen, start, end)
         if lasts and start <= deadline:
-            return PASS if start >= after + duration(earliest or "0s") else FAIL
+            if start < earliest:
+                return FAIL
+            if never_false and not expect.get("nothing_happens") and _missed_outage(expect, seen, after, deadline):
+                return UNKNOWN
+            return UNKNOWN if end is None and _depends_on_crashing_containers(expect, seen) else PASS
     return UNKNOWN if too_short else FAIL
+
+
+def _reached_within(expect: Words, seen: Observed, after: int) -> str:
+    earliest, deadline = _window(expect["reached_within"], after)
+    if after > seen.end:
+        return UNKNOWN
+    starts = [start for start, _ in _periods(expect, seen, after) if start <= deadline]
+    proves_nothing = _already_held(expect, seen, after) and not expect.get("nothing_happens")
+    if proves_nothing:
+        starts = starts[1:]
+    if starts:
+        return PASS if earliest <= starts[0] else FAIL
+    return UNKNOWN if proves_nothing or seen.end < deadline else FAIL
+
+
+def _window(limit: str, after: int) -> tuple[int, int]:
+    """The earliest time and the deadline of `T` or `A..B`."""
+    earliest, _, latest = limit.rpartition("..")
+    return after + duration(earliest or "0s"), after + duration(latest)
+
+
+def _already_held(expect: Words, seen: Observed, after: int) -> bool:
+    return holds(expect, seen.at(after), seen) and holds(expect, seen.at(after - 1), seen)
+
+
+def _missed_outage(expect: Words, seen: Observed, after: int, deadline: int) -> bool:
+    if "leader" in expect:
+        periods = leaderless.periods(seen.committers, seen.end)
+        spans = [(start, end) for start, end, same_leader in periods if not (same_leader and end <= deadline)]
+    else:
+        spans = outages(expect["service"], seen) if expect.get("service", "job") != "job" else []
+    later = [entry for entry in seen.entries.values() if entry.began is not None and after < entry.began]
+    for start, end in spans:
+        if after < end and all(holds(expect, sample, seen) for _, sample in seen.during(start - 1, after)):
+            # Only the first outage matters: an entry that comes before it also comes before the others.
+            earlier = [entry for entry in later if entry.began <= start]
+            return not any(_counts_as_related(expect, entry, seen, entry.began, start) for entry in earlier)
+    return False
+
+
+def _depends_on_crashing_containers(expect: Words, seen: Observed) -> bool:
+    """Would the condition be false at the end without the containers of versions that have exited with an error?"""
+    last = seen.at(seen.end)
+    others = [container for container in last.containers if not has_crashed(container, seen.end, seen)]
+    return not holds(expect, last._replace(containers=others), seen)
 
 
 def _periods(expect: Words, seen: Observed, after: int) -> Iterator[tuple[int, int | None]]:
@@ -131,10 +210,13 @@ def _excused(expect: Words, seen: Observed, start: int, end: int) -> bool:
     """Did a related entry begin, or a related fault end, after the condition was reached?"""
     for entry in seen.entries.values():
         for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None):
-            if time is not None and start < time <= end and not entry.refused and not _changed_nothing(entry, seen):
-                if _related(expect, entry, seen, time, end):
-                    return True
+            if time is not None and start < time <= end and _counts_as_related(expect, entry, seen, time, end):
+                return True
     return False
+
+
+def _counts_as_related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -> bool:
+    return not entry.refused and not _changed_nothing(entry, seen) and _related(expect, entry, seen, time, end)
 
 
 def _changed_nothing(entry: Entry, seen: Observed) -> bool:
@@ -144,6 +226,10 @@ def _changed_nothing(entry: Entry, seen: Observed) -> bool:
     if _is(entry, "scale"):
         service = before.services.get(entry.words["scale"])
         return service is not None and service.replicas == entry.words["replicas"]
+    if _is(entry, "update"):
+        old, new = (store.services.get(entry.words["update"]) for store in (before, after))
+        # Even an update with the same spec resets the state of the rolling update.
+        return old is not None and (old.spec, old.update) == (new.spec, new.update)
     return _is(entry, "label", "drain", "pause", "activate") and all(
         before.settings[node] == after.settings[node] for node in entry.nodes
     )
@@ -164,7 +250,7 @@ def _related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -
 def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     if any(entry.words.get(verb) == service for verb in ("scale", "update", "rollback", "remove")):
         return True
-    if (end, service) in seen.ran_out:
+    if any((exit.time, exit.service) == (end, service) for exit in seen.exits):
         return False
     if any(entry.words.get(verb) in (service, f"one of {service}") for verb in ("kill", "unhealthy")):
         return True

@@ -6,6 +6,7 @@ Left out, because no generated scenario has them: containers of a service that e
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import lru_cache
 from itertools import groupby
 from typing import NamedTuple
 
@@ -29,21 +30,12 @@ class Moment(NamedTuple):
 
 def measures(service: str, seen: Observed) -> Mapping[str, int | None]:
     """In microseconds, or None for "not measured". `down` and `degraded` are totals, as in `sweep`."""
-    moments = _moments(service, seen)
-    ends = [moment.time for moment in moments[1:]] + [seen.end]
-    steps = list(zip(moments, ends, strict=True))
-    outages = []
-    for short, group in groupby(steps, lambda step: step[0].available < step[0].desired):
-        period = list(group)
-        losses = [moment.time for moment, _ in period if moment.lost]
-        if short and period[-1] is steps[-1]:
-            outages.append((period[0][0].time, seen.end))
-        elif short and losses and period[-1][1] > _measured_from(seen):
-            outages.append((losses[0], period[-1][1]))
+    steps = _steps(service, seen, seen.end)  # the end itself has no length
+    spans = _outages(steps, seen)
     found = {"down": 0, "degraded": 0, "recovery": 0}
-    if not outages and any(entry.began is None for entry in seen.entries.values()):
+    if not spans and any(entry.began is None for entry in seen.entries.values()):
         return dict.fromkeys(found)
-    for start, end in _merged(outages):
+    for start, end in spans:
         empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.available]
         down = _merged([(since, until) for since, until in empty if since < until])
         edges = [start, *(edge for part in down for edge in part), end]
@@ -52,6 +44,30 @@ def measures(service: str, seen: Observed) -> Mapping[str, int | None]:
         found["degraded"] += sum(length for length in others if length >= 50_000 or not down)
         found["recovery"] = max(found["recovery"], end - start)
     return found
+
+
+def outages(service: str, seen: Observed) -> list[Span]:
+    """An outage that is not over in the last microsecond of the run has the end `seen.end + 1`."""
+    return _outages(_steps(service, seen, seen.end + 1), seen)
+
+
+def _steps(service: str, seen: Observed, end: int) -> list[tuple[Moment, int]]:
+    """The moments before `end`, each with the time at which it is over."""
+    moments = [moment for moment in _moments(service, seen) if moment.time < end]
+    return list(zip(moments, [moment.time for moment in moments[1:]] + [end], strict=True))
+
+
+def _outages(steps: list[tuple[Moment, int]], seen: Observed) -> list[Span]:
+    found = []
+    for short, group in groupby(steps, lambda step: step[0].available < step[0].desired):
+        period = list(group)
+        end = period[-1][1]
+        losses = [moment.time for moment, _ in period if moment.lost]
+        if short and period[-1] is steps[-1]:
+            found.append((period[0][0].time, end))
+        elif short and losses and end > _measured_from(seen):
+            found.append((losses[0], end))
+    return _merged(found)
 
 
 def _merged(spans: list[Span]) -> list[Span]:
@@ -63,42 +79,47 @@ def _merged(spans: list[Span]) -> list[Span]:
 
 def _measured_from(seen: Observed) -> int:
     """An outage that is over by this time is ignored."""
-    first = min((entry.began for entry in seen.entries.values() if entry.began is not None), default=seen.end)
+    began = [entry.began for entry in seen.entries.values() if entry.began is not None]
+    first = min(began, default=seen.end)
     if seen.steady is None or seen.steady > first:
-        return first
+        return min(began, default=0)
     waiting = set(seen.at(seen.steady).store.services) - {"job"}
     for time, sample in seen.during(seen.steady, first):
         waiting = {name for name in waiting if len(_available(name, sample, set())) < _desired(name, sample, True)}
         if not waiting:
             return time
-    return first
+    return min(began, default=0)
 
 
+@lru_cache(maxsize=4)
 def _moments(service: str, seen: Observed) -> list[Moment]:
     requested: dict[str, int] = {}
+    overdue: set[int] = set()  # the times at which a task that was requested 2 s ago does not even exist
     slots, replicas, scaled_at = {0}, 0, 0
     for time, sample in seen.during(0, seen.end):
         stored = sample.store.services.get(service)
         if stored and stored.replicas != replicas:
             replicas, scaled_at = stored.replicas, time
         for task in sample.store.tasks:
-            if task.service == service:
+            if task.service == service and task.id not in requested:
                 # The first task of a slot was requested by the `create` or `scale`.
-                requested.setdefault(task.id, time if task.slot in slots else scaled_at)
+                requested[task.id] = time if task.slot in slots else scaled_at
                 slots.add(task.slot)
+                if requested[task.id] + 2 * SECOND < time:
+                    overdue.add(requested[task.id] + 2 * SECOND)
     times = {0, *seen.times, *(time + 2 * SECOND for time in requested.values())}
     times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
     moments: list[Moment] = []
     was_available: set[str] = set()
     starting: set[str] = set()
     running: set[str] = set()
-    for time in sorted(time for time in times if time < seen.end):  # the end itself has no length
+    for time in sorted(time for time in times if time <= seen.end):
         sample, cut_off = seen.at(time), _cut_off(seen, time)
         away = cut_off | _hit(seen, time, "crash", "stop_engine", "freeze")
         available = _available(service, sample, cut_off)
         was_available |= available
         tasks = [task for task in sample.store.tasks if task.service == service and task.id not in was_available]
-        lost = bool(moments) and len(available) < moments[-1].available
+        lost = time in overdue or (bool(moments) and len(available) < moments[-1].available)
         for task in tasks:
             if task.id in starting or task.desired in MEANT_TO_RUN:
                 lost |= task.id in running and not any(container.task == task.id for container in sample.containers)

@@ -18,6 +18,9 @@ import swarmsim
 from swarmsim.agent.service_binding import ServiceBinding
 from swarmsim.api.health import Health, health_check
 from swarmsim.sim.engine import Engine
+from swarmsim.sim.program import Program
+
+from .leaderless import committer
 
 STOPPED = ("shutdown", "remove")
 
@@ -30,6 +33,17 @@ class Container(NamedTuple):
     serving: bool
     unproven: bool  # it waits to become healthy
     failing: bool  # it hangs, or misses a service that it needs
+    version: int  # equal for containers of one service whose tasks have the same spec
+    has_run_time: bool
+
+
+class Exit(NamedTuple):
+    """A container has reached the end of its `run` time."""
+
+    time: int
+    service: str
+    version: int
+    code: int
 
 
 class Task(NamedTuple):
@@ -48,6 +62,7 @@ class Service(NamedTuple):
     iteration: int | None
     completed: frozenset[str]  # the tasks of this iteration that have been seen COMPLETE
     constrained: bool
+    spec: Any
 
 
 class Store(NamedTuple):
@@ -71,7 +86,7 @@ class Entry(NamedTuple):
     refused: bool
 
 
-@dataclass
+@dataclass(eq=False)
 class Observed:
     """`samples[i]` is the state at the end of every microsecond from `times[i]` until the next of the `times`."""
 
@@ -81,7 +96,10 @@ class Observed:
     elections: list[int] = field(default_factory=list)  # when a manager became leader
     entries: dict[str, Entry] = field(default_factory=dict)
     missed: set[tuple[str, str]] = field(default_factory=set)  # a service, and one without which it has failed
-    ran_out: set[tuple[int, str]] = field(default_factory=set)  # when a container's `run` time ended, and its service
+    exits: list[Exit] = field(default_factory=list)
+    #: When a container exited because it missed a service, its own service, and the one that it missed.
+    gave_up: list[tuple[int, str, str]] = field(default_factory=list)
+    committers: list[tuple[int, str | None]] = field(default_factory=list)  # each change of the leader that can commit
     steady: int | None = None
     end: int = 0  # the last microsecond of the run
 
@@ -106,12 +124,19 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
         return patch.object(ServiceBinding, method.__name__, call)
 
     def ran_out(engine: Engine, event: Any, method: Any = Engine._ran_out) -> None:
-        if event.value[0].running:
-            sampler.seen.ran_out.add((engine.env.now, event.value[0].service))
+        container, code, _ = event.value
+        if container.running:
+            sampler.seen.exits.append(Exit(engine.env.now, container.service, sampler.version(container), code))
         method(engine, event)
 
-    exits = patch.object(Engine, "_ran_out", ran_out)
-    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits:
+    def give_up(program: Program, needed: str, seq: int, method: Any = Program._give_up) -> None:
+        was_running = program.container.running
+        method(program, needed, seq)
+        if was_running and not program.container.running:
+            sampler.seen.gave_up.append((program.env.now, program.container.service, needed))
+
+    exits, gives_up = patch.object(Engine, "_ran_out", ran_out), patch.object(Program, "_give_up", give_up)
+    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits, gives_up:
         simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=False)
         sampler = _Sampler(simulation.cluster, balanced)
         simulation.env.after_each_microsecond(sampler.look)
@@ -119,10 +144,12 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
     sampler.sample(result.ended_at)
     seen, timeline = sampler.seen, simulation.timeline
     seen.end, seen.steady = result.ended_at, timeline.steady_at
-    for entry in words.get("timeline", ()):
-        life = timeline.lives[entry["name"]]
-        nodes = timeline.targets.get(entry["name"], ())
-        seen.entries[entry["name"]] = Entry(entry, life.begun_at, life.ended_at, nodes, bool(life.error))
+    written = {entry["name"]: entry for entry in words.get("timeline", ())}
+    for name, life in timeline.lives.items():
+        entry = written[name.partition("-")[0]]  # `e1-2` is the second repetition or batch of `e1`
+        seen.entries[name] = Entry(
+            entry, life.begun_at, life.ended_at, timeline.targets.get(name, ()), bool(life.error)
+        )
     return result, seen
 
 
@@ -132,11 +159,14 @@ class _Sampler:
         self.balanced = (
             balanced  # by task: True once its node adds it to the load balancers, False once it takes it out
         )
-        self.stopped_early: set[str] = set()  # tasks that were shut down while they waited to become healthy
+        self.stopped: set[str] = set()  # tasks that were shut down or removed
+        self.stopped_early: set[str] = set()  # those of them whose container had yet to become healthy
         self.stores: dict[str, Any] = {}  # by manager; one that crashes may have applied a commit in that microsecond
         self.seen = Observed()
         self.listens_at: dict[str, int] = {}  # by task, for every container that has started
         self.terms = {(name, node.raft.term) for name, node in cluster.nodes.items() if name == cluster.leader()}
+        self.specs: list[Any] = []  # by version
+        self.versions: dict[str, int] = {}  # by task
         self.index = -1
         self.store = Store({}, {}, {}, [])
 
@@ -170,14 +200,25 @@ class _Sampler:
             self.stores[name] = node.store
         for store in self.stores.values():
             if store.index > self.index:
-                self.index, before, self.store = store.index, self.store, _copy(store, self.store)
-                changed = {task.id for task in set(self.store.tasks) - set(before.tasks) if task.desired in STOPPED}
-                self.stopped_early |= changed & {container.task for container in containers if container.unproven}
+                self.index, self.store = store.index, _copy(store, self.store)
+                self.stopped |= {task.id for task in self.store.tasks if task.desired in STOPPED}
+        self.stopped_early |= self.stopped & {container.task for container in containers if container.unproven}
         sample = Sample(containers, max(leaders)[1] if leaders else None, self.store)
         seen = self.seen
         if not seen.samples or (sample != seen.samples[-1] and now >= seen.times[-1]):
             seen.times.append(now)
             seen.samples.append(sample)
+        leader = committer(self.cluster)
+        if not seen.committers or leader != seen.committers[-1][1]:
+            seen.committers.append((now, leader))
+
+    def version(self, container: Any) -> int:
+        if container.task not in self.versions:
+            spec = container.service, container.spec.spec, container.spec.spec.container.behaviour
+            if spec not in self.specs:
+                self.specs.append(spec)
+            self.versions[container.task] = self.specs.index(spec)
+        return self.versions[container.task]
 
     def _describe(self, container: Any, now: int) -> Container:
         problems = container.program._problems if container.program else ()
@@ -191,7 +232,15 @@ class _Sampler:
         )
         unproven = checked and container.health is Health.STARTING
         return Container(
-            container.task, container.service, container.slot, container.node, serving, unproven, bool(problems)
+            container.task,
+            container.service,
+            container.slot,
+            container.node,
+            serving,
+            unproven,
+            bool(problems),
+            self.version(container),
+            container.spec.spec.container.behaviour.run is not None,
         )
 
 
@@ -211,6 +260,7 @@ def _copy(store: Any, before: Store) -> Store:
             service.job_iteration,
             frozenset(completed).union(known.completed if known and known.iteration == service.job_iteration else ()),
             bool(placement and any("node.labels" in constraint for constraint in placement.constraints)),
+            service.spec,
         )
     tasks = [
         Task(

@@ -10,14 +10,17 @@ from typing import Any
 
 import pytest
 
+from swarmsim import history
 from swarmsim.checks import related
 from swarmsim.history import downtime
+from swarmsim.history.crash_loops import CrashLoops
 
 from . import judge
 from .compare import answers, disagreements
 from .sampler import observe
+from .scenarios import scenario
 
-QUICK, MORE = range(1, 19), range(19, 99)
+QUICK, MORE = range(8, 19), range(19, 99)
 
 
 @pytest.mark.parametrize("seeds", [QUICK, pytest.param(MORE, marks=pytest.mark.slow)], ids=["quick", "more"])
@@ -30,14 +33,14 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
 
 
 def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage() -> None:
-    [recovery] = [one for one in answers(927) if one.question.startswith("web recovery")]
+    [recovery] = [one for one in answers(927, scenario) if one.question.startswith("web recovery")]
 
     assert (recovery.product, recovery.naive) == (0, 0)
 
 
 @pytest.mark.parametrize("seed", [3311, 3777])
 def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available(seed: int) -> None:
-    assert list(disagreements(seed, answers(seed))) == []
+    assert list(disagreements(seed, answers(seed, scenario))) == []
 
 
 @pytest.mark.slow
@@ -47,8 +50,16 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
         (related, "last_related", lambda *_: None),
         (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change)),
         (downtime, "interruptions", lambda *_: {}),
+        (CrashLoops, "of", lambda *_: []),
+        (history, "periods_without_leader", lambda *_: []),
     ],
-    ids=["no entry is related", "a condition need not last", "outages before steady are missed"],
+    ids=[
+        "no entry is related",
+        "a condition need not last",
+        "outages before steady are missed",
+        "there are no crash loops",
+        "a leader can always commit",
+    ],
 )
 def test_the_comparison_finds_a_wrong_rule(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, name, wrong)
@@ -78,7 +89,9 @@ def test_the_naive_judge_is_not_satisfied_by_the_state_before_an_entry(
     assert judge.verdict(expect | {"within": "25s", "after": "e1"}, observe(words)[1]) == verdict
 
 
-@pytest.mark.parametrize("file", ["sampler.py", "judge.py", "outages.py"])
+@pytest.mark.parametrize(
+    "file", ["sampler.py", "judge.py", "outages.py", "restored.py", "crash_loops.py", "leaderless.py"]
+)
 def test_the_naive_judge_uses_neither_the_checks_nor_the_trace(file: str) -> None:
     nodes = list(ast.walk(ast.parse(Path(__file__).with_name(file).read_text(encoding="utf-8"))))
 

@@ -40,7 +40,7 @@ def test_an_unrelated_entry_never_turns_fail_into_pass(seeds: range) -> None:
     """A command can shift the random latencies of later messages. Such a run is another run, and is not compared."""
     compared = 0
     for seed in seeds:
-        words = {"stop_at": "90s"} | case(seed)
+        words = {"stop_at": "90s"} | case(seed, scenario)
         before, seen = observe(words)
         for entry in UNRELATED:
             # Just before something changes, an entry is most easily taken for the cause.
@@ -60,7 +60,7 @@ def test_a_run_that_ends_before_the_deadline_never_turns_fail_into_pass(seeds: r
     """An expectation that reaches to the end of the run asks another question of a shorter run, and is left out."""
     compared = 0
     for seed in seeds:
-        words = case(seed)
+        words = case(seed, scenario)
         before, seen = observe(words)
         for expect, verdict in zip(words["expect"], before.verdicts, strict=False):
             if verdict.state != "FAIL" or not expect.keys() & {"within", "until"}:

@@ -1,0 +1,45 @@
+"""Finds crash loops in samples, following docs/measures.md#crash-loops.
+
+Left out, because no generated scenario has them: containers that the kernel kills for lack of memory.
+"""
+
+from __future__ import annotations
+
+from .outages import Span, outages
+from .sampler import Container, Observed
+
+
+def crash_loops(service: str, seen: Observed) -> list[Span]:
+    """A loop that is not over when the run ends has the end `seen.end + 1`."""
+    parts = [(exit.time, exit.time) for exit in seen.exits if exit.service == service and exit.code]
+    for time, end, sample in zip(seen.times, [*seen.times[1:], seen.end + 1], seen.samples, strict=True):
+        for container in sample.containers:
+            if container.service == service and container.serving and has_crashed(container, time, seen):
+                parts.append((time, end))
+    for time, of, needed in seen.gave_up:
+        if of == service:
+            parts += [(time, end) for start, end in crash_loops(needed, seen) if start <= time < end]
+    joined = _joined([*parts, *outages(service, seen)])
+    return [(start, end) for start, end in joined if start < end and any(start <= time <= end for time, _ in parts)]
+
+
+def has_crashed(container: Container, time: int, seen: Observed) -> bool:
+    """Has a container of the same version exited with an error by itself, by this time?"""
+    return any(exit.version == container.version and exit.code and exit.time <= time for exit in seen.exits)
+
+
+def exit_code_is_unknown(service: str, seen: Observed) -> bool:
+    """Does the run end before any container of a running version has reached the end of its `run` time?"""
+    running = {c.version for c in seen.at(seen.end).containers if c.service == service and c.has_run_time}
+    return bool(running - {exit.version for exit in seen.exits})
+
+
+def _joined(spans: list[Span]) -> list[Span]:
+    """Join the spans that overlap or touch."""
+    joined: list[Span] = []
+    for start, end in sorted(spans):
+        if joined and start <= joined[-1][1]:
+            joined[-1] = joined[-1][0], max(joined[-1][1], end)
+        else:
+            joined.append((start, end))
+    return joined

@@ -1,0 +1,53 @@
+"""Finds the periods without a leader that can commit, following docs/measures.md#periods-without-a-leader.
+
+Left out, because no generated scenario has them: disk faults, blocked ports and changes of the Raft membership.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+
+class Leaderless(NamedTuple):
+    start: int
+    end: int  # one microsecond after the run, if it is not over by then
+    same_leader: bool  # the leader from before the period commits again after it
+
+
+def periods(committers: list[tuple[int, str | None]], end: int) -> list[Leaderless]:
+    """`committers` has each change of the leader that can commit, and `end` is the run's last microsecond."""
+    changes = [(0, None), *committers, (end + 1, None)]
+    return [
+        Leaderless(start, until, before is not None and before == after)
+        for (_, before), (start, leader), (until, after) in zip(changes, changes[1:], changes[2:], strict=False)
+        if leader is None
+    ]
+
+
+def committer(cluster: Any) -> str | None:
+    """The leader that can commit in the live cluster now, if there is one."""
+    members = [name for name in cluster.nodes if name.startswith("m")]
+    working = {name: cluster.nodes[name].raft for name in members if _works(cluster.nodes[name])}
+    for leader, raft in working.items():
+        if raft.is_raft_leader:
+            storing = [
+                name for name in working if working[name].term <= raft.term and _connected(cluster, leader, name)
+            ]
+            if 2 * len(storing) > len(members):
+                return leader
+    return None
+
+
+def _works(node: Any) -> bool:
+    frozen = node.host.tempo is not None and node.host.tempo.frozen
+    return node.host.up and node.raft is not None and not frozen
+
+
+def _connected(cluster: Any, one: str, other: str) -> bool:
+    peers = cluster.network.peers
+    for pair in ((one, other), (other, one)) if one != other else ():
+        # A manager that restarts has new connections, but the old one stays in `down` until it is next looked up.
+        backs_off = pair in peers.down and peers.down[pair].peer == peers.peer(*pair)
+        if backs_off or peers.blocking(*pair):
+            return False
+    return True
