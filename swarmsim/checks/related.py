@@ -24,7 +24,6 @@ from ..trace.events import (
     ServiceChanged,
     StepSent,
 )
-from ..trace.recorder import Recorded
 
 #: Steps that change only where tasks may run, and faults that affect only containers.
 ABOUT_TASKS = frozenset(
@@ -131,12 +130,12 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
 
 def _exits_by_itself(name: str, history: History, at: Micros) -> bool:
     """Does a container of the service reach the end of its `run` time then? Nothing done to a node explains that."""
-    exits = {one.event.task for one in history.trace.of(ContainerExited) if one.at == at and _is_own_exit(one, name)}
-    return bool(exits) and bool(exits - {one.event.task for one in history.trace.of(ContainerFailing)})
-
-
-def _is_own_exit(recorded: Recorded, service: str) -> bool:
-    return bool(recorded.event.service == service and recorded.event.why == "exited")
+    return any(
+        one.at == at
+        and (one.event.service, one.event.why) == (name, "exited")
+        and not (one.cause and isinstance(history.trace[one.cause].event, ContainerFailing))
+        for one in history.trace.of(ContainerExited)
+    )
 
 
 def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:

@@ -56,6 +56,8 @@ class Restored(Property):
             return Answer(PASS, seen, undisturbed=not e.nothing_happens)
         longest = max(covered, key=lambda recovery: recovery.length(end))
         seen = f"after {seconds(longest.length(end))}"
+        if longest.service and _ends_by_desiring_less(longest, history):
+            seen += ", when fewer replicas were desired"
         if longest.service and not e.names:
             seen = f"{longest.service} {seen}"
         return Answer(PASS, f"{seen}, the longest of {len(covered)} outages" if len(covered) > 1 else seen)
@@ -97,7 +99,16 @@ def _of_service(name: str, history: History) -> list[Recovery]:
         earlier = bisect_right(loops, since, key=lambda loop: loop.since)
         if not earlier or loops[earlier - 1].until < until:
             result.append(Recovery(name, since, until))
+    if all(one.until != FOREVER for one in result) and _is_lost_at_the_end(name, history):
+        result.append(Recovery(name, history.end, FOREVER))
     return result
+
+
+def _is_lost_at_the_end(name: str, history: History) -> bool:
+    """Return whether a replica is lost in the last microsecond of the run, which the outages leave out."""
+    last_changes = [level.at for level in history.services.by_name[name].levels[-1:]]
+    last_changes += [act.at for act in history.entries.acts[-1:]]
+    return history.end in last_changes and shortfall(history, name, history.end) is not None
 
 
 def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History, end: Micros) -> str:
@@ -126,6 +137,11 @@ def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History
     return f"{e.names[0]} was never created"
 
 
+def _ends_by_desiring_less(recovery: Recovery, history: History) -> bool:
+    desired = history.services.by_name[recovery.service].wanted
+    return desired.at(recovery.until) < desired.at(recovery.until - 1)
+
+
 def _describe(recovery: Recovery, history: History) -> str:
     """Name the outage and its cause."""
     began = f"that began at {seconds(recovery.since)}"
@@ -148,8 +164,16 @@ def _describe_failure(late: list[Recovery], deadline: Micros, history: History, 
         f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
     )
     if not first.service:
-        leader = history.nodes.leader.at(deadline)
-        text += "; at the deadline, " + (f"{leader} leads but cannot commit" if leader else "no manager leads")
+        text += f"; at the deadline, {_describe_managers(history, deadline)}"
     elif missing := describe_missing(history, first.service, deadline):
         text += f"; replicas missing at the deadline: {missing}"
-    return f"{text}; {len(late) - 1} more also took too long" if len(late) > 1 else text
+    if len(late) == 1:
+        return text
+    return f"{text}; {len(late) - 1} more took too long, up to {seconds(max(one.length(end) for one in late[1:]))}"
+
+
+def _describe_managers(history: History, at: Micros) -> str:
+    leader, members = history.nodes.leader.at(at), history.reachability.membership.at(at).members
+    text = f"{leader} leads but cannot commit" if leader else "no manager leads"
+    off = [name for name in members if name in history.nodes.by_name and not history.nodes.by_name[name].on.at(at)]
+    return f"{len(off)} of {len(members)} managers are off, and {text}" if 2 * len(off) >= len(members) > 1 else text

@@ -5,7 +5,7 @@ loop joins these outages and the times between them. It has one of three sources
 
 - A version of the service exits with an error by itself (`x-sim: {run, exit}`). All its containers will do the same.
 - Containers on a full node kill each other: each replacement makes the kernel kill another container.
-- The containers exit because a service that they need is in a crash loop.
+- The containers exit, or fail their requests, because a service that they need is in a crash loop.
 
 Containers that a fault of the timeline kills are no crash loop, however often that happens.
 """
@@ -47,11 +47,14 @@ class CrashLoops:
         self._history = history
         self._exited: set[Version] = set()
         self._first_crash: dict[Version, Micros] = {}
-        self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> needed service -> exits for lack of it
+        self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> needed service -> when it was missed
         self._loops: dict[str, list[Period]] = {}
         for recorded in history.trace.of(ContainerExited):
             if recorded.event.why == "exited":
                 self._read_exit(recorded)
+        for recorded in history.trace.of(ContainerFailing):
+            failing: ContainerFailing = recorded.event
+            self._missed.setdefault(failing.service, {}).setdefault(failing.needs, []).append(recorded.at)
         self._doomed: dict[str, list[Period]] = {}  # by service: when containers served that were going to crash
         for task in history.services.served:
             if (first_crash := self._first_crash.get(self._version(task))) is not None:
@@ -63,9 +66,9 @@ class CrashLoops:
         if service not in self._loops:
             self._loops[service] = []  # services may need each other
             loops = list(self._doomed.get(service, ()))
-            for needed, exits in self._missed.get(service, {}).items():
+            for needed, times in self._missed.get(service, {}).items():
                 for loop in self.of(needed):
-                    during = [at for at in exits if loop.since <= at < loop.until]
+                    during = [at for at in times if loop.since <= at < loop.until]
                     if during:
                         loops.append(Period(during[0], loop.until))
             self._loops[service] = self._joined_with_outages(service, loops)
@@ -96,8 +99,7 @@ class CrashLoops:
     def _read_exit(self, recorded: Recorded) -> None:
         exited: ContainerExited = recorded.event
         cause = self._history.trace[recorded.cause].event if recorded.cause else None
-        if isinstance(cause, ContainerFailing):
-            self._missed.setdefault(exited.service, {}).setdefault(cause.needs, []).append(recorded.at)
+        if isinstance(cause, ContainerFailing):  # it missed a service that it needs
             return
         version = self._version(exited.task)
         self._exited.add(version)

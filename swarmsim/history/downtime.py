@@ -8,7 +8,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
-from itertools import groupby, pairwise
+from itertools import combinations, groupby, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..api.values import Micros
@@ -264,24 +264,57 @@ def _partitioned(history: History, isolated: Isolated) -> Iterator[tuple[str, Co
 def _isolated(history: History) -> Isolated:
     """For each node, the partitions that separated it from most nodes: (seq, time) of the beginning and of the end."""
     one_port = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
-    active: dict[str, Sequence[str]] = {}
+    active: dict[str, FaultStarted] = {}
+    smaller_sides: dict[str, Sequence[str]] = {}  # of the active partitions that divide all nodes in two
+    cut_off: dict[str, None] = {}
     found: Isolated = {}
     for recorded in history.trace.of(FaultStarted, FaultEnded):
         e = recorded.event
-        before = {node for nodes in active.values() for node in nodes}
-        if type(e) is FaultEnded:
-            ended = active.pop(e.entry, ())
-            for node in ended:
-                if not any(node in nodes for nodes in active.values()):
-                    found[node][-1] = (*found[node][-1][:2], recorded.seq, recorded.at)
-        elif e.is_partition and e.entry not in one_port:
-            present = {name for name, node in history.nodes.by_name.items() if node.since <= recorded.at}
-            if present <= {*e.nodes, *e.peers}:
-                active[e.entry] = min(e.nodes, e.peers, key=len)
-                for node in active[e.entry]:
-                    if node not in before:
-                        found.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
+        if type(e) is FaultStarted and e.is_partition and e.entry not in one_port:
+            active[e.entry] = e
+            if {*e.nodes, *e.peers}.issuperset(_hosts(history, recorded.at)):
+                smaller_sides[e.entry] = min(e.nodes, e.peers, key=len)
+        elif type(e) is FaultEnded and active.pop(e.entry, None) is not None:
+            smaller_sides.pop(e.entry, None)
+        else:
+            continue
+        before, cut_off = cut_off, dict.fromkeys(node for side in smaller_sides.values() for node in side)
+        partial = [fault for entry, fault in active.items() if entry not in smaller_sides]
+        if partial and len(active) > 1:
+            others = [node for node in _hosts(history, recorded.at) if node not in cut_off]
+            cut_off |= dict.fromkeys(_outside_largest_group(others, partial))
+        for node in (node for node in before if node not in cut_off):
+            found[node][-1] = (*found[node][-1][:2], recorded.seq, recorded.at)
+        for node in (node for node in cut_off if node not in before):
+            found.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
     return found
+
+
+def _hosts(history: History, at: Micros) -> list[str]:
+    return [name for name, node in history.nodes.by_name.items() if node.since <= at]
+
+
+def _outside_largest_group(nodes: Sequence[str], partitions: Sequence[FaultStarted]) -> list[str]:
+    """Return the nodes that the partitions together separate from the largest connected group.
+
+    Of equal groups, the one with the fewest nodes that the entries name counts as the largest.
+    """
+    import networkx  # few runs get here, and the import takes longer than most runs
+
+    sides = [({*fault.nodes}, {*fault.peers}) for fault in partitions]
+    # Nodes that are on the same side of every partition share one vertex, so the graph stays small in a large cluster.
+    alike: dict[tuple[int, ...], list[str]] = {}
+    for node in nodes:
+        alike.setdefault(tuple((node in named) - (node in peers) for named, peers in sides), []).append(node)
+    graph: networkx.Graph[tuple[int, ...]] = networkx.Graph()
+    graph.add_nodes_from(alike)
+    graph.add_edges_from(
+        (a, b) for a, b in combinations(alike, 2) if all(x * y >= 0 for x, y in zip(a, b, strict=True))
+    )
+    groups = [{node for vertex in part for node in alike[vertex]} for part in networkx.connected_components(graph)]
+    named_by_any = {node for named, _ in sides for node in named}
+    largest = max(groups, key=lambda group: (len(group), -len(group & named_by_any)), default=set())
+    return [node for node in nodes if node not in largest]
 
 
 def _finished(history: History, end: Micros) -> Iterator[tuple[str, Correction]]:

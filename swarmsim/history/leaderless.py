@@ -90,7 +90,11 @@ def _stalls(history: History) -> dict[str, list[Period]]:
         # The state of a disk is only in `detail`, whose text is part of the trace format.
         if fault.kind == "freeze" or (fault.kind == "disk" and fault.detail in ("stalled", "full")):
             for name in fault.nodes:
-                stalls.setdefault(name, []).append(Period(act.at, FOREVER if act.over_at is None else act.over_at))
+                until = FOREVER if act.over_at is None else act.over_at
+                if fault.kind == "freeze":  # it ends with the process
+                    spans = history.nodes.by_name[name].on.spans(act.at, until)
+                    until = next((since for since, _, is_on in spans if not is_on), until)
+                stalls.setdefault(name, []).append(Period(act.at, until))
     return stalls
 
 

@@ -102,6 +102,8 @@ def _detail(history: History, event: object, at: Micros) -> str:
     if isinstance(event, ev.TaskNotPlaced | ev.TaskNotAllocated):
         return event.explanation
     if isinstance(event, ev.RestartScheduled):
+        if any(killed.event.task == event.task for killed in history.trace.of(ev.OutOfMemory)):
+            return "the last task ran out of memory"
         previous = history.tasks.by_id[event.task].at(at)
         return f"the last task ended with `{previous.error}`" if previous is not None and previous.error else ""
     if isinstance(event, ev.RestartRefused):

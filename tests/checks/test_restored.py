@@ -47,6 +47,28 @@ def test_a_swarm_that_replaces_the_replicas_passes_and_one_without_room_fails(ve
     assert of_web("40s", fault, web=NO_ROOM).state == "FAIL"
 
 
+@pytest.mark.parametrize(("peers", "state"), [(["w2", "w3"], "FAIL"), (["w2"], "PASS")])
+def test_partitions_that_isolate_a_node_only_together_cause_an_outage(peers: list[str], state: str) -> None:
+    first = at("10s", partition="w1", peers="managers", for_="100s", name="first")
+
+    verdict = of_web("30s", first, at("20s", partition="w1", peers=peers, for_="60s"), web=NO_ROOM)
+
+    assert (verdict.state, "began at 20.0 s" in verdict.seen and "lasted 60.0 s" in verdict.seen) == (
+        state,
+        state == "FAIL",
+    )
+
+
+def test_a_replica_that_is_lost_in_the_last_microsecond_is_not_restored() -> None:
+    assert of_web("30s", at("8s", kill="web"), stop_at="8s").state == "UNKNOWN"
+
+
+def test_an_outage_that_ends_because_its_service_is_removed_says_so() -> None:
+    verdict = of_web("30s", at("10s", crash="w1"), at("20s", remove="web"))
+
+    assert verdict.seen == "after 10.0 s, when fewer replicas were desired"
+
+
 def test_the_limit_is_compared_with_the_measure_recovery_to_the_microsecond() -> None:
     fault = at("10s", crash="w1")
     recovery = run({"restored_within": "1m"}, fault).history.downtime["web"].longest
@@ -184,8 +206,9 @@ def test_containers_that_the_timeline_kills_are_no_crash_loop() -> None:
     assert of_web("10s", at("10s", oom="web.1", every="10s", times=8)).state == "PASS"
 
 
-def test_a_service_shares_the_crash_loop_of_one_that_it_needs() -> None:
-    web = {"image": "web:1", "x-sim": {"needs": "db"}}
+@pytest.mark.parametrize("reaction", ["exit", "fail"])
+def test_a_service_shares_the_crash_loop_of_one_that_it_needs(reaction: str) -> None:
+    web = {"image": "web:1", "x-sim": {"needs": {"db": reaction}}}
     crashing = {"image": "db:1", "x-sim": {"run": "40s", "exit": 1}}
     kills = at("10s", kill="db", every="40s", times=3)
 
@@ -233,6 +256,18 @@ def test_a_leader_without_a_working_majority_cannot_commit(fault: Data) -> None:
 )
 def test_a_fault_that_leaves_a_majority_causes_no_period_without_a_leader(entry: Data) -> None:
     assert of_leader("0s", {"at": "10s", **entry}).seen == "no outage"
+
+
+def test_a_frozen_manager_works_again_after_a_restart() -> None:
+    timeline = [at("10s", freeze="m1"), at("20s", crash="m1", for_="3s")]
+
+    assert of_leader("60s", *timeline, cluster=WORKERS_ONLY, duration="100s").state == "PASS"
+
+
+def test_a_failure_names_a_lost_quorum() -> None:
+    assert of_leader("30s", at("10s", crash=["m1", "m2"])).seen.endswith(
+        "2 of 3 managers are off, and no manager leads"
+    )
 
 
 def test_a_second_manager_that_joins_causes_no_period_without_a_leader() -> None:

@@ -253,6 +253,7 @@ def test_a_first_start_that_is_over_before_any_entry_is_not_timed() -> None:
     [
         {"registry": "nodes", "is": "unreachable", "for": "1s"},
         {"delay": "workers", "by": "1ms", "for": "1s"},
+        {"unhealthy": "web", "for": "500ms"},
         {"scale": "web", "replicas": 3},
     ],
 )
