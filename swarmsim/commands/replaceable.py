@@ -38,7 +38,8 @@ _BEGINNINGS = {
     "csv": r"[^\n]*\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score)?\r?\n",
     "lab log": r"swarmsim lab check: every call",
-    "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(version:[^\n]*\n)?services: \{\}\s*\Z",
+    "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
+    r"(version:[^\n]*\n)?services: \{\}\s*\Z",
 }
 #: A JSON report has all these keys, in any order, because it may have been reformatted.
 _JSON_KEYS = {
@@ -55,7 +56,7 @@ _OTHER_JSON_KEYS = {
     "test json": {"disabled", "unused"},
     "explore json": {"disabled", "situations", "unused"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"}
-    | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives"},
+    | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"},
     "sarif": set(),
     "sweep json": {"runs"},
 }

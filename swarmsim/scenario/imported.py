@@ -29,6 +29,7 @@ from .imported_services import NotImported, ServiceImport, import_service
 from .inspect_output import COMMANDS, Inspected
 from .loader import Scenario
 from .redaction import REDACTED, Redactor, is_plain, needed_labels, needed_options
+from .stamp import Stamp
 from .words import count_of, listed
 from .writer import as_flow
 
@@ -292,7 +293,7 @@ def _as_inspected(network: Json) -> Json:
 
 
 def _file(words: Json, summary: str, notes: list[str]) -> str:
-    lines = [f"# Imported from a real swarm: {summary}."]
+    lines = [f"# Imported from a real swarm: {summary}.", f"# {Stamp().comment}"]
     if notes:
         lines += ["#", "# Changed or left out:"]
     for note in notes:

@@ -12,6 +12,7 @@ from typing import Any
 from ..compose.reader import STANDARD_INPUT
 from ..errors import printable, relative
 from ..workload.deploy import FOLDER_END
+from .stamp import Stamp
 
 Words = dict[str, Any]
 
@@ -22,8 +23,9 @@ _NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", 
 _ESCAPED = re.compile("[\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]")
 
 
-def as_file(words: Words, comments: Sequence[str]) -> str:
+def as_file(words: Words, comments: Sequence[str], stamp: Stamp | None = None) -> str:
     """The words as a scenario file: one line for each entry, expectation and service."""
+    comments = [*comments, (stamp or Stamp()).comment]
     lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
     for key, value in words.items():
         if isinstance(value, list) and value and isinstance(value[0], dict):

@@ -22,6 +22,8 @@ from typing import Any
 
 from ..errors import SwarmsimError, relative, said
 from ..files import encoding_of
+from ..trace.saved import KIND_KEY, VERSION_KEY
+from ..version import __version__
 from .results import FileReport, SuiteRun
 
 #: Shorter differences are no drift, whatever their percentage, in seconds.
@@ -113,6 +115,7 @@ class Baseline:
         keys["interrupted starts"] = [file for file in by_file if file in self.with_starts]
         if until_end:
             keys["until the run ended"] = until_end
+        keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
         return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
 
     def _relative(self, file: str) -> str:

@@ -6,6 +6,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from ..scenario.loader import Scenario
+from ..trace.saved import KIND_KEY, VERSION_KEY
+from ..version import __version__
 from .assumptions import assumptions
 from .entry_points import EntryPoint, path_impact
 from .findings import Hit, Survey, SurveyFinding
@@ -53,7 +55,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
     }
     if after is not None:
         data["fixed"] = {"file": report.override, **_findings(report, after, True)}
-    return data
+    return data | {KIND_KEY: "survive report", VERSION_KEY: __version__}
 
 
 def _entry_point(report: Report, entry: EntryPoint) -> dict[str, Any]:

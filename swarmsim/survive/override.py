@@ -11,6 +11,7 @@ from ruamel.yaml import YAML
 
 from ..compose.source import KeyPath
 from ..errors import printable
+from ..scenario.stamp import Stamp
 
 #: A key of a Compose file, by its path from the top, and its value.
 Setting = tuple[KeyPath, Any]
@@ -37,6 +38,7 @@ def as_text(settings: Iterable[Setting], version: str | None, comments: Sequence
     yaml.indent(mapping=2, sequence=4, offset=2)
     yaml.representer.ignore_aliases = lambda data: True
     yaml.dump(_plain(data), out)
+    comments = [*comments, Stamp("override").comment]
     head = [FIRST_LINE, *(f"# {' '.join(printable(line).splitlines())}".rstrip() for line in comments)]
     return "\n".join([*head, out.getvalue().removeprefix("%YAML 1.1\n---\n")])
 

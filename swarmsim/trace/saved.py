@@ -1,7 +1,8 @@
 """The format of a trace file (docs/viewer.md#saved-traces).
 
-Every line is one event. What is known about the run as a whole is added as a key to two of those lines, so a program
-that reads the events sees no new kind of line: the first line has the swarmsim version, and the last has the result.
+Every line is one event. What is known about the run as a whole is added as keys to two of those lines, so a program
+that reads the events sees no new kind of line: the first line has the kind of file and the swarmsim version, and the
+last has the result.
 """
 
 from __future__ import annotations
@@ -15,13 +16,14 @@ from .events import RunEnded
 from .recorder import Trace
 
 VERSION_KEY = "swarmsim"
+KIND_KEY = "file_kind"
 RESULT_KEY = "result"
 
 
 def file_lines(trace: Trace, version: str, result: Mapping[str, Any]) -> Iterator[str]:
     """The lines of a trace file, without line ends."""
     lines = trace.lines()
-    previous = _with_key(next(lines), VERSION_KEY, version)
+    previous = _with_key(_with_key(next(lines), KIND_KEY, "trace"), VERSION_KEY, version)
     for line in lines:
         yield previous
         previous = line
@@ -82,4 +84,4 @@ class UnversionedDigest:
         return (separator + json.dumps(event, sort_keys=True, separators=(",", ":"))).encode()
 
 
-__all__ = ["RESULT_KEY", "VERSION_KEY", "SavedTrace", "UnversionedDigest", "file_lines"]
+__all__ = ["KIND_KEY", "RESULT_KEY", "VERSION_KEY", "SavedTrace", "UnversionedDigest", "file_lines"]

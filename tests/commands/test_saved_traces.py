@@ -58,6 +58,7 @@ def test_every_line_of_a_trace_is_still_one_event(result: swarmsim.Result, text:
     lines = [json.loads(line) for line in text.splitlines()]
 
     assert lines[0].pop("swarmsim") == swarmsim.__version__
+    assert lines[0].pop("file_kind") == "trace"
     recorded = lines[-1].pop("result")
     assert lines == [json.loads(line) for line in result.trace.lines()]
     assert (recorded["state"], recorded["ended_at"], recorded["digest"]) == ("FAIL", 30_000_000, result.digest)

@@ -1,0 +1,62 @@
+"""The comment in which a saved YAML file names its kind and release (docs/running.md#saved-files).
+
+    # Saved by swarmsim 0.2.0: session. Result PASS. Digest 670d90ba3a88.
+
+It is a comment and not a key, so Docker and earlier releases read the file as before.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from ..version import __version__
+
+SESSION = "session"
+
+_COMMENTS = re.compile(r"(\s*#.*\n|---\s*\n)*")
+_STAMP = re.compile(r"^# Saved by swarmsim (\S+): (\w+)\.(?: Result (\w+)\.)?", re.MULTILINE)
+#: The comments by which sessions are recognised that name no release.
+_OLD_SESSION = re.compile(r"^# (Recorded by `swarmsim serve`|Recorded from a live|Played by hand)", re.MULTILINE)
+_DIGEST = re.compile(r"\. Digest ([0-9a-f]{12})\.")
+
+
+class Stamp(NamedTuple):
+    #: `session` for a recorded live simulation, `scenario` for any other scenario, or `override`.
+    kind: str = "scenario"
+    #: Empty for a session that names no release.
+    release: str = __version__
+    #: PASS, FAIL or UNKNOWN: the result of a session when it was saved. Empty if the file does not say.
+    state: str = ""
+    #: The beginning of a session's digest. Empty if the file does not say.
+    digest: str = ""
+
+    @property
+    def comment(self) -> str:
+        """Without the `#`."""
+        result = f" Result {self.state}. Digest {self.digest[:12]}." if self.digest else ""
+        return f"Saved by swarmsim {self.release}: {self.kind}.{result}"
+
+    def is_same_run(self, digest: str) -> bool:
+        return bool(self.digest) and digest.startswith(self.digest)
+
+    def release_note(self, digest: str) -> str:
+        """What the report of a failed run with this digest says about the release. Empty if it is this release."""
+        if self.release == __version__:
+            return ""
+        saved = f"swarmsim {self.release}" if self.release else "an earlier release, which it does not name"
+        changes = "`swarmsim docs changelog` lists what has changed"
+        effect = "the run still has the recorded digest" if self.is_same_run(digest) else changes
+        return f"this {self.kind} was saved by {saved}, and this is {__version__}; {effect}"
+
+
+def read_stamp(text: str, has_live_entries: bool) -> Stamp | None:
+    """The stamp among the comments at the top of a file. None if nothing shows that swarmsim saved the file."""
+    top = found[0] if (found := _COMMENTS.match(text)) else ""
+    digest = found[1] if (found := _DIGEST.search(top)) else ""
+    if found := _STAMP.search(top):
+        return Stamp(found[2], found[1], found[3] or "", digest)
+    return Stamp(SESSION, "", "", digest) if has_live_entries or _OLD_SESSION.search(top) else None
+
+
+__all__ = ["SESSION", "Stamp", "read_stamp"]
