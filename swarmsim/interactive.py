@@ -30,6 +30,7 @@ from .files import replace_file
 from .report import raft_state, tables
 from .report.why import placement_or_causes
 from .runner.live import Simulation
+from .runner.replay import up_to_date
 from .runner.run import Result, Scenario, load
 from .scenario.selectors import flat, nodes
 from .scenario.words import VERBS, did_you_mean, listed
@@ -87,7 +88,7 @@ class Cluster:
                 start = start.but(**words)
         if start.by_invariants:  # they judge a second run of the exported scenario
             self._check_exportable()
-        self.simulation = Simulation(start, seed, gossip=gossip, overrides=self._overrides)
+        self.simulation = Simulation(up_to_date(start, seed), seed, gossip=gossip, overrides=self._overrides)
 
     def __getattr__(self, name: str) -> Any:
         if name in VERBS:
@@ -401,7 +402,8 @@ class Cluster:
             raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
         comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
         Path(file).parent.mkdir(parents=True, exist_ok=True)
-        replace_file(file, [as_file(moved(scenario.words, scenario.file, file, same_digest=True), comments)])
+        words = moved(scenario.words, scenario.file, file, same_digest=True)
+        replace_file(file, [as_file(words, comments, self.simulation.result().stamp)])
 
 
 def _looks_like_a_scenario(value: object) -> bool:

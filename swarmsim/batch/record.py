@@ -43,6 +43,10 @@ class RunRecord:
     def of(cls, spec: RunSpec, result: Result, **own: Any) -> Self:
         """The record of a finished run. `own` are the fields of a subclass."""
         lines = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
+        if lines and result.scenario.stamp is not None:
+            from ..report.page import replay_notes
+
+            lines += replay_notes(result)
         fields: dict[str, Any] = {"digest": result.digest, "judgement": result.judgement, "unused": result.unused}
         fields["downtime"] = _downtime(result)
         return cls(spec, result.seed, result.state, lines, strict=result.strict, **(fields | own))

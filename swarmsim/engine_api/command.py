@@ -212,5 +212,5 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
     has_goal = has_steps or scenario.words.get("expect") or (scenario.command and scenario.command.deploys)
     with tempfile.TemporaryFile() as output:
         done = asyncio.run(server.run(work)).judged(scenario.file, must_deploy=not has_goal)
-        done.result.scenario.origin = origin
+        done.result.scenario.origin, done.result.scenario.stamp = origin, scenario.stamp
         return replace(done, notes=[*notes, *done.notes]).with_output(output)

@@ -176,6 +176,6 @@ def report_lines(result: Result) -> list[str]:
 def scenario_text(result: Result, words: dict[str, Any] | None = None) -> str:
     comments = [
         f"Question: {result.scenario.question or 'what happens?'}",
-        f"Recorded by `swarmsim serve`, without the contents of secrets. Digest {result.digest[:12]}.",
+        "Recorded by `swarmsim serve`, without the contents of secrets.",
     ]
-    return as_file(words or result.scenario.words, comments)
+    return as_file(words or result.scenario.words, comments, result.stamp)

@@ -16,6 +16,7 @@ from starlette.routing import Router
 from ..errors import SwarmsimError
 from ..loopback import HOST
 from ..runner.live import Simulation
+from ..runner.replay import up_to_date
 from ..scenario.loader import Scenario
 from ..trace.events import HostCrashed
 from ..trace.recorder import Recorded
@@ -74,7 +75,7 @@ class Server(ServerState):
         images: Mapping[str, Mapping[str, Any]] | None = None,
         gossip: bool = True,
     ) -> None:
-        simulation = Simulation(scenario, seed, gossip=gossip)
+        simulation = Simulation(up_to_date(scenario, seed), seed, gossip=gossip)
         self._viewer = _viewer_of(simulation) if view else None
         images = {**(scenario.command.images if scenario.command else {}), **(images or {})}
         by_image = {image: dict(settings) for image, settings in images.items()}

@@ -21,6 +21,7 @@ from ..sim import rng
 from ..workload import api_writes as writes
 from ..workload.api_filters import Filters, Query, invalid
 from ..workload.api_local import LOCAL_WRITES, PullImage, PushImage
+from ..workload.api_references import names_in
 from ..workload.local_networks import is_local
 from .protocol import Call, Routes, check_content_type, json_response, read_body
 from .versions import adjust
@@ -61,7 +62,10 @@ async def _perform(call: Call, route: str, id: str, given: Query, body: Any) -> 
     checked = kind(writes.Request(id, query, body, images=server.images))  # a malformed request ends here
     call.pacer.sync()
     line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
-    fate = server.simulation.act({"api": line, "via": call.daemon.name, **_settings(call, checked)})
+    words = {"api": line, "via": call.daemon.name, **_settings(call, checked)}
+    if names := names_in(call.daemon, line, body):
+        words["names"] = names
+    fate = server.simulation.act(words)
     await call.pacer.until(lambda: fate.ended_at is not None)
     answer, fate.answer = fate.answer, None  # an error's traceback would keep this request's body alive
     if isinstance(answer, ApiError):

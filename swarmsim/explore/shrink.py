@@ -90,7 +90,8 @@ def shrink(
             result = again
         return result is again
 
-    words, runs = minimal({**scenario.words, "seed": seed}, fails, told, timeline_cuts if script else None)
+    start = scenario if script else result.scenario  # a replay may have adjusted it
+    words, runs = minimal({**start.words, "seed": seed}, fails, told, timeline_cuts if script else None)
     return Shrunk(words, result, runs)
 
 

@@ -32,6 +32,7 @@ from ..errors import SwarmsimError
 from ..raft.ablation import RULES as RAFT_RULES
 from ..runner.description import USE_DIGESTS
 from ..runner.live import Simulation
+from ..runner.replay import up_to_date
 from ..runner.result import Result
 from ..runner.run import run
 from ..scenario.loader import Scenario
@@ -152,7 +153,7 @@ class Session(Viewer):
         self.branches: list[Branch] = []
         self._extended: Micros = 0
         vars(self).pop("_own_length", None)
-        self._simulate(Branch(scenario))
+        self._simulate(Branch(up_to_date(scenario, self.seed)))
 
     # -- branches --
     @property
@@ -368,7 +369,8 @@ class Session(Viewer):
     def _as_file(self, result: Result) -> str:
         """Its paths are absolute, because the browser decides where it is saved."""
         words = moved(result.scenario.words, self.scenario.file, None, same_digest=True)
-        return as_file(words, [f"Question: {self.scenario.question or 'what happens?'}", "Played by hand."])
+        comments = [f"Question: {self.scenario.question or 'what happens?'}", "Played by hand."]
+        return as_file(words, comments, result.stamp)
 
     @cached_property
     def _own_length(self) -> Micros:

@@ -91,6 +91,7 @@ def lines(result: Result, figure: str | None = None) -> list[Line]:
         _unused(result),
         requests(history),
         docker(history),
+        _replay_lines(result),
         closing(result, figure),
     ]
     return _joined([block for block in blocks if block])
@@ -105,6 +106,20 @@ def _unused(result: Result) -> list[Line]:
     return [Line(line) for one in result.unused for line in wrap(one.warning, WIDTH, then="  ")]
 
 
+def replay_notes(result: Result) -> list[str]:
+    """How a replay has adjusted a session, and whether another release saved a file that does not pass."""
+    stamp, changes = result.scenario.stamp, result.scenario.adjustments
+    more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] * (len(changes) > MAX_WARNINGS)
+    notes = [f"the replay differs from the recording: {'; '.join([*changes[:MAX_WARNINGS], *more])}"] if changes else []
+    if stamp is not None and result.state != "PASS":
+        notes.append(stamp.release_note(result.digest))
+    return [f"note: {note}" for note in notes if note]
+
+
+def _replay_lines(result: Result) -> list[Line]:
+    return [Line(line) for note in replay_notes(result) for line in wrap(note, WIDTH, then="  ")]
+
+
 def story(result: Result) -> str:
     """The page down to the end of the run, without verdicts and tables: for notebooks, `swarmsim.story(result)`."""
     return "\n".join(line.text for line in _joined(head_and_timeline(result, result.history)))
@@ -113,7 +128,13 @@ def story(result: Result) -> str:
 def quiet_lines(result: Result, figure: str | None = None) -> list[Line]:
     bad = [v for v in result.verdicts if not v.passed]
     unusual = outcome(result) if result.judgement.findings or result.judgement.disabled else []
-    return [*verdicts(bad, result.scenario.file), *unusual, *_unused(result), *closing(result, figure)]
+    return [
+        *verdicts(bad, result.scenario.file),
+        *unusual,
+        *_unused(result),
+        *_replay_lines(result),
+        *closing(result, figure),
+    ]
 
 
 def outcome(result: Result) -> list[Line]:
@@ -196,7 +217,8 @@ def remarks(result: Result) -> list[str]:
     """What an HTML report must say next to its verdicts: how the swarm was changed, and why it did not recover."""
     judgement = result.judgement
     is_plain = not (judgement.findings or judgement.disabled)
-    return [*rules_off(result), *(() if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts)))]
+    reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
+    return [*rules_off(result), *reasons, *replay_notes(result)]
 
 
 def rules_off(result: Result) -> list[str]:

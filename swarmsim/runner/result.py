@@ -14,6 +14,7 @@ from ..errors import SwarmsimError
 from ..report.unused import EXPECTATION, Unused
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import after_dashes, repeat
+from ..scenario.stamp import SESSION, Stamp
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
 from .comparison import compared
@@ -193,6 +194,11 @@ class Result:
     def digest(self) -> str:
         with collecting_seldom():
             return self.trace.digest()
+
+    @property
+    def stamp(self) -> Stamp:
+        """For saving this run as a session."""
+        return Stamp(SESSION, state=self.state, digest=self.digest)
 
     @property
     def again(self) -> str:

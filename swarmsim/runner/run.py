@@ -44,6 +44,13 @@ def run(
         scenario = scenario.using(components)
     with collecting_seldom(), blaming(scenario.components):
         gossip = gossip or needs_gossip(scenario)
+        if scenario.is_session:
+            from .replay import replay
+
+            result = replay(scenario, lambda one: Simulation(one, seed, live=False, gossip=gossip).run_to_end())
+            if not (verbose or until or hear):
+                return result
+            scenario = result.scenario
         return Simulation(scenario, seed, live=False, verbose=verbose, hear=hear, gossip=gossip).run_to_end(until)
 
 

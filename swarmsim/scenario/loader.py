@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from ..api.specs import Global, GlobalJob, ServiceSpec
-from ..api.values import Micros, parse_duration
+from ..api.values import Micros, format_duration, parse_duration
 from ..compose.images import sent
 from ..compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
 from ..errors import ComponentError, Problem, ScenarioError, SwarmsimError, quoted_number, relative, said
@@ -52,6 +52,7 @@ from .selectors import Known
 from .settings import Setting, is_size, lines_beside, naming, with_settings
 from .size import check_size
 from .stacks import apply_depends_on, check_needs, needs_warnings, stack_words, with_other_stacks
+from .stamp import SESSION, Stamp, read_stamp
 from .suited import Assumed, Said, names, suit
 from .words import VERBS, did_you_mean
 
@@ -59,6 +60,7 @@ from .words import VERBS, did_you_mean
 IN_PYTHON = "Scenario"
 #: Steps after which other nodes may fit a service.
 _CHANGES_NODES = ("join", "label", "promote", "demote")
+_ENDS = ("duration", "stop_at")
 _COMMENT = re.compile(r"#\s*(question|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
 
 
@@ -102,6 +104,9 @@ class Scenario:
     origin: Origin  # how it was loaded, for the command that repeats a run
     line: Callable[[tuple[Any, ...]], int]  # of a key in the file; 0 if it does not come from there
     assumed: tuple[str, ...] = ()  # of a stack file's cluster: what nobody has said, as options of the command line
+    stamp: Stamp | None = None  # the kind and release of a file that swarmsim saved
+    recorded_end: Micros | None = None  # of a saved session, unless an option has replaced it
+    adjustments: tuple[str, ...] = ()  # how a replay has changed the session, for the report
 
     def __init__(self, **words: Any) -> None:
         _build(self, words, IN_PYTHON, _no_line, "")
@@ -147,15 +152,26 @@ class Scenario:
         """A scenario of other keys, which inherits all that is not among the keys."""
         made = Scenario._of(keys, self.file, lines_beside(self.line, changed), "", stack)
         made.question, made.expectation, made.source = self.question, self.expectation, self.source
-        made.assumed = self.assumed
+        made.assumed, made.stamp, made.recorded_end = self.assumed, self.stamp, self.recorded_end
         made.restored = tuple(rule for rule in self.restored if rule not in made.without)
         made.origin = self.origin._replace(is_changed=self.origin.is_changed or keys != self.words)
+        return made
+
+    def adjusted(self, timeline: Sequence[Mapping[str, Any]], longer: Micros, notes: Sequence[str]) -> Scenario:
+        """The session as a replay has changed it. It keeps its lines, and the command that repeats its run."""
+        keys = {**self.words, "timeline": list(timeline)}
+        for key in _ENDS:
+            if key in keys:
+                keys[key] = format_duration(min(parse_duration(keys[key]) + longer, TEN_YEARS))
+        made = self._derived(keys, [])
+        made.origin, made.warnings, made.adjustments = self.origin, self.warnings, (*self.adjustments, *notes)
+        made.by_invariants, made.compares, made.components = self.by_invariants, self.compares, self.components
         return made
 
     def saved_as(self, file: str) -> Scenario:
         """A copy whose runs are repeated by running `file`, to which the caller writes its keys."""
         made = copy(self)
-        made.origin = Origin(file)
+        made.origin, made.stamp, made.recorded_end, made.adjustments = Origin(file), None, None, ()
         return made
 
     @classmethod
@@ -233,6 +249,11 @@ class Scenario:
         return [h.name for h in self.hosts]
 
     @property
+    def is_session(self) -> bool:
+        """Was it recorded in a live simulation?"""
+        return self.recorded_end is not None or any(entry.live for entry in self.timeline)
+
+    @property
     def later(self) -> list[str]:
         """Services that a `create` entry names: they wait for it."""
         return [e.aims["create"] for e in self.timeline if e.verb == "create" and not e.live]
@@ -280,6 +301,9 @@ def load(
     with naming(settings):
         made = Scenario._of(data, file, line, text)
     made.origin = Origin(file, is_changed=bool(more or settings))
+    made.stamp = read_stamp(text, any(entry.live for entry in made.timeline))
+    if made.stamp and made.stamp.kind == SESSION and not any(one.keys[0] in _ENDS for one in settings):
+        made.recorded_end = made.duration
     return made
 
 

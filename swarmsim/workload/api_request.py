@@ -31,9 +31,15 @@ class ApiRequest(Step):
     secret_number: Annotated[StrictInt, Field(ge=0)] = 0
     with_registry_auth: StrictBool = False
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)
+    #: What each ID, token or key in the request stood for, such as `service web`. A replay finds the current ones.
+    names: dict[str, StrictStr] = Field(default_factory=dict)
+    #: The request gets its `refused` as the answer, and does not reach the swarm.
+    not_sent: StrictBool = False
 
     @model_validator(mode="after")
     def _is_well_formed(self) -> Self:
+        if self.not_sent and self.refused is None:
+            raise ValueError("`not_sent` needs `refused`, which is the answer that the request gets")
         try:
             self.write()
         except ApiError as error:
@@ -64,6 +70,8 @@ class ApiRequest(Step):
     def ask(self, cluster: Cluster, order: Order) -> Asking:
         from .daemon import Daemon
 
+        if self.not_sent and self.refused:
+            raise ClientError(self.refused)
         via = self.asked(cluster, order)
         if not via:
             raise ClientError(NO_DAEMON)

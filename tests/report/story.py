@@ -50,6 +50,8 @@ class FakeScenario:
     assumed: tuple[str, ...] = ()
     hosts: tuple[Any, ...] = ()
     command: None = None
+    stamp: None = None
+    adjustments: tuple[str, ...] = ()
     cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}))
     stack: Any = field(default_factory=lambda: SimpleNamespace(name=""))
 

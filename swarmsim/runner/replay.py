@@ -1,0 +1,238 @@
+"""Replays a saved session by doing what its client meant (docs/serve.md#sessions-of-other-releases).
+
+A session first runs exactly as it is written. Only if that run departs from the recording, the session is adjusted:
+
+1. Its actions are taken again in a live simulation, by a client that uses the current versions and IDs, and that waits
+   until an action has its recorded outcome. A wait postpones all later actions, and the end.
+2. If the checks are undecided at the end, the run is made longer.
+
+Both steps only rewrite the scenario. The verdicts always come from an ordinary run of it, with every check in force.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ..api.values import Micros, format_duration
+from ..checks import FAIL, UNKNOWN, Applications, Convergence, Timeline
+from ..checks.verdict import seconds
+from ..errors import ApiError, SwarmsimError
+from ..scenario.entries import is_live
+from ..scenario.loader import Scenario
+from ..scenario.schema import Entry
+from ..trace.events import EntryNotFired, FaultStarted, StepAnswered
+from ..workload.api_references import OUT_OF_SEQUENCE, References
+from ..workload.api_request import ApiRequest
+from ..workload.daemon import Daemon
+from .live import Simulation
+from .result import COMMAND, Result
+
+SECOND: Micros = 1_000_000
+#: How long one action may wait. It covers an engine's start, the longest backoff between managers, and an election.
+MAX_WAIT: Micros = 128 * SECOND
+#: How much longer than the recording a run may last.
+MAX_EXTENSION: Micros = 3600 * SECOND
+
+#: Refusals that depend on when a request arrives, and not on what it asks for.
+_TRANSIENT = re.compile(
+    "Cannot connect to the Docker daemon|error during connect|context deadline exceeded|does not have a leader"
+    "|lost leader|not a swarm manager|needs to be unlocked|is not down|is in use by task|loss of quorum"
+    f"|{OUT_OF_SEQUENCE}"
+)
+_TRANSLATED = "requests use the current versions and IDs"
+#: Requests that a host passes on to the leader.
+_TO_LEADER = re.compile(r"\w+ /(services|nodes|secrets|configs|swarm/update)")
+
+
+def replay(scenario: Scenario, run: Callable[[Scenario], Result]) -> Result:
+    """The result of a session. `run` runs a scenario as it is written. `Result.scenario` is the one that was judged."""
+    exact = run(scenario)
+    if scenario.stamp is not None and scenario.stamp.is_same_run(exact.digest):
+        return exact
+    may_extend = scenario.recorded_end is not None and scenario.recorded_end == scenario.duration
+    result = _decided(exact, run) if may_extend else exact
+    if not (_departs(result) and (client := _Client(scenario, exact.seed)).can_replay):
+        return result
+    adjusted = client.adjusted()
+    if client.shift and _has_failure_to_keep(exact):
+        return exact
+    return _decided(run(adjusted), run) if may_extend else run(adjusted)
+
+
+def up_to_date(scenario: Scenario, seed: int | None) -> Scenario:
+    """The scenario from which a live simulation starts: if it is a session, with the adjustments of `replay`."""
+    if not any(entry.live for entry in scenario.timeline):
+        return scenario
+    return replay(scenario, lambda one: Simulation(one, seed, live=False).run_to_end()).scenario
+
+
+def _recorded_error(scenario: Scenario, entry: Entry) -> str | None:
+    """The error that a recorded action got: "" if it succeeded, None if the file does not say.
+
+    Faults and API requests are saved with their outcome. Other steps are not, but a refusal fails the session.
+    """
+    if entry.is_fault:
+        return ""
+    is_known = isinstance(entry.what, ApiRequest) or _has_passed(scenario)
+    return (getattr(entry.what, "refused", "") or "") if is_known else None
+
+
+def _has_passed(scenario: Scenario) -> bool:
+    return scenario.stamp is not None and scenario.stamp.state == "PASS"
+
+
+def _is_as_recorded(recorded: str | None, error: str) -> bool:
+    return recorded is None or (recorded in error if recorded else not error)
+
+
+def _errors(result: Result) -> dict[str, str]:
+    """By label, for each step that was answered."""
+    return {one.event.entry: one.event.error for one in result.trace.of(StepAnswered)}
+
+
+def _departs(result: Result) -> bool:
+    """Did a recorded action have another outcome than in the recording?"""
+    errors = _errors(result)
+    not_fired = {one.event.entry for one in result.trace.of(EntryNotFired)}
+    for entry in (entry for entry in result.scenario.timeline if entry.live):
+        recorded = _recorded_error(result.scenario, entry)
+        if entry.label in not_fired or (entry.label in errors and not _is_as_recorded(recorded, errors[entry.label])):
+            return True
+    return False
+
+
+def _has_failure_to_keep(result: Result) -> bool:
+    """Did a check fail that a refused request does not explain, and that postponed actions might let pass?"""
+    scenario, errors = result.scenario, _errors(result)
+    unknown = (entry for entry in scenario.timeline if entry.live and _recorded_error(scenario, entry) is None)
+    if any(errors.get(entry.label) for entry in unknown):  # it may have been refused in the recording too
+        return True
+    passed = _has_passed(scenario)
+    explained = [Timeline.name, Convergence.name, Applications.name]
+    explained += [one.text for one in scenario.expect if passed or (one.until is None and one.within is None)]
+    return any(one.state is FAIL and one.name not in explained for one in result.standard_verdicts)
+
+
+class _Client:
+    """Takes the recorded actions again. After a wrong outcome it starts over, because that may have had effects."""
+
+    def __init__(self, scenario: Scenario, seed: int) -> None:
+        self.scenario, self.seed = scenario, seed
+        self.entries = [entry for entry in scenario.timeline if entry.live]
+        #: The timeline as written, and as the last attempt has changed it.
+        self.written: list[Mapping[str, Any]] = list(scenario.words["timeline"])
+        self.timeline = list(self.written)
+        #: How much later than in the recording the last action was taken.
+        self.shift: Micros = 0
+        self.notes: list[str] = []
+        #: By the entry's index: how long it waits before it is tried, and the requests that are not sent.
+        self.delays: dict[int, Micros] = {}
+        self.not_sent: set[int] = set()
+        #: Actions wait only before this index. Saved actions come last, so an entry after them was added by the
+        #: user, who wants to see its effect.
+        self.waits_before = len(self.written) if all(map(is_live, self.written[self.entries[0].index :])) else 0
+
+    @property
+    def can_replay(self) -> bool:
+        """Only if the actions have fixed times in ascending order, as recorded ones do."""
+        times = [entry.at.low for entry in self.entries]
+        is_fixed = all(entry.at.anchor is None and entry.at.low == entry.at.high for entry in self.entries)
+        return is_fixed and times == sorted(times)
+
+    def adjusted(self) -> Scenario:
+        own = [words for words in self.written if not is_live(words)]
+        start = self.scenario.but(timeline=own, expect=None, duration=None, stop_at=None)
+        while (entry := self._attempt(start)) is not None:
+            delay = self.delays.pop(entry.index, 0)
+            if isinstance(entry.what, ApiRequest) and _TRANSIENT.search(entry.what.refused or ""):
+                self.not_sent.add(entry.index)
+            elif delay < MAX_WAIT and entry.index < self.waits_before:
+                self.delays[entry.index] = 2 * delay or SECOND
+            else:  # waiting does not help, so the run will show the failure at its recorded time
+                self.waits_before = min(self.waits_before, entry.index)
+        return self.scenario.adjusted(self.timeline, self.shift, self.notes)
+
+    def _attempt(self, start: Scenario) -> Entry | None:
+        """Take all actions. Returns the first one that has a wrong outcome and may yet get the right one."""
+        simulation = Simulation(start, self.seed)
+        references = References([entry.what for entry in self.entries if isinstance(entry.what, ApiRequest)])
+        self.timeline, self.shift, self.notes = list(self.written), 0, []
+        for entry in self.entries:
+            due, may_wait = entry.at.low + self.shift, entry.index < self.waits_before
+            words = {key: value for key, value in self.written[entry.index].items() if key not in ("at", "live")}
+            recorded = _recorded_error(self.scenario, entry)
+            simulation.advance_to(max(simulation.now, due + self.delays.get(entry.index, 0)))
+            via = entry.via or simulation.cluster.first_manager()
+            if isinstance(entry.what, ApiRequest) and via in simulation.cluster.hosts:
+                daemon = Daemon(simulation.cluster, via)
+                if may_wait and not recorded:
+                    _wait_until_ready(simulation, daemon, entry.what, due + MAX_WAIT)
+                written, words = words, references.translated(daemon, entry.what, words)
+                recorded = words.get("refused") or ""
+                if words != written and _TRANSLATED not in self.notes:
+                    self.notes.insert(0, _TRANSLATED)
+            if entry.index in self.not_sent:
+                words["not_sent"] = True
+                self.notes.append(f"`{entry.label}` is not sent, because its refusal depended on the timing")
+            at, error = _act(simulation, words, awaits_answer=recorded is not None and not entry.is_fault)
+            self.timeline[entry.index] = {"at": format_duration(at), **words, "live": True}
+            self.shift = at - entry.at.low
+            if at - due >= SECOND // 10:
+                self.notes.append(f"`{entry.label}` waits {seconds(at - due)} for the swarm")
+            may_skip = isinstance(entry.what, ApiRequest) and _TRANSIENT.search(recorded or "")
+            if not _is_as_recorded(recorded, error) and entry.index not in self.not_sent and (may_wait or may_skip):
+                return entry
+        return None
+
+
+def _wait_until_ready(simulation: Simulation, daemon: Daemon, request: ApiRequest, limit: Micros) -> None:
+    """Until the engine is up and, if the request needs one, has a leader. This saves most new attempts."""
+    while simulation.now < limit and not simulation.stopped:
+        try:
+            if daemon.view() if _TO_LEADER.match(request.api) else daemon.host.up:
+                return
+        except ApiError:
+            pass
+        simulation.advance(SECOND // 10)
+
+
+def _act(simulation: Simulation, words: Mapping[str, Any], awaits_answer: bool) -> tuple[Micros, str]:
+    """Returns when the action was taken, and its error."""
+    try:
+        fate = simulation.act(words)
+    except SwarmsimError as error:  # it has no target, such as `crash: leader` during an election
+        return simulation.now, str(error)
+    at = simulation.now
+    if awaits_answer:
+        simulation.wait(fate.ended)
+    return at, fate.error
+
+
+def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
+    """The first longer run whose checks are decided, or `result` if there is none.
+
+    No entry may begin and no fault may end in the added time, because that could hide a failure.
+    """
+    if not _is_undecided(result) or any(result.trace.of(EntryNotFired)):
+        return result
+    scenario, end = result.scenario, result.ended_at
+    fault_ends = (one.at + one.event.duration for one in result.trace.of(FaultStarted) if one.event.duration)
+    limit = min([MAX_EXTENSION, *(at - end - 1 for at in fault_ends if at > end)])
+    added: Micros = 0
+    while added < limit:
+        added = min(2 * added or 5 * SECOND, limit)
+        note = f"the run lasts {seconds(added)} longer, until its checks are decided"
+        longer = run(scenario.adjusted(scenario.words.get("timeline") or [], added, [note]))
+        if not _is_undecided(longer):
+            return longer
+    return result
+
+
+def _is_undecided(result: Result) -> bool:
+    states = {one.state for one in result.standard_verdicts if one.name != COMMAND}
+    return UNKNOWN in states and FAIL not in states and result.why_ended == "duration"
+
+
+__all__ = ["replay", "up_to_date"]
