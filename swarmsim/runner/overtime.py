@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from ..api.behaviour import reachable
 from ..api.values import Micros
-from ..checks import PASS, Binding, Bound, Expectation
+from ..checks import FAIL, PASS, Binding, Bound, Expectation
 from ..checks.expectations import evaluate
 from ..checks.restored import deadline_of, recoveries
 from ..history import History
@@ -62,16 +62,18 @@ class Overtime:
     def _for_recovery(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
         """Wait for the outages that are not over, and for the first exit of each version that has a `run` time."""
         overlapping = recoveries(e, history)
-        unfinished = next((recovery for recovery in overlapping if recovery.until == FOREVER), None)
-        if unfinished is not None:
+        state = evaluate(e, history, history.end).state
+        for recovery in (recovery for recovery in overlapping if recovery.until == FOREVER):
             # An ordinary start counts as an outage if the run ends during it, so it gets the time to finish.
-            yield max(deadline_of(unfinished, e), self._bound.last + self._bound.total) + 1
+            yield self._bound.last + self._bound.total + 1
+            if state is not FAIL:
+                yield deadline_of(recovery, e) + 1
         if e.subject == "leader" or e.until is not None:
             return
         for container in history.crash_loops.timed_containers():
             if container.service in names and not container.has_precedent:
                 yield container.exits_by + AFTERWARDS
-        if overlapping and not converged and evaluate(e, history, history.end).state is PASS:
+        if overlapping and not converged and state is PASS:
             yield deadline_of(overlapping[-1], e) + self._bound.total  # its containers may be between two crashes
 
     def _for_lasting(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:

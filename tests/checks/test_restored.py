@@ -153,6 +153,17 @@ def test_a_run_without_duration_lasts_until_the_limit_is_over() -> None:
     assert (result.verdicts[0].state, result.ended_at) == ("FAIL", 610_000_001)
 
 
+def test_an_earlier_outage_of_one_service_does_not_cut_short_the_run_for_another() -> None:
+    never_restarted = {"image": "app:1", "deploy": {"restart_policy": {"condition": "none"}}}
+    timeline = [at("10s", kill="db", name="first"), at("10m", kill="web", name="second")]
+
+    result = run(
+        {"restored_within": "5m", "from": "1m"}, *timeline, services=dict.fromkeys(("db", "web"), never_restarted)
+    )
+
+    assert result.verdicts[0].state == "FAIL"
+
+
 def test_a_generous_limit_does_not_prolong_a_run_that_has_recovered() -> None:
     assert run({"restored_within": "1h"}, at("10s", crash="w1")).ended_at < 60_000_000
 
