@@ -73,7 +73,7 @@ def test_without_a_script_the_page_has_the_verdicts_and_what_happened() -> None:
     text = Elements(result.html()).text
 
     assert "Are the replicas restored after a worker dies?" in text
-    assert "web running 12 within 25s after crash: after 19.4 s, to the end" in text
+    assert "web restored within 25s: after 19.4 s" in text
     assert result.again in text
     assert "w1 marked DOWN: no heartbeat for 16.4 s" in text
 
