@@ -40,7 +40,8 @@ def _repetitions(expect: Words, seen: Observed) -> list[Words]:
         return list(parts.values())
     found = []
     for node in _nodes(expect["node"], seen):
-        hit = [name for name in names if node in seen.entries[name].nodes and "parallel" in seen.entries[name].words]
+        hit = [name for name in names if node in seen.entries[name].nodes]
+        hit += [name for name in names if hit and seen.entries[name].began is None]
         found += [parts[name] | {"node": node} for name in hit or names]
     return found
 
@@ -268,7 +269,7 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
         return True
     if _cuts_off(entry, [node for node in used if len({s.store.nodes[node] for s in samples}) > 1], seen):
         return True
-    if any(_related_to_service(needed, entry, seen, time, end) for of, needed in seen.missed if of == service):
+    if any(_related_to_service(needed, entry, seen, time, end) for of, needed in seen.missed_at if of == service):
         return True
     waiting = [{task.id for task in s.store.tasks if task.service == service and _waits(task)} for s in samples]
     old = {task.id for task in seen.at(time - duration("1s")).store.tasks}

@@ -83,12 +83,12 @@ def _measured_from(seen: Observed) -> int:
     first = min(began, default=seen.end)
     if seen.steady is None or seen.steady > first:
         return min(began, default=0)
-    waiting = set(seen.at(seen.steady).store.services) - {"job"}
+    complete: dict[str, int] = {}  # a service that does not get its replicas before the first entry is left out
     for time, sample in seen.during(seen.steady, first):
-        waiting = {name for name in waiting if len(_available(name, sample, set())) < _desired(name, sample, True)}
-        if not waiting:
-            return time
-    return min(began, default=0)
+        for name in seen.at(seen.steady).store.services.keys() - {"job"}:
+            if len(_available(name, sample, set())) >= _desired(name, sample, True):
+                complete.setdefault(name, time)
+    return max(complete.values(), default=seen.steady)
 
 
 @lru_cache(maxsize=4)
@@ -169,9 +169,23 @@ def _hit(seen: Observed, time: int, *verbs: str) -> set[str]:
 
 def _cut_off(seen: Observed, time: int) -> set[str]:
     nodes, found = set(seen.at(0).store.nodes), set()
+    blocked: set[tuple[str, str]] = set()  # from a named node to a peer, by the partitions that divide only some nodes
     for entry in _active(seen, time, "partition"):
         named = set(entry.nodes)
         peers = {entry.words["peers"]} if "peers" in entry.words else nodes - named
         if named | peers == nodes:
             found |= named if len(named) <= len(peers) else peers
-    return found
+        else:
+            blocked |= {(one, other) for one in named for other in peers}
+    groups = _groups(sorted(nodes - found), blocked) if blocked else []
+    groups.sort(key=lambda group: (-len(group), len(group & {one for one, _ in blocked})))
+    return found.union(*groups[1:])
+
+
+def _groups(nodes: list[str], blocked: set[tuple[str, str]]) -> list[set[str]]:
+    """The groups of nodes with no link between them."""
+    groups: list[set[str]] = []
+    for node in nodes:
+        linked = [group for group in groups if any(not blocked & {(node, one), (one, node)} for one in group)]
+        groups = [group for group in groups if group not in linked] + [{node}.union(*linked)]
+    return groups

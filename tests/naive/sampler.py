@@ -18,7 +18,6 @@ import swarmsim
 from swarmsim.agent.service_binding import ServiceBinding
 from swarmsim.api.health import Health, health_check
 from swarmsim.sim.engine import Engine
-from swarmsim.sim.program import Program
 
 from .leaderless import committer
 
@@ -95,10 +94,9 @@ class Observed:
     starts: list[tuple[int, str]] = field(default_factory=list)  # when a container started, and of which service
     elections: list[int] = field(default_factory=list)  # when a manager became leader
     entries: dict[str, Entry] = field(default_factory=dict)
-    missed: set[tuple[str, str]] = field(default_factory=set)  # a service, and one without which it has failed
     exits: list[Exit] = field(default_factory=list)
-    #: When a container exited because it missed a service, its own service, and the one that it missed.
-    gave_up: list[tuple[int, str, str]] = field(default_factory=list)
+    #: By service and needed service: the times of the samples in which a container missed it.
+    missed_at: dict[tuple[str, str], list[int]] = field(default_factory=dict)
     committers: list[tuple[int, str | None]] = field(default_factory=list)  # each change of the leader that can commit
     steady: int | None = None
     end: int = 0  # the last microsecond of the run
@@ -129,14 +127,8 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
             sampler.seen.exits.append(Exit(engine.env.now, container.service, sampler.version(container), code))
         method(engine, event)
 
-    def give_up(program: Program, needed: str, seq: int, method: Any = Program._give_up) -> None:
-        was_running = program.container.running
-        method(program, needed, seq)
-        if was_running and not program.container.running:
-            sampler.seen.gave_up.append((program.env.now, program.container.service, needed))
-
-    exits, gives_up = patch.object(Engine, "_ran_out", ran_out), patch.object(Program, "_give_up", give_up)
-    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits, gives_up:
+    exits = patch.object(Engine, "_ran_out", ran_out)
+    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits:
         simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=False)
         sampler = _Sampler(simulation.cluster, balanced)
         simulation.env.after_each_microsecond(sampler.look)
@@ -222,7 +214,8 @@ class _Sampler:
 
     def _describe(self, container: Any, now: int) -> Container:
         problems = container.program._problems if container.program else ()
-        self.seen.missed.update((container.service, needed) for needed in problems)
+        for needed in problems:
+            self.seen.missed_at.setdefault((container.service, needed), []).append(now)
         checked = health_check(container.spec.spec.container) is not None
         serving = (
             now >= self.listens_at[container.task]
