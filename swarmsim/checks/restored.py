@@ -145,7 +145,8 @@ def _ends_by_desiring_less(recovery: Recovery, history: History) -> bool:
 def _describe(recovery: Recovery, history: History) -> str:
     """Name the outage and its cause."""
     began = f"that began at {seconds(recovery.since)}"
-    if recovery.is_crash_loop:
+    # If no container came back between the crashes, there may have been only one.
+    if recovery.is_crash_loop and (recovery.since, recovery.until) not in outage_periods(history, recovery.service):
         return f"the crash loop of {recovery.service} {began} (its containers keep exiting with an error)"
     if recovery.service:
         text = f"the outage of {recovery.service} {began}"
@@ -160,9 +161,8 @@ def _describe_failure(late: list[Recovery], deadline: Micros, history: History, 
     """Describe the first of the late recoveries, and the state at its deadline."""
     first = late[0]
     length = seconds(first.length(end))
-    text = _describe(first, history) + (
-        f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
-    )
+    text = _describe(first, history)
+    text += f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
     if not first.service:
         text += f"; at the deadline, {_describe_managers(history, deadline)}"
     elif missing := describe_missing(history, first.service, deadline):

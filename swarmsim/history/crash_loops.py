@@ -12,7 +12,7 @@ Containers that a fault of the timeline kills are no crash loop, however often t
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -49,13 +49,14 @@ class CrashLoops:
         self._first_crash: dict[Version, Micros] = {}
         self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> needed service -> when it was missed
         self._loops: dict[str, list[Period]] = {}
+        #: By service: the instants at which containers crashed, and the times in which doomed containers served.
+        self._doomed: dict[str, list[Period]] = {}
         for recorded in history.trace.of(ContainerExited):
             if recorded.event.why == "exited":
                 self._read_exit(recorded)
         for recorded in history.trace.of(ContainerFailing):
             failing: ContainerFailing = recorded.event
             self._missed.setdefault(failing.service, {}).setdefault(failing.needs, []).append(recorded.at)
-        self._doomed: dict[str, list[Period]] = {}  # by service: when containers served that were going to crash
         for task in history.services.served:
             if (first_crash := self._first_crash.get(self._version(task))) is not None:
                 self._add_doomed(task, first_crash)
@@ -105,6 +106,7 @@ class CrashLoops:
         self._exited.add(version)
         if exited.code:
             self._first_crash.setdefault(version, recorded.at)
+            self._doomed.setdefault(exited.service, []).append(Period(recorded.at, recorded.at))
 
     def _read_memory_kills(self) -> None:
         """Find the containers that were killed to make room for the replacement of another killed container."""
@@ -128,16 +130,14 @@ class CrashLoops:
                 self._doomed.setdefault(served.service, []).append(Period(max(since, served.since), until))
 
     def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
-        """Extend the parts by the outages that they touch. An outage in which no part begins later is no loop."""
+        """Extend the parts by the outages that they touch."""
         if not parts:
             return []
-        outages = outage_periods(self._history, service)
-        plain, starts = set(outages), sorted(part.since for part in parts)
+        starts = sorted(part.since for part in parts)
         return [
             period
-            for period in _merged([*parts, *outages])
-            if period.length
-            and (period not in plain or bisect_right(starts, period.since) < bisect_right(starts, period.until))
+            for period in _merged([*parts, *outage_periods(self._history, service)])
+            if period.length and bisect_left(starts, period.since) < bisect_right(starts, period.until)
         ]
 
 

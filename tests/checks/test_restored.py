@@ -197,7 +197,7 @@ def test_no_duration_makes_a_crash_loop_pass(duration: str, state: str) -> None:
     assert of_web("30s", web=CRASHING, duration=duration).state == state
 
 
-@pytest.mark.parametrize("times", [{}, {"run": "2s", "start": "1s..9s"}])
+@pytest.mark.parametrize("times", [{}, {"run": "2s", "start": "1s..9s"}, {"run": "3s", "listen": "5s"}])
 def test_a_crash_loop_that_is_older_than_from_fails(times: Data) -> None:
     web = {**WEB, "x-sim": {**CRASHING["x-sim"], **times}}
 

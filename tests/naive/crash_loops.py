@@ -11,7 +11,7 @@ from .sampler import Container, Observed
 
 def crash_loops(service: str, seen: Observed) -> list[Span]:
     """A loop that is not over when the run ends has the end `seen.end + 1`."""
-    parts = []
+    parts = [(exit.time, exit.time) for exit in seen.exits if exit.service == service and exit.code]
     for time, end, sample in zip(seen.times, [*seen.times[1:], seen.end + 1], seen.samples, strict=True):
         for container in sample.containers:
             if container.service == service and container.serving and has_crashed(container, time, seen):
@@ -20,7 +20,7 @@ def crash_loops(service: str, seen: Observed) -> list[Span]:
         for start, end in crash_loops(needed, seen) if of == service else ():
             parts += [(time, end) for time in times if start <= time < end][:1]
     joined = _joined([*parts, *outages(service, seen)])
-    return [(start, end) for start, end in joined if any(start <= time < end for time, _ in parts)]
+    return [(start, end) for start, end in joined if start < end and any(start <= time <= end for time, _ in parts)]
 
 
 def has_crashed(container: Container, time: int, seen: Observed) -> bool:
