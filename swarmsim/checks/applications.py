@@ -145,7 +145,11 @@ class Applications:
         self._denied[recorded.event.node, recorded.event.image] = recorded
 
     def _recovered(self, recorded: Recorded) -> None:
-        self._troubles.pop(recorded.event.task, None)
+        e: ContainerRecovered = recorded.event
+        self._troubles.pop(e.task, None)
+        # The managers may have given the task up meanwhile for another reason, such as a partition.
+        if e.name in self._given_up and self._given_up[e.name].event.task == e.task:
+            del self._given_up[e.name]
 
     def _refused(self, recorded: Recorded) -> None:
         if recorded.event.task in self._troubles:

@@ -53,6 +53,16 @@ def test_a_short_hang_passes_unnoticed() -> None:
     assert (serving(result, "web", 28), serving(result, "web", 29)) == (0, 1)
 
 
+def test_a_hang_that_passes_is_not_blamed_for_a_task_that_a_partition_ended() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1, "nodes": {"m1": {"availability": "drain"}}},
+        services={"web": {"image": "web:1", "deploy": {"restart_policy": {"condition": "none"}}}},
+        timeline=[{"at": "10s", "partition": "w1", "for": "60s"}, {"at": "11s", "unhealthy": "web", "for": "40s"}],
+    )
+
+    assert [verdict.state for verdict in swarmsim.run(scenario).verdicts if verdict.name == "applications"] == ["PASS"]
+
+
 def test_a_hang_without_a_health_check_is_never_repaired() -> None:
     result = run({"web": service()}, {"at": "20s", "unhealthy": "web"})
 

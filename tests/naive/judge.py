@@ -229,8 +229,8 @@ def _changed_nothing(entry: Entry, seen: Observed) -> bool:
         return service is not None and service.replicas == entry.words["replicas"]
     if _is(entry, "update"):
         old, new = (store.services.get(entry.words["update"]) for store in (before, after))
-        # Even an update with the same spec resets the state of the rolling update.
-        return old is not None and (old.spec, old.update) == (new.spec, new.update)
+        # Even an update with the same spec resets the state of the rolling update, and runs a job again.
+        return old is not None and (old.spec, old.update, old.iteration) == (new.spec, new.update, new.iteration)
     return _is(entry, "label", "drain", "pause", "activate") and all(
         before.settings[node] == after.settings[node] for node in entry.nodes
     )
