@@ -13,6 +13,7 @@ from typing import NamedTuple
 from ..api.values import Micros
 from ..history import History
 from ..history.crash_loops import outage_periods
+from ..history.downtime import Period
 from ..history.missing import describe_missing, shortfall
 from ..history.starts import FOREVER
 from . import related
@@ -44,7 +45,7 @@ class Restored(Property):
         overlapping = recoveries(e, history)
         # A crash loop that is older than `from` has further outages that begin in the period.
         covered = [one for one in overlapping if one.since >= e.from_ or one.is_crash_loop]
-        late = [one for one in covered if _is_late(one, e, history, end)]
+        late = [one for one in covered if _is_late(one, e, end)]
         if late:
             deadline = deadline_of(late[0], e)
             seen = _describe_failure(late, deadline, history, end)
@@ -79,10 +80,8 @@ def deadline_of(recovery: Recovery, e: Expectation) -> Micros:
     return max(recovery.since, e.from_) + e.restored_within
 
 
-def _is_late(recovery: Recovery, e: Expectation, history: History, end: Micros) -> bool:
+def _is_late(recovery: Recovery, e: Expectation, end: Micros) -> bool:
     deadline = deadline_of(recovery, e)
-    if deadline == end and recovery.service and not recovery.is_crash_loop and recovery.until > end:
-        return shortfall(history, recovery.service, end) is not None  # outages leave out the last microsecond of a run
     return deadline <= end and deadline < recovery.until
 
 
@@ -95,26 +94,29 @@ def _services(e: Expectation, history: History) -> list[str]:
 def _of_service(name: str, history: History) -> list[Recovery]:
     loops = history.crash_loops.of(name)
     result = [Recovery(name, since, until, is_crash_loop=True) for since, until in loops]
-    for since, until in outage_periods(history, name):
+    for since, until in _outages(name, history):
         earlier = bisect_right(loops, since, key=lambda loop: loop.since)
         if not earlier or loops[earlier - 1].until < until:
             result.append(Recovery(name, since, until))
-    if all(one.until != FOREVER for one in result) and _is_lost_at_the_end(name, history):
-        result.append(Recovery(name, history.end, FOREVER))
     return result
 
 
-def _is_lost_at_the_end(name: str, history: History) -> bool:
-    """Return whether a replica is lost in the last microsecond of the run, which the outages leave out."""
-    last_changes = [level.at for level in history.services.by_name[name].levels[-1:]]
-    last_changes += [act.at for act in history.entries.acts[-1:]]
-    return history.end in last_changes and shortfall(history, name, history.end) is not None
+def _outages(name: str, history: History) -> list[Period]:
+    """Return the service's outages, including what happens in the last microsecond, which the measure leaves out."""
+    outages, end = outage_periods(history, name), history.end
+    changed = any(level.at == end for level in history.services.by_name[name].levels[-1:])
+    if not changed and not any(end in (act.at, act.over_at) for act in history.entries.acts):
+        return outages
+    is_open = bool(outages) and outages[-1].until == FOREVER
+    if shortfall(history, name, end) is None:
+        return [*outages[:-1], Period(outages[-1].since, end)] if is_open else outages
+    return outages if is_open else [*outages, Period(end, FOREVER)]
 
 
 def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History, end: Micros) -> str:
     """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
     for recovery in overlapping:
-        if _is_late(recovery, e, history, end):
+        if _is_late(recovery, e, end):
             # It is not covered, but no other outage can begin while it lasts, so it hides what happens in the period.
             text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
             return f"{text}, {seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"

@@ -63,6 +63,10 @@ def test_a_replica_that_is_lost_in_the_last_microsecond_is_not_restored() -> Non
     assert of_web("30s", at("8s", kill="web"), stop_at="8s").state == "UNKNOWN"
 
 
+def test_a_replica_that_is_back_in_the_last_microsecond_is_restored() -> None:
+    assert of_web("10s", at("10s", partition="w1", for_="10s"), stop_at="20s").state == "PASS"
+
+
 def test_an_outage_that_ends_because_its_service_is_removed_says_so() -> None:
     verdict = of_web("30s", at("10s", crash="w1"), at("20s", remove="web"))
 
