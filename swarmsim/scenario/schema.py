@@ -529,10 +529,6 @@ class Expectation:
         """How it is judged; None for `convergence` and `violates`, which modify a check."""
         return PROPERTIES.get(self.subject, {}).get(self.aspect)
 
-    @property
-    def counter(self) -> bool:
-        return self.kind is not None and self.kind.is_counter
-
 
 # ---- timeline --------------------------------------------------------------------------------------------
 
