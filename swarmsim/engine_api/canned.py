@@ -1,4 +1,8 @@
-"""`docker run`, `exec` and `stats`. No program runs: the answers are the `x-sim` settings `commands` and `cpu`."""
+"""Routes for `docker run`, `docker exec` and `docker stats`.
+
+No program really runs. The results come from `x-sim`, the user's description of how an image behaves: its `commands`
+setting gives the output and exit code of each command, and `cpu` gives the CPU usage.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,7 @@ from .containers import find_container, no_statistics, settings_of, x_sim
 from .local_state import Command
 from .protocol import Call, Routes, Stream, encode, json_response, not_simulated, read_body
 
-#: A host remembers this many `docker exec`.
+#: The number of exec instances that a host keeps. The oldest is dropped first.
 MAX_EXECS = 1000
 STDOUT, STDERR = 1, 2
 
@@ -45,34 +49,37 @@ async def _body(call: Call, shape: Json, name: str) -> Json:
     body = dj.parse_body(await read_body(call.request))
     if isinstance(body, dict):  # a command may also be a single string
         body |= {key: [body[key]] for key in ("Cmd", "Entrypoint") if isinstance(body.get(key), str)}
-    found: Json = read(body, shape, name)
-    return found
+    fields: Json = read(body, shape, name)
+    return fields
 
 
-def _result(settings: Json, text: str) -> CommandResult | None:
+def _result(settings: Json, command_line: str) -> CommandResult | None:
     results = settings.get("commands", ())
-    return next((result for pattern, result in results if pattern == text or fnmatchcase(text, pattern)), None)
+    return next(
+        (result for pattern, result in results if pattern == command_line or fnmatchcase(command_line, pattern)), None
+    )
 
 
 def _unanswered(verb: str, image: str, text: str) -> EngineError:
     option = shlex.quote(f'{image.partition("@")[0]}=commands: {{"*": {{exit: 0, output: ok}}}}')
-    what = f"`docker {verb}`" + (f" of `{text}`" if text else "")
-    return not_simulated(what, f"to set its result, start the server with --x-sim {option}")
+    operation = f"`docker {verb}`" + (f" of `{text}`" if text else "")
+    return not_simulated(operation, f"to set its result, start the server with --x-sim {option}")
 
 
 def frame(stream: int, text: str, framed: bool = True) -> bytes:
+    """Encode text for Docker's multiplexed stream, with an 8-byte header unless `framed` is false."""
     data = text.encode(errors="replace")
     return struct.pack(">BxxxI", stream, len(data)) + data if framed and data else data
 
 
 def output(command: Command, stdout: bool, stderr: bool) -> bytes:
-    """The mark is on stderr, so that a script can read the output."""
-    mark, text = f"[simulated] {command.text}".rstrip() + "\n", command.result.output
-    return frame(STDERR, mark * stderr, not command.tty) + frame(STDOUT, text * stdout, not command.tty)
+    """Encode a command's output. The `[simulated]` marker goes to stderr, so that scripts can parse stdout."""
+    marker, text = f"[simulated] {command.text}".rstrip() + "\n", command.result.output
+    return frame(STDERR, marker * stderr, not command.tty) + frame(STDOUT, text * stdout, not command.tty)
 
 
 class Hijacked(Response):
-    """Takes the connection away from HTTP, sends what `produce` returns, and hangs up. Input is discarded."""
+    """A response that takes over the raw connection, sends what `produce` returns, and closes. Input is discarded."""
 
     def __init__(self, call: Call, tty: bool, produce: Callable[[], Awaitable[bytes]]) -> None:
         self.call = call
@@ -91,7 +98,7 @@ class Hijacked(Response):
             transport.resume_reading()
             data = await self.produce()
             if not self.call.from_cli:
-                await asyncio.sleep(0.05)  # docker-py loses what arrives together with the headers
+                await asyncio.sleep(0.05)  # docker-py loses data that arrives together with the headers
             transport.write(data)
             transport.write_eof()
             await connection.input_ended.wait()  # closing with unread input would reset the connection
@@ -104,48 +111,52 @@ class Hijacked(Response):
 def _mounts(config: Json) -> tuple[Mount, ...]:
     binds = [text.split(":") for text in config.get("Binds", ()) if ":" in text]
     return (
-        *(Mount("bind" if one[0].startswith("/") else "volume", one[1], one[0], "ro" in one[2:]) for one in binds),
         *(
-            Mount(one.get("Type", "bind"), one.get("Target", ""), one.get("Source", ""))
-            for one in config.get("Mounts", ())
+            Mount("bind" if parts[0].startswith("/") else "volume", parts[1], parts[0], "ro" in parts[2:])
+            for parts in binds
+        ),
+        *(
+            Mount(mount.get("Type", "bind"), mount.get("Target", ""), mount.get("Source", ""))
+            for mount in config.get("Mounts", ())
         ),
     )
 
 
 async def create(call: Call) -> Response:
-    asked, local = await _body(call, _CREATE, "CreateRequest"), call.local
-    if "Image" not in asked:
+    body, local = await _body(call, _CREATE, "CreateRequest"), call.local
+    if "Image" not in body:
         raise invalid("config cannot be empty in order to create a container")
-    image, labels, config = image_name(asked["Image"]), asked.get("Labels", {}), asked.get("HostConfig", {})
+    image, labels, config = image_name(body["Image"]), body.get("Labels", {}), body.get("HostConfig", {})
     settings = x_sim(call, image, labels)
-    command, args, tty = tuple(asked.get("Entrypoint", ())), tuple(asked.get("Cmd", ())), asked.get("Tty", False)
+    command, args, tty = tuple(body.get("Entrypoint", ())), tuple(body.get("Cmd", ())), body.get("Tty", False)
     text = " ".join((*command, *args)).strip()
     result = _result(settings, text)
     if result is None:
         raise _unanswered("run", image, text)
-    digest = find_image(local.engine, asked["Image"]).digest  # the client pulls it after this error
+    digest = find_image(local.engine, body["Image"]).digest  # the client pulls it after this error
     key = local.new_id()
     name = call.query.get("name", "").removeprefix("/") or f"simulated_{key[:8]}"
     if not re.fullmatch("[a-zA-Z0-9][a-zA-Z0-9_.-]+", name):
         raise invalid(f"Invalid container name ({name}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed")
-    for other in (one for one in local.containers() if name_of(one) == name):
-        used = f'The container name "/{name}" is already in use by container "{dj.container_id(other.task)}"'
+    for other in (container for container in local.containers() if name_of(container) == name):
+        conflict = f'The container name "/{name}" is already in use by container "{dj.container_id(other.task)}"'
         advice = "You have to remove (or rename) that container to be able to reuse that name."
-        raise EngineError(f"Conflict. {used}. {advice}", "AlreadyExists")
-    spec = ContainerSpec(image, command, args, env=tuple(asked.get("Env", ())), labels=labels, mounts=_mounts(config))
+        raise EngineError(f"Conflict. {conflict}. {advice}", "AlreadyExists")
+    spec = ContainerSpec(image, command, args, env=tuple(body.get("Env", ())), labels=labels, mounts=_mounts(config))
     spec = replace(spec, options={"tty": tty})
     task = Task(key, "", TaskSpec(spec), TaskStatus(TaskState.NEW), TaskState.RUNNING)
-    made = Container(key, name, "", 0, call.daemon.name, task, version=f"@{digest}", created_at=local.now)
-    local.runs[key] = Command(text, result, made, tty, made, config.get("AutoRemove", False))
-    local.notice("create", made)
+    container = Container(key, name, "", 0, call.daemon.name, task, version=f"@{digest}", created_at=local.now)
+    local.runs[key] = Command(text, result, container, tty, container, config.get("AutoRemove", False))
+    local.notice("create", container)
     return json_response({"Id": dj.container_id(key), "Warnings": []}, 201)
 
 
-def _run_of(call: Call, what: str) -> Command:
-    found = find_container(call)
-    if found.service:
-        raise not_simulated(f"{what} the container of a task")
-    return call.local.runs[found.task]
+def _run_of(call: Call, operation: str) -> Command:
+    """Return the `docker run` command of the requested container. `operation` goes into the error message."""
+    container = find_container(call)
+    if container.service:
+        raise not_simulated(f"{operation} the container of a task")
+    return call.local.runs[container.task]
 
 
 async def start(call: Call) -> Response:
@@ -157,7 +168,7 @@ async def start(call: Call) -> Response:
 
 
 async def await_exit(call: Call, process: Container, drives: bool = True) -> None:
-    """Time passes for it only once it has started."""
+    """Wait for the process to start and then exit. Only the wait for the exit can advance a paused simulation."""
     await call.pacer.until(lambda: process.started_at is not None or process.deleted, drives=False)
     await call.pacer.until(lambda: not process.running, drives=drives)
 
@@ -173,34 +184,36 @@ async def attach(call: Call) -> Response:
 
 
 async def wait(call: Call) -> Stream:
-    found, condition = find_container(call), call.query.get("condition") or "not-running"
+    container, condition = find_container(call), call.query.get("condition") or "not-running"
 
-    async def answer() -> AsyncGenerator[bytes, None]:
+    async def chunks() -> AsyncGenerator[bytes, None]:
         yield b""
-        if found.running or condition != "not-running":
-            # `docker run --detach` also waits, for `next-exit`, but does not stay for the answer.
-            ends = not found.service or found.spec.spec.container.behaviour.run is not None
-            await await_exit(call, found, drives=ends and condition == "not-running")
+        if container.running or condition != "not-running":
+            # `docker run --detach` also sends a wait request, for `next-exit`, but exits without reading the response.
+            will_exit = not container.service or container.spec.spec.container.behaviour.run is not None
+            await await_exit(call, container, drives=will_exit and condition == "not-running")
         if condition == "removed":
-            await call.pacer.until(lambda: found not in call.local.containers(), drives=False)
-        yield encode({"StatusCode": found.exit_code or 0})
+            await call.pacer.until(lambda: container not in call.local.containers(), drives=False)
+        yield encode({"StatusCode": container.exit_code or 0})
 
-    return Stream(answer(), "application/json")
+    return Stream(chunks(), "application/json")
 
 
 async def create_exec(call: Call) -> Response:
-    asked, local = await _body(call, _EXEC, "ExecOptions"), call.local
-    if "Cmd" not in asked:
+    body, local = await _body(call, _EXEC, "ExecOptions"), call.local
+    if "Cmd" not in body:
         raise invalid("No exec command specified")
-    found, text = _running(find_container(call)), " ".join(asked["Cmd"])
-    result = _result(settings_of(call, found), text)
+    container, text = _running(find_container(call)), " ".join(body["Cmd"])
+    result = _result(settings_of(call, container), text)
     if result is None:
-        raise _unanswered("exec", found.spec.spec.container.image, text)
+        raise _unanswered("exec", container.spec.spec.container.image, text)
     id = local.new_id()
-    local.execs[id] = Command(text, result, Container(id, "", "", 0, found.node, found.spec), "Tty" in asked, found)
+    local.execs[id] = Command(
+        text, result, Container(id, "", "", 0, container.node, container.spec), "Tty" in body, container
+    )
     if len(local.execs) > MAX_EXECS:
         del local.execs[next(iter(local.execs))]
-    local.publish(f"exec_create: {text}", found, execID=id)
+    local.publish(f"exec_create: {text}", container, execID=id)
     return json_response({"Id": id}, 201)
 
 
@@ -217,7 +230,7 @@ def _exec_of(call: Call) -> Command:
 
 
 async def start_exec(call: Call) -> Response:
-    asked, command = await _body(call, {"Detach": bool}, "ExecStartOptions"), _exec_of(call)
+    body, command = await _body(call, {"Detach": bool}, "ExecStartOptions"), _exec_of(call)
     if command.process.started_at is not None:
         raise EngineError(f"exec command {call.id} has already run", "AlreadyExists")
     _running(command.container)
@@ -228,7 +241,7 @@ async def start_exec(call: Call) -> Response:
         await await_exit(call, command.process)
         return output(command, True, True)
 
-    return Response() if "Detach" in asked else Hijacked(call, command.tty, produce)
+    return Response() if "Detach" in body else Hijacked(call, command.tty, produce)
 
 
 async def inspect_exec(call: Call) -> Any:
@@ -242,16 +255,16 @@ async def resize(call: Call) -> Response:
 
 
 def _statistics(call: Call, container: Container) -> Json:
-    """Two readings, one second apart."""
+    """Return a container's statistics, with two CPU samples that are one second apart."""
     settings, now = settings_of(call, container), call.local.now
     resources, host = container.spec.spec.resources, call.daemon.node.description.resources
-    cpus, limit = call.local.engine.cpus, resources.limits.nano_cpus if resources else 0
-    rate = min(round(settings.get("cpu", 0) * 1e9), limit or cpus * 10**9) * container.running
-    used = settings.get("memory", container.spec.spec.container.behaviour.memory)
-    used = used or (resources.reservations.memory_bytes if resources else 0)
+    cpus, cpu_limit = call.local.engine.cpus, resources.limits.nano_cpus if resources else 0
+    nano_cpus = min(round(settings.get("cpu", 0) * 1e9), cpu_limit or cpus * 10**9) * container.running
+    memory_usage = settings.get("memory", container.spec.spec.container.behaviour.memory)
+    memory_usage = memory_usage or (resources.reservations.memory_bytes if resources else 0)
 
-    def cpu(seconds: int) -> Json:
-        usage = {"total_usage": rate * seconds, "usage_in_usermode": rate * seconds, "usage_in_kernelmode": 0}
+    def cpu_stats(seconds: int) -> Json:
+        usage = {"total_usage": nano_cpus * seconds, "usage_in_usermode": nano_cpus * seconds, "usage_in_kernelmode": 0}
         throttling = unset(0, "periods throttled_periods throttled_time")
         system = {"system_cpu_usage": cpus * 10**9 * seconds, "online_cpus": cpus}
         return {"cpu_usage": usage, **system, "throttling_data": throttling}
@@ -267,14 +280,14 @@ def _statistics(call: Call, container: Container) -> Json:
         "blkio_stats": {"io_service_bytes_recursive": None},
         "num_procs": 0,
         "storage_stats": {},
-        "cpu_stats": cpu(seconds + 1),
-        "precpu_stats": cpu(seconds),
+        "cpu_stats": cpu_stats(seconds + 1),
+        "precpu_stats": cpu_stats(seconds),
         "memory_stats": {
-            "usage": used * container.running,
+            "usage": memory_usage * container.running,
             "limit": (resources.limits.memory_bytes if resources else 0) or host.memory_bytes,
             "stats": {"inactive_file": 0},
         },
-        "networks": {"eth0": {f"{way}_{what}": 0 for way in ("rx", "tx") for what in _COUNTERS}},
+        "networks": {"eth0": {f"{direction}_{counter}": 0 for direction in ("rx", "tx") for counter in _COUNTERS}},
     }
 
 
@@ -282,22 +295,22 @@ _COUNTERS = ("bytes", "packets", "errors", "dropped")
 
 
 async def stats(call: Call) -> Any:
-    found, once = find_container(call), "stream" in call.query and not flag(call.query, "stream")
-    if once and call.from_cli:
-        call.local.events.end_stats()  # see `connection`
-    if "cpu" not in settings_of(call, found):
+    container, single_sample = find_container(call), "stream" in call.query and not flag(call.query, "stream")
+    if single_sample and call.from_cli:
+        call.local.events.end_stats()  # `connection.py` explains this workaround
+    if "cpu" not in settings_of(call, container):
         raise no_statistics()
-    if once:
-        return _statistics(call, found)
+    if single_sample:
+        return _statistics(call, container)
 
-    async def readings() -> AsyncGenerator[bytes, None]:
+    async def samples() -> AsyncGenerator[bytes, None]:
         yield b""
-        yield encode(_statistics(call, found))
-        while found.running:
+        yield encode(_statistics(call, container))
+        while container.running:
             await call.pacer.until(bool, 1_000_000, drives=False)
-            yield encode(_statistics(call, found))
+            yield encode(_statistics(call, container))
 
-    return Stream(readings(), "application/json")
+    return Stream(samples(), "application/json")
 
 
 ROUTES: Routes = {

@@ -1,8 +1,9 @@
-"""Puts the docker CLI's own waiting, without `--detach`, on simulated time (docker/cli service/progress/progress.go).
+"""Puts the docker CLI's wait for a service, as in `docker service update` without `--detach`, on simulated time.
 
-The CLI reads the service and its up-to-date tasks every 200 ms. It ends when the update has stopped, or when all tasks
-have been running for the service's `monitor` period on its own clock. So its read of the service is held back until the
-next poll at which it could decide anything, and the answer has a `monitor` that is either over or endless.
+The CLI polls the service and its up-to-date tasks every 200 ms (docker/cli service/progress/progress.go). It exits when
+the update has stopped, or when all tasks have run for the service's `monitor` period, measured on its own clock. We
+therefore delay its read of the service until the next poll that could change its decision. We also replace `monitor` in
+the response: with 1 ns if the period is over in the simulation, and otherwise with a value that never expires.
 """
 
 from __future__ import annotations
@@ -28,35 +29,36 @@ _STOPPED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 class CliWait:
-    """The wait of one CLI for one service."""
+    """One CLI process's wait for one service to converge."""
 
     def __init__(self, pacer: Pacer, daemon: Daemon, service: str) -> None:
         self.pacer, self.daemon, self.service = pacer, daemon, service
         self._version: object = None
         self._update: UpdateState | None = None
-        self._tasks: Hashable = None  # None while it is certain that the CLI does not see them as converged
+        self._tasks: Hashable = None  # the converged tasks; None while the CLI cannot see the service as converged
         self._since = pacer.simulation.now
         self._monitor = DEFAULT_MONITOR
         self._polls = 0
         self._look()
 
     async def next_poll(self) -> None:
+        """Wait for the next multiple of `POLL_INTERVAL` at which the CLI could see a change that matters."""
         simulation, update, tasks = self.pacer.simulation, self._update, self._tasks
-        began, self._polls = simulation.now, self._polls + 1
+        started_at, self._polls = simulation.now, self._polls + 1
         await self.pacer.until(bool, POLL)
         while self._look() and not self._is_stable and self._update == update not in _STOPPED:
             is_complete = update is UpdateState.COMPLETED
             if (is_complete and tasks is None) or (tasks != self._tasks and (is_complete or self._polls < MAX_POLLS)):
                 break
             await self._next_change()
-        if rest := (began - simulation.now) % POLL:
-            await self.pacer.until(bool, rest)
+        if remainder := (started_at - simulation.now) % POLL:
+            await self.pacer.until(bool, remainder)
         self._look()
 
     async def _next_change(self) -> None:
-        seen = self._update, self._tasks
-        left = float("inf") if self._tasks is None else self._since + self._monitor - self.pacer.simulation.now
-        await self.pacer.until(lambda: not self._look() or (self._update, self._tasks) != seen, left)
+        previous = self._update, self._tasks
+        remaining = float("inf") if self._tasks is None else self._since + self._monitor - self.pacer.simulation.now
+        await self.pacer.until(lambda: not self._look() or (self._update, self._tasks) != previous, remaining)
 
     @property
     def _is_stable(self) -> bool:
@@ -69,7 +71,7 @@ class CliWait:
         return json.dumps(service).encode()
 
     def _look(self) -> bool:
-        """Returns False if the CLI's next request would fail or have to wait."""
+        """Read the service's state again. Return False if the CLI's next request would fail or block."""
         try:
             view = None if self.daemon.frozen else self.daemon.view()
             if view is not None and view.version != self._version:
@@ -85,6 +87,7 @@ class CliWait:
 
 
 def _converged(view: View, service: Service) -> Hashable:
+    """Return the IDs of the running tasks if there are enough of them (for a job, the completed tasks), or None."""
     nodes = {node.id: node for node in view.all("node") if node.status.state is not NodeState.DOWN}
     tasks = [
         task
@@ -95,7 +98,7 @@ def _converged(view: View, service: Service) -> Hashable:
     mode = service.spec.mode
     if not isinstance(mode, Replicated | Global):
         return frozenset(task.id for task in tasks if task.state is TaskState.COMPLETE) or None
-    wanted = [task for task in tasks if task.desired_state <= TaskState.RUNNING]
-    running = frozenset(task.id for task in wanted if task.state is TaskState.RUNNING)
-    needed = mode.replicas if isinstance(mode, Replicated) else max(len(wanted), 1)
-    return running if len(running) >= needed else None
+    desired = [task for task in tasks if task.desired_state <= TaskState.RUNNING]
+    running = frozenset(task.id for task in desired if task.state is TaskState.RUNNING)
+    required = mode.replicas if isinstance(mode, Replicated) else max(len(desired), 1)
+    return running if len(running) >= required else None

@@ -1,4 +1,4 @@
-"""Runs a user's command against a server, on simulated time, and judges it (docs/scripts.md)."""
+"""Runs a user's command, such as a deploy script, against a simulated swarm, and judges it (docs/scripts.md)."""
 
 from __future__ import annotations
 
@@ -32,12 +32,13 @@ from .discovery import CONFLICTING, SOCKET_DIR
 from .server import Server
 from .start import servable
 
-#: A command that has waited this long hangs.
+#: A command that has waited this long in simulated time is considered hung.
 TIME_LIMIT: Micros = 1_200_000_000
-#: A command starts when the scenario's services run, or after this long.
+#: A command starts when the scenario's services are running, or at this time at the latest.
 MAX_START: Micros = 300_000_000
 _SHIMS = Path(__file__).with_name("shims")
-#: If its daemon is down, `docker login` sends the password to the real registry. Nothing can listen on port 0.
+#: If its daemon is down, `docker login` sends the password to the real registry. This wrapper prevents that with a
+#: proxy on port 0, where nothing can listen.
 _DOCKER = """#!/bin/sh
 case " $* " in *" login "*)
     unset NO_PROXY no_proxy
@@ -48,7 +49,7 @@ exec {docker} "$@"
 
 
 class Session:
-    """The clock and the environment that the commands of one server share."""
+    """The clock, shims and environment variables shared by all commands that run against one server."""
 
     def __init__(self, server: Server, clock: CommandClock, folder: Path) -> None:
         self.server, self.clock, self.folder = server, clock, folder
@@ -73,25 +74,30 @@ class Session:
         (folder / "docker" / "config.json").write_text(json.dumps({"auths": auths}))
 
     def environ(self, docker_host: str) -> dict[str, str]:
-        kept = {name: value for name, value in os.environ.items() if name not in (*CONFLICTING, "DOCKER_AUTH_CONFIG")}
-        for name, first in (("PATH", self.folder / "bin"), ("PYTHONPATH", _SHIMS)):
-            rest = kept.get(name, os.defpath if name == "PATH" else "").split(os.pathsep)
-            kept[name] = os.pathsep.join(dict.fromkeys(filter(None, [str(first), *rest])))
-        if kept.get("BASH_ENV", bash := str(_SHIMS / "seconds.bash")) != bash:
-            kept["SWARMSIM_BASH_ENV"] = kept["BASH_ENV"]
-        own = {"DOCKER_HOST": docker_host, "DOCKER_CONFIG": str(self.folder / "docker"), "BASH_ENV": bash}
-        return {**kept, **own, SOCKET_DIR: str(self.server.folder)}
+        inherited = {
+            name: value for name, value in os.environ.items() if name not in (*CONFLICTING, "DOCKER_AUTH_CONFIG")
+        }
+        for name, prepended in (("PATH", self.folder / "bin"), ("PYTHONPATH", _SHIMS)):
+            rest = inherited.get(name, os.defpath if name == "PATH" else "").split(os.pathsep)
+            inherited[name] = os.pathsep.join(dict.fromkeys(filter(None, [str(prepended), *rest])))
+        if inherited.get("BASH_ENV", bash := str(_SHIMS / "seconds.bash")) != bash:
+            inherited["SWARMSIM_BASH_ENV"] = inherited["BASH_ENV"]
+        overrides = {"DOCKER_HOST": docker_host, "DOCKER_CONFIG": str(self.folder / "docker"), "BASH_ENV": bash}
+        return {**inherited, **overrides, SOCKET_DIR: str(self.server.folder)}
 
     async def await_services(self) -> None:
-        """A command deploys onto services that run, unless the timeline disturbs them first."""
+        """Wait until the scenario's services are running, or until the first timeline entry fires."""
         timeline = self.simulation.timeline
 
         def may_start() -> bool:
-            return timeline.steady_at is not None or any(one.begun_at is not None for one in timeline.lives.values())
+            return timeline.steady_at is not None or any(
+                state.begun_at is not None for state in timeline.lives.values()
+            )
 
         simulation = self.simulation
         while not simulation.stopped:
-            await self.server.pacer.step(100_000 - simulation.now % 100_000)  # the start must not depend on gossip
+            # Step to a multiple of 100 ms, so that the start time does not depend on gossip.
+            await self.server.pacer.step(100_000 - simulation.now % 100_000)
             if (
                 may_start()
                 or simulation.now >= MAX_START
@@ -100,19 +106,22 @@ class Session:
                 break
 
     async def run(self, command: Sequence[str], output: IO[bytes] | None = None, attended: bool = False) -> Ended:
-        """`attended`: somebody watches it, so it gets the terminal and has no limit in real time."""
-        clock, words = self.clock, self.simulation.scenario.command or CommandWords()
+        """Run the command and let the swarm settle. An `interactive` command gets stdin and has no real-time limit."""
+        clock, config = self.clock, self.simulation.scenario.command or CommandWords()
         clock.start_epoch()
-        deployments, requests = Deployments(self.simulation, words), list[Micros]()
+        deployments, request_times = Deployments(self.simulation, config), list[Micros]()
 
         def before_request() -> None:
-            requests.append(self.simulation.now)
+            request_times.append(self.simulation.now)
             deployments.look()
 
-        environ, before = self.environ(await self.server.control.endpoint()), (clock.root, clock.ignored, clock.latency)
+        environ, previous_tracking = (
+            self.environ(await self.server.control.endpoint()),
+            (clock.root, clock.ignored, clock.latency),
+        )
         self.server.timing.before_request = before_request
-        limit = words.time_limit or (TEN_YEARS if attended and clock.paced else TIME_LIMIT)
-        began, entries = self.simulation.now, len(self.simulation.timeline.lives)
+        limit = config.time_limit or (TEN_YEARS if attended and clock.paced else TIME_LIMIT)
+        started_at, entry_count = self.simulation.now, len(self.simulation.timeline.lives)
         try:
             process = await asyncio.create_subprocess_exec(
                 *command, env=environ, stdin=None if attended else subprocess.DEVNULL, stdout=output, stderr=output
@@ -120,66 +129,69 @@ class Session:
         except OSError as error:
             raise SwarmsimError(f"{command[0]}: cannot be run: {error.strerror}") from None
         clock.follow(process.pid, set(), LATENCY, limit)
-        ended, over = asyncio.ensure_future(process.wait()), asyncio.ensure_future(clock.over.wait())
+        exited, timed_out = asyncio.ensure_future(process.wait()), asyncio.ensure_future(clock.over.wait())
         try:
-            await asyncio.wait([ended, over], timeout=None if attended else limit / 1e6, return_when="FIRST_COMPLETED")
-            hung = not ended.done()
+            await asyncio.wait(
+                [exited, timed_out], timeout=None if attended else limit / 1e6, return_when="FIRST_COMPLETED"
+            )
+            hung = not exited.done()
         finally:
-            over.cancel()
+            timed_out.cancel()
             real_time, clock.is_stopped = clock.real_time, True
-            await self._stop(process, ended)
-            clock.follow(*before, None)
+            await self._stop(process, exited)
+            clock.follow(*previous_tracking, None)
             self.server.timing.before_request = lambda: None
         deployments.command_ended()
-        code = ended.result() if ended.result() >= 0 else 128 - ended.result()
-        done = Ended(self.server, tuple(command), code, began, self.simulation.now, requests, deployments)
-        done.has_acted = bool(requests) or len(self.simulation.timeline.lives) > entries
-        done.has_waited = clock.slept_at > deployments.written_at
-        done.hung_after, done.real_time = limit if hung else None, real_time
-        await done.settle()
-        return done
+        code = exited.result() if exited.result() >= 0 else 128 - exited.result()
+        finished = Ended(self.server, tuple(command), code, started_at, self.simulation.now, request_times, deployments)
+        finished.has_acted = bool(request_times) or len(self.simulation.timeline.lives) > entry_count
+        finished.has_waited = clock.slept_at > deployments.written_at
+        finished.hung_after, finished.real_time = limit if hung else None, real_time
+        await finished.settle()
+        return finished
 
     def terminate(self) -> None:
         with suppress(OSError):
             if self.clock.root is not None:
                 os.kill(self.clock.root, signal.SIGTERM)
 
-    async def _stop(self, process: asyncio.subprocess.Process, ended: asyncio.Future[int]) -> None:
-        """End the command and what it has left running in the background."""
-        for number in (signal.SIGTERM, signal.SIGKILL):
-            for pid in self.clock.processes() or [process.pid] * (not ended.done()):
+    async def _stop(self, process: asyncio.subprocess.Process, exited: asyncio.Future[int]) -> None:
+        """Terminate the command and any processes that it left in the background."""
+        for signal_number in (signal.SIGTERM, signal.SIGKILL):
+            for pid in self.clock.processes() or [process.pid] * (not exited.done()):
                 with suppress(OSError):
-                    os.kill(pid, number)
-            await asyncio.wait([ended], timeout=2)
+                    os.kill(pid, signal_number)
+            await asyncio.wait([exited], timeout=2)
 
 
 @asynccontextmanager
 async def session_of(server: Server, paced: bool) -> AsyncIterator[Session]:
-    """With `paced`, the commands' waits take real time according to the server's speed."""
+    """Start a command clock for the server. With `paced`, waits also take real time, at the server's speed."""
     assert server.folder is not None, "the server is not open"
     clock, ready = CommandClock(server, server.folder, paced), asyncio.Event()
     server.timing.clock = clock
-    following = asyncio.ensure_future(clock.run(ready))
+    clock_task = asyncio.ensure_future(clock.run(ready))
 
-    def pass_on_failure(task: asyncio.Future[None]) -> None:
+    def propagate_failure(task: asyncio.Future[None]) -> None:
         if not task.cancelled() and isinstance(error := task.exception(), Exception):
             server.pacer.failure = error
             server.pacer.wake()
 
-    following.add_done_callback(pass_on_failure)
+    clock_task.add_done_callback(propagate_failure)
     try:
         with tempfile.TemporaryDirectory(prefix="swarmsim-") as folder:
             await ready.wait()
             yield Session(server, clock, Path(folder))
     finally:
-        following.cancel()
-        await asyncio.wait([following])
+        clock_task.cancel()
+        await asyncio.wait([clock_task])
 
 
 def drive(server: Server, epoch: int | None = EPOCH) -> None:
-    """Call this before the server runs. Its time then passes only in a `session_of`, and begins at `epoch`.
+    """Make simulated time pass only under the command clock of `open_session`. Call this before the server runs.
 
-    Without `epoch`, timestamps follow the wall clock, which a test reads, until a command uses the simulated one.
+    `epoch` is the timestamp of simulated time zero, in nanoseconds. If it is None, timestamps follow the wall clock,
+    which is the clock that a test reads, until a command uses the simulated clock.
     """
     server.pacer.driven, server.pacer.epoch = True, epoch
 
@@ -189,15 +201,16 @@ def with_intent(scenario: Scenario, without_faults: CommandRun) -> Scenario:
 
 
 def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: bool = True) -> CommandRun:
-    """One run of a command against a new swarm. Without `capture`, its output goes to standard error.
+    """Run a command against a new swarm and judge it. Without `capture`, its output goes to standard error.
 
-    If the scenario has faults and does not say what the command changes, a run without them finds that out first.
+    If the scenario has faults but does not list the changes that the command makes, the command is first run without
+    faults to find them.
     """
     notes, origin = list[str](), scenario.origin
-    faults = [entry.index for entry in scenario.timeline if entry.is_fault]
-    if faults and (scenario.command is None or scenario.command.changes is None):
-        steps = [entry for index, entry in enumerate(scenario.words["timeline"]) if index not in faults]
-        with suppress(ScenarioError):  # a step waits for a fault
+    fault_indexes = [entry.index for entry in scenario.timeline if entry.is_fault]
+    if fault_indexes and (scenario.command is None or scenario.command.changes is None):
+        steps = [entry for index, entry in enumerate(scenario.words["timeline"]) if index not in fault_indexes]
+        with suppress(ScenarioError):  # raised if a step's time refers to a fault
             scenario = with_intent(scenario, run_command(scenario.but(timeline=steps, expect=None), seed, command))
     server = Server(servable(scenario), seed, warn=notes.append, listed=False, gossip=needs_gossip(scenario))
     drive(server)
@@ -207,10 +220,10 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
             await session.await_services()
             return await session.run(command, output if capture else sys.__stderr__)  # type: ignore[arg-type]
 
-    # A command can also watch the scenario's steps, or confirm a declared state.
-    has_steps = any(not one.is_fault and not isinstance(one.what, ApiRequest) for one in scenario.timeline)
+    # A command need not deploy anything if it may be watching the scenario's steps or confirming a declared state.
+    has_steps = any(not entry.is_fault and not isinstance(entry.what, ApiRequest) for entry in scenario.timeline)
     has_goal = has_steps or scenario.words.get("expect") or (scenario.command and scenario.command.deploys)
     with tempfile.TemporaryFile() as output:
-        done = asyncio.run(server.run(work)).judged(scenario.file, must_deploy=not has_goal)
-        done.result.scenario.origin, done.result.scenario.stamp = origin, scenario.stamp
-        return replace(done, notes=[*notes, *done.notes]).with_output(output)
+        command_run = asyncio.run(server.run(work)).judged(scenario.file, must_deploy=not has_goal)
+        command_run.result.scenario.origin, command_run.result.scenario.stamp = origin, scenario.stamp
+        return replace(command_run, notes=[*notes, *command_run.notes]).with_output(output)

@@ -1,13 +1,13 @@
-"""What the server remembers between the requests of one connection, for two commands of the docker CLI.
+"""Per-connection state, mostly for workarounds that two commands of the docker CLI need.
 
-`docker stack rm --detach=false` counts the polls that show a finished task, and ends when the count equals the number
-of tasks. If the tasks are deleted before then, it never ends, and at a high `--speed` they always are. So it gets the
-same answer until it has counted them all, as if it polled infinitely fast.
+`docker stack rm --detach=false` counts the polls that show a finished task, and exits when the count equals the number
+of tasks. If the tasks are deleted before then, it never exits, and at a high `--speed` they always are. We therefore
+repeat the same response until it has counted them all, as if it polled infinitely fast.
 
-`docker stats` hides the errors of its requests for statistics, and prints empty rows. It first subscribes to the events
-of containers, and then lists the containers on a second connection, which does not begin with a ping as those of other
-commands do. If no container has statistics, that list is refused instead. With `--no-stream` it has no use for the
-events, and their stream is ended: otherwise the command would seem to wait for one while it pauses before it prints.
+`docker stats` hides errors from its statistics requests and prints empty rows. If no container has statistics, we
+reject its request for the container list instead. We recognize that request because it follows a subscription to
+container events, on a second connection that does not start with the usual ping. With `--no-stream`, we also end the
+unused event stream. Otherwise the command would appear to be waiting for an event while it pauses before printing.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ from starlette.responses import Response
 @dataclass
 class Connection:
     removed_a_service: bool = False
-    #: The answers to the next requests for tasks, by the text of their filters.
+    #: Responses to repeat for the next task list requests, by the text of the request's filters.
     task_lists: dict[str, list[Response]] = field(default_factory=dict)
     pinged: bool = False
     transport: Any = None
-    hijacked: bool = False  # it no longer speaks HTTP
+    hijacked: bool = False  # the connection now carries a raw stream instead of HTTP
     input_ended: asyncio.Event = field(default_factory=asyncio.Event)

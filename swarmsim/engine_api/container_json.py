@@ -1,4 +1,8 @@
-"""A container as `docker ps` and `docker inspect` show it (moby daemon/inspect.go, cluster/executor/container)."""
+"""Builds a container's JSON for `docker ps` and `docker inspect`.
+
+Follows daemon/inspect.go and cluster/executor/container in moby. A container's `spec` is its task. A container that was
+created by `docker run` has no service.
+"""
 
 from __future__ import annotations
 
@@ -24,6 +28,7 @@ NEVER = "0001-01-01T00:00:00Z"
 
 
 def unset(value: Any, keys: str) -> Json:
+    """Return a dict that maps each of the space-separated `keys` to `value`."""
     return dict.fromkeys(keys.split(), value)
 
 
@@ -77,7 +82,7 @@ def labels_of(container: Container) -> dict[str, str]:
     task = container.spec
     if not container.service:
         return dict(task.spec.container.labels)
-    own = {
+    swarm_labels = {
         "node.id": dj.docker_id(task.node_id),
         "service.id": task.service_id,
         "service.name": task.service_name,
@@ -85,22 +90,22 @@ def labels_of(container: Container) -> dict[str, str]:
         "task.id": task.id,
         "task.name": task_name(task),
     }
-    return {**task.spec.container.labels, **{f"com.docker.swarm.{key}": value for key, value in own.items()}}
+    return {**task.spec.container.labels, **{f"com.docker.swarm.{key}": value for key, value in swarm_labels.items()}}
 
 
 def _expanded(container: Container, text: str) -> str:
-    """With the values of a service's plain placeholders, such as `{{.Task.Slot}}`."""
+    """Fill in a service's simple template placeholders, such as `{{.Task.Slot}}`."""
     if "{{" not in text or not container.service:
         return text
     task, node = container.spec, dj.docker_id(container.spec.node_id)
     values = {"Service.ID": task.service_id, "Service.Name": task.service_name, "Node.ID": node}
     values |= {"Node.Hostname": container.node, "Task.ID": task.id, "Task.Name": task_name(task)}
     values["Task.Slot"] = str(task.slot or node)
-    return re.sub(r"\{\{\s*\.([\w.]+)\s*\}\}", lambda found: values.get(found[1], found[0]), text)
+    return re.sub(r"\{\{\s*\.([\w.]+)\s*\}\}", lambda match: values.get(match[1], match[0]), text)
 
 
 def volumes_of(container: Container) -> list[tuple[str, Mount]]:
-    """The name of each volume that it mounts."""
+    """Return the name and the mount of each volume that the container uses."""
     return [
         (_expanded(container, mount.source) or dj.hex_id(f"volume {container.task} {mount.target}"), mount)
         for mount in container.spec.spec.container.mounts
@@ -109,22 +114,25 @@ def volumes_of(container: Container) -> list[tuple[str, Mount]]:
 
 
 def _mounts(container: Container) -> list[Json]:
-    found, names = [], {mount.target: name for name, mount in volumes_of(container)}
+    mounts, names = [], {mount.target: name for name, mount in volumes_of(container)}
     for mount in container.spec.spec.container.mounts:
         data = {"Type": mount.type, "Source": _expanded(container, mount.source), "Destination": mount.target}
         propagation = mount.options.get("propagation", "rprivate" * (mount.type == "bind"))
-        more = {"Mode": "", "RW": not mount.read_only, "Propagation": propagation}
+        extra = {"Mode": "", "RW": not mount.read_only, "Propagation": propagation}
         if name := names.get(mount.target):
-            more |= {"Name": name, "Source": f"{ROOT}/volumes/{name}/_data", "Mode": "z"}
-            more["Driver"] = mount.volume_driver or "local"
-        found.append(data | more)
-    return found
+            extra |= {"Name": name, "Source": f"{ROOT}/volumes/{name}/_data", "Mode": "z"}
+            extra["Driver"] = mount.volume_driver or "local"
+        mounts.append(data | extra)
+    return mounts
 
 
 def networks_of(cluster: Cluster, container: Container) -> list[tuple[Network, str]]:
-    """Each overlay network, with the container's address and prefix length there."""
-    found = [(cluster.chronicle.told(Network, one.network_id), one.addresses) for one in container.spec.networks]
-    return [(network, addresses[0] if addresses else "") for network, addresses in found if network is not None]
+    """Return each overlay network of the container, with the container's address on it in CIDR notation."""
+    attached = [
+        (cluster.chronicle.told(Network, attachment.network_id), attachment.addresses)
+        for attachment in container.spec.networks
+    ]
+    return [(network, addresses[0] if addresses else "") for network, addresses in attached if network is not None]
 
 
 def mac_address(address: str) -> str:
@@ -132,11 +140,11 @@ def mac_address(address: str) -> str:
 
 
 def _endpoints(cluster: Cluster, container: Container) -> Json:
-    found = {}
+    endpoints = {}
     attached = [(network.name, network.id, address) for network, address in networks_of(cluster, container)]
     for name, id, address in attached or [("bridge", dj.hex_id(f"network {container.node} bridge"), "")]:
-        ip, _, length = (address if container.running else "").partition("/")
-        found[name] = {
+        ip, _, prefix_length = (address if container.running else "").partition("/")
+        endpoints[name] = {
             "IPAMConfig": {"IPv4Address": address.partition("/")[0]} if address else None,
             **unset(None, "Links Aliases DriverOpts"),
             **unset("", "Gateway IPv6Gateway GlobalIPv6Address"),
@@ -145,20 +153,20 @@ def _endpoints(cluster: Cluster, container: Container) -> Json:
             "NetworkID": id,
             "EndpointID": dj.hex_id(container.task + id) * container.running,
             "IPAddress": ip,
-            "IPPrefixLen": int(length or 0),
+            "IPPrefixLen": int(prefix_length or 0),
             "DNSNames": [name_of(container), dj.container_id(container.task)[:12]] if address else None,
         }
-    return found
+    return endpoints
 
 
 def _ports(container: Container) -> list[Json]:
-    """Only ports in host mode belong to a container."""
+    """Return the ports published in host mode. Other published ports do not belong to a container."""
     ports = container.spec.endpoint.ports if container.spec.endpoint else ()
     return [
-        {"IP": "0.0.0.0", "PrivatePort": one.target_port, "PublicPort": dj.host_port(container.spec, one)}
-        | {"Type": one.protocol}
-        for one in ports
-        if one.publish_mode is PublishMode.HOST
+        {"IP": "0.0.0.0", "PrivatePort": port.target_port, "PublicPort": dj.host_port(container.spec, port)}
+        | {"Type": port.protocol}
+        for port in ports
+        if port.publish_mode is PublishMode.HOST
     ]
 
 
@@ -167,7 +175,7 @@ def _network_mode(endpoints: Json) -> str:
 
 
 def summary(cluster: Cluster, clock: dj.Clock, now: int, container: Container) -> Json:
-    """`now` is a timestamp."""
+    """Return the container's entry for `docker ps`. `now` is a timestamp in nanoseconds."""
     status, endpoints = "Created", _endpoints(cluster, container)
     if container.running:
         health = health_of(container)
@@ -193,11 +201,11 @@ def summary(cluster: Cluster, clock: dj.Clock, now: int, container: Container) -
 
 
 def _health(container: Container, check: HealthConfig, clock: dj.Clock, now: Micros) -> Json:
-    """The log has the latest probe, as if there had been one at each interval."""
+    """Return the health status. Its log shows only the latest probe, assuming that one ran at every interval."""
     interval, start = check.interval or DEFAULT_INTERVAL, container.started_at or 0
     end, failed = now if container.running else container.ended_at, container.health is Health.UNHEALTHY
-    at = dj.format_time(clock(end - (end - start) % interval))
-    probe = {"Start": at, "End": at, "ExitCode": int(failed), "Output": "[simulated]"}
+    probe_time = dj.format_time(clock(end - (end - start) % interval))
+    probe = {"Start": probe_time, "End": probe_time, "ExitCode": int(failed), "Output": "[simulated]"}
     streak = (check.retries or DEFAULT_RETRIES) * failed
     log = [] if container.health is Health.STARTING else [probe]
     return {"Status": health_of(container), "FailingStreak": streak, "Log": log}
@@ -252,9 +260,9 @@ def details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
     path, *arguments = (*spec.command, *spec.args) or ("",)
     folder, sandbox = f"{ROOT}/containers/{id}", dj.hex_id(f"sandbox {id}") * container.running
     ports: Json = {}
-    for one in _ports(container):
-        binding = {"HostIp": one["IP"], "HostPort": str(one["PublicPort"])}
-        ports.setdefault(f"{one['PrivatePort']}/{one['Type']}", []).append(binding)
+    for host_port in _ports(container):
+        binding = {"HostIp": host_port["IP"], "HostPort": str(host_port["PublicPort"])}
+        ports.setdefault(f"{host_port['PrivatePort']}/{host_port['Type']}", []).append(binding)
     return {
         "Id": id,
         "Created": dj.format_time(clock(container.created_at)),
@@ -282,7 +290,7 @@ def details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
             **unset(False, "AttachStdin AttachStdout AttachStderr StdinOnce"),
             "Tty": bool(spec.options.get("tty")),
             "OpenStdin": bool(spec.options.get("stdin_open")),
-            "Env": [_expanded(container, one) for one in spec.env],
+            "Env": [_expanded(container, variable) for variable in spec.env],
             "Cmd": spec.args or None,
             "Entrypoint": spec.command or None,
             "Image": spec.image,

@@ -1,4 +1,7 @@
-"""The routes that list, inspect, stop and remove the containers of a host (moby daemon/list.go, kill.go, delete.go)."""
+"""Routes that list, inspect, stop and remove a host's containers (moby daemon/list.go, kill.go, delete.go).
+
+A container without a service was created by `docker run`. Such containers are kept outside the simulation.
+"""
 
 from __future__ import annotations
 
@@ -37,18 +40,18 @@ def no_statistics() -> EngineError:
 
 
 def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
-    """The settings for an image with those labels, including the answers to `run`, `exec` and `stats`."""
+    """Return the `x-sim` settings (simulated behavior) of an image with these labels, including canned results."""
     try:
-        found = of_image(image, call.server.images, answers=True)
-        for some in labels:
-            found |= of_labels(some, **ANSWERS)
+        settings = of_image(image, call.server.images, answers=True)
+        for label_set in labels:
+            settings |= of_labels(label_set, **ANSWERS)
     except ValueError as error:
         raise invalid(str(error)) from None
-    return found
+    return settings
 
 
 def settings_of(call: Call, container: Container) -> Json:
-    """With the labels that its service has now, so that a test can change the answers of a running container."""
+    """Return a container's `x-sim` settings. They use the service's current labels, so a test can change them."""
     service, spec = (
         call.daemon.cluster.chronicle.told(Service, container.spec.service_id),
         container.spec.spec.container,
@@ -64,26 +67,26 @@ def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool
     for text in filters[key]:
         numbers, _, protocol = text.partition("/")
         low, high = int(numbers.partition("-")[0]), int(numbers.rpartition("-")[2])
-        if any(low <= one[field] <= high and one["Type"] == (protocol or "tcp") for one in ports):
+        if any(low <= port[field] <= high and port["Type"] == (protocol or "tcp") for port in ports):
             return True
     return False
 
 
-def _matches(filters: Filters, one: Container, data: Json) -> bool:
+def _matches(filters: Filters, container: Container, data: Json) -> bool:
     networks, ports = data["NetworkSettings"]["Networks"], data["Ports"]
     mounts = [text for mount in data["Mounts"] for text in (mount.get("Name", mount["Source"]), mount["Destination"])]
     return (
         filters.pattern("id", data["Id"])
-        and filters.pattern("name", name_of(one), f"/{name_of(one)}")
+        and filters.pattern("name", name_of(container), f"/{name_of(container)}")
         and filters.has_labels(data["Labels"])
         and filters.exact("status", data["State"])
-        and filters.exact("exited", str(one.exit_code))
-        and filters.exact("health", health_of(one))
-        and filters.boolean("is-task") in (None, bool(one.service))
+        and filters.exact("exited", str(container.exit_code))
+        and filters.exact("health", health_of(container))
+        and filters.boolean("is-task") in (None, bool(container.service))
         and filters.exact("volume", *mounts)
         and (
             filters.exact("network", *networks)
-            or filters.prefix("network", *(n["NetworkID"] for n in networks.values()))
+            or filters.prefix("network", *(endpoint["NetworkID"] for endpoint in networks.values()))
         )
         and (
             not (filters["publish"] or filters["expose"])
@@ -94,7 +97,7 @@ def _matches(filters: Filters, one: Container, data: Json) -> bool:
 
 
 def _descends(call: Call, container: Container, ancestor: str) -> bool:
-    """By the image that the host has under that name, or by the name in the container's spec."""
+    """Match by the image that the host stores under the name `ancestor`, or else by the name in the spec."""
     with suppress(EngineError):
         return find_image(call.local.engine, ancestor).digest == image_of(container).digest
     image = container.spec.spec.container.image
@@ -102,10 +105,11 @@ def _descends(call: Call, container: Container, ancestor: str) -> bool:
 
 
 async def containers(call: Call) -> Any:
-    everything = call.local.containers()[::-1]
-    if call.from_cli and not call.connection.pinged and call.local.events.may_be_stats:  # see `connection`
+    newest_first = call.local.containers()[::-1]
+    # Detect `docker stats`; `connection.py` explains why.
+    if call.from_cli and not call.connection.pinged and call.local.events.may_be_stats:
         call.local.events.stats = call.local.events.may_be_stats[-1]
-        if not any("cpu" in settings_of(call, one) for one in everything if one.running):
+        if not any("cpu" in settings_of(call, container) for container in newest_first if container.running):
             raise no_statistics()
     filters = Filters(call.query, (*_FILTERS, *_MORE_FILTERS))
     filters.boolean("is-task")
@@ -117,29 +121,36 @@ async def containers(call: Call) -> Any:
     if not text.removeprefix("-").isdecimal() or len(text) > 18:
         raise invalid(f'strconv.Atoi: parsing "{text}": invalid syntax')
     limit = max(int(text), 0)
-    first = max((everything.index(find_container(call, name)) + 1 for name in filters["before"]), default=0)
-    last = min((everything.index(find_container(call, name)) for name in filters["since"]), default=None)
-    stopped_too = flag(call.query, "all") or limit or filters["status"]
-    listed = [(one, summary_of(call, one)) for one in everything[first:last] if stopped_too or one.running]
-    ancestors = filters["ancestor"]
-    found = [
-        data
-        for one, data in listed
-        if _matches(filters, one, data) and (not ancestors or any(_descends(call, one, name) for name in ancestors))
+    first = max((newest_first.index(find_container(call, name)) + 1 for name in filters["before"]), default=0)
+    last = min((newest_first.index(find_container(call, name)) for name in filters["since"]), default=None)
+    include_stopped = flag(call.query, "all") or limit or filters["status"]
+    summaries = [
+        (container, summary_of(call, container))
+        for container in newest_first[first:last]
+        if include_stopped or container.running
     ]
-    return found[: limit or None]
+    ancestors = filters["ancestor"]
+    matches = [
+        data
+        for container, data in summaries
+        if _matches(filters, container, data)
+        and (not ancestors or any(_descends(call, container, name) for name in ancestors))
+    ]
+    return matches[: limit or None]
 
 
-def find_container(call: Call, wanted: str = "") -> Container:
-    """By name, else by a prefix of its ID. By default, the one in the request's path."""
-    everything, wanted = call.local.containers(), wanted or call.id
-    found = [one for one in everything if name_of(one) == wanted.removeprefix("/")]
-    found = found or [one for one in everything if dj.container_id(one.task).startswith(wanted)]
-    if not found:
-        raise EngineError(f"No such container: {wanted}", "NotFound")
-    if len(found) > 1:
-        raise invalid(f"multiple IDs found with provided prefix: {wanted}")
-    return found[0]
+def find_container(call: Call, reference: str = "") -> Container:
+    """Find a container by name, or else by ID prefix. `reference` defaults to the ID in the request's path."""
+    candidates, reference = call.local.containers(), reference or call.id
+    matches = [container for container in candidates if name_of(container) == reference.removeprefix("/")]
+    matches = matches or [
+        container for container in candidates if dj.container_id(container.task).startswith(reference)
+    ]
+    if not matches:
+        raise EngineError(f"No such container: {reference}", "NotFound")
+    if len(matches) > 1:
+        raise invalid(f"multiple IDs found with provided prefix: {reference}")
+    return matches[0]
 
 
 async def container(call: Call) -> Any:
@@ -151,19 +162,19 @@ async def kill(call: Call) -> Response:
     signal = signal_number(text)
     if not 0 < signal <= 64:
         raise invalid(f"invalid signal: {text}")
-    one = find_container(call)
-    id = dj.container_id(one.task)
-    if not one.running:
+    container = find_container(call)
+    id = dj.container_id(container.task)
+    if not container.running:
         raise EngineError(f"cannot kill container: {call.id}: container {id} is not running", "AlreadyExists")
-    if one.service:
+    if container.service:
         await perform(call, "POST /containers/{id}/kill", id, {"signal": str(signal)})
     else:
-        _signal(call, one, signal)
+        _signal(call, container, signal)
     return Response(status_code=204)
 
 
 def _signal(call: Call, container: Container, signal: int) -> None:
-    """For a container of `docker run`."""
+    """Send a signal to a container that was created by `docker run`."""
     call.local.notice(f"kill {signal}", container)
     if signal in (SIGINT, SIGQUIT, SIGKILL, SIGTERM):
         call.local.end(call.local.runs[container.task], 128 + signal)
@@ -171,14 +182,14 @@ def _signal(call: Call, container: Container, signal: int) -> None:
 
 
 async def stop(call: Call) -> Response:
-    one = find_container(call)
-    if not one.running:
+    container = find_container(call)
+    if not container.running:
         return Response(status_code=304)
-    if one.service:
-        await perform(call, "POST /containers/{id}/stop", dj.container_id(one.task))
+    if container.service:
+        await perform(call, "POST /containers/{id}/stop", dj.container_id(container.task))
     else:
-        one.stopping = True
-        _signal(call, one, SIGTERM)
+        container.stopping = True
+        _signal(call, container, SIGTERM)
     return Response(status_code=204)
 
 
@@ -193,23 +204,23 @@ async def _remove(call: Call, container: Container) -> None:
 
 
 async def remove(call: Call) -> Response:
-    one = find_container(call)
-    if one.running and not flag(call.query, "force"):
-        why = "container is running: stop the container before removing or force remove"
-        raise EngineError(f'cannot remove container "{call.id}": {why}', "AlreadyExists")
-    await _remove(call, one)
+    container = find_container(call)
+    if container.running and not flag(call.query, "force"):
+        reason = "container is running: stop the container before removing or force remove"
+        raise EngineError(f'cannot remove container "{call.id}": {reason}', "AlreadyExists")
+    await _remove(call, container)
     return Response(status_code=204)
 
 
 async def prune(call: Call) -> Any:
-    """As in a real engine, this includes the container of a task that is about to start."""
+    """Remove the containers that are not running. As in Docker, that includes a task's container before it starts."""
     filters = Filters(call.query, ("label", "label!", "until"))
-    limit, removed = created_before(call, filters), []
-    for one in call.local.containers():
-        if not one.running and one.created_at < limit and filters.prunes(labels_of(one)):
-            with suppress(EngineError):  # the agent was faster
-                await _remove(call, one)
-                removed.append(dj.container_id(one.task))
+    cutoff, removed = created_before(call, filters), []
+    for container in call.local.containers():
+        if not container.running and container.created_at < cutoff and filters.prunes(labels_of(container)):
+            with suppress(EngineError):  # the agent removed it first
+                await _remove(call, container)
+                removed.append(dj.container_id(container.task))
     call.local.events.publish("container", "prune", "", {"reclaimed": "0"})
     return {"ContainersDeleted": removed or None, "SpaceReclaimed": 0}
 

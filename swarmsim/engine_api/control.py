@@ -1,4 +1,4 @@
-"""Faults and control of time for a running server. `swarmsim inject` and the pytest fixture call these methods."""
+"""Injects faults into a running server and controls its clock, for `swarmsim inject` and the pytest fixture."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ MAX_SETTLE: Micros = 3_600_000_000
 
 
 class Control:
-    """Also the ASGI application of the control socket: `POST /NAME` with the arguments as a JSON object."""
+    """The control commands of a server, and the ASGI application of its control socket.
+
+    `POST /NAME` calls the method NAME, with the request's JSON object as keyword arguments.
+    """
 
     def __init__(self, server: ServerState) -> None:
         self.server = server
@@ -39,10 +42,11 @@ class Control:
                 raise SwarmsimError("this socket is for `swarmsim inject`; `swarmsim env` shows those of the hosts")
             body = await read_body(Request(scope, receive))
             try:
-                running = getattr(self, name)(**json.loads(body))  # a coroutine, so this only checks the arguments
+                # Calling a coroutine function only checks the arguments. It runs when it is awaited.
+                coroutine = getattr(self, name)(**json.loads(body))
             except (TypeError, ValueError) as error:
                 raise SwarmsimError(str(error)) from None
-            response = json_response(await running)
+            response = json_response(await coroutine)
         except (SwarmsimError, ApiError, ClientDisconnect) as error:
             response = error_response(400, str(error))
         except Exception as error:
@@ -50,57 +54,61 @@ class Control:
         await response(scope, receive, send)
 
     async def endpoint(self, host: str | None = None) -> str:
-        """The value of DOCKER_HOST for a host; by default, for the first one."""
+        """Return the value of DOCKER_HOST for a host, by default the first one."""
         listeners = self.server.listeners
         if host is not None and host not in listeners:
-            close = did_you_mean(host, listeners)
-            advice = f"did you mean `{close}`?" if close else f"the hosts are {listed(list(listeners))}"
+            suggestion = did_you_mean(host, listeners)
+            advice = f"did you mean `{suggestion}`?" if suggestion else f"the hosts are {listed(list(listeners))}"
             raise SwarmsimError(f"there is no host `{host}`; {advice}")
         return listeners[host or next(iter(listeners))].url
 
     # -- faults --
     async def inject(self, words: Mapping[str, Any]) -> str:
-        """Begin a timeline entry, such as `{"crash": "w1", "for": "30s"}`."""
+        """Start a timeline entry, such as `{"crash": "w1", "for": "30s"}`, and return a line that describes it."""
         self.pacer.sync()
         try:
-            fate = self.simulation.act(words)
+            state = self.simulation.act(words)
         except SwarmsimError as error:
             raise SwarmsimError(str(error).replace("<action>: ", "")) from None
-        said = f"{self._now()}: {self._describe(fate)}"
-        await self.pacer.step(1)  # so that the hosts which it takes down have closed their sockets
-        if not fate.entry.is_fault:
-            await self.pacer.until(lambda: fate.ended_at is not None)
-            if fate.error:
-                raise SwarmsimError(fate.error)
-        return said
+        message = f"{self._now()}: {self._describe(state)}"
+        await self.pacer.step(1)  # lets any hosts that the entry takes down close their sockets
+        if not state.entry.is_fault:
+            await self.pacer.until(lambda: state.ended_at is not None)
+            if state.error:
+                raise SwarmsimError(state.error)
+        return message
 
     async def heal(self, host: str | None = None) -> str:
-        """End the faults that have no duration: all of them, or those that hit one host."""
+        """End the faults that have no duration: all of them, or only those that affect `host`."""
         await self.endpoint(host)
         self.pacer.sync()
         faults = self.simulation.active(host)
         ended = self.simulation.heal(host)
         await self.pacer.until(lambda: ended.callbacks is None)
         await self.pacer.step(1)
-        lines = [f"{self._now()}: ended {self._describe(fate)}" for fate in faults] or ["no fault to end"]
-        timed = [fate for fate in self._in_force() if fate.entry.lasts is not None]
-        return "\n".join([*lines, *(f"ends by itself: {self._describe(fate)}" for fate in timed)])
+        lines = [f"{self._now()}: ended {self._describe(state)}" for state in faults] or ["no fault to end"]
+        timed = [state for state in self._in_force() if state.entry.lasts is not None]
+        return "\n".join([*lines, *(f"ends by itself: {self._describe(state)}" for state in timed)])
 
     def _in_force(self) -> list[Fate]:
-        lives = self.simulation.timeline.lives.values()
-        return [fate for fate in lives if fate.entry.is_fault and fate.begun_at is not None and fate.ended_at is None]
+        states = self.simulation.timeline.lives.values()
+        return [
+            state for state in states if state.entry.is_fault and state.begun_at is not None and state.ended_at is None
+        ]
 
-    def _targets(self, fate: Fate) -> tuple[str, ...]:
-        return self.simulation.timeline.targets.get(fate.entry.label, ())
+    def _targets(self, state: Fate) -> tuple[str, ...]:
+        return self.simulation.timeline.targets.get(state.entry.label, ())
 
-    def _describe(self, fate: Fate) -> str:
-        lasts = fate.entry.lasts if fate.entry.is_fault and fate.ended_at is None else None
-        length = f" for {'..'.join(dict.fromkeys(map(format_duration, lasts)))}" if lasts else ""
-        verb, what = fate.entry.verb, fate.entry.what
-        hosts = listed(list(self._targets(fate)))
-        if what.aims[verb] == "nodes":
-            return f"{verb} {hosts}{length}"
-        return f"{verb} {getattr(what, verb)}{f' on {hosts}' if hosts else ''}{length}"
+    def _describe(self, state: Fate) -> str:
+        duration_range = state.entry.lasts if state.entry.is_fault and state.ended_at is None else None
+        duration_text = (
+            f" for {'..'.join(dict.fromkeys(map(format_duration, duration_range)))}" if duration_range else ""
+        )
+        verb, action = state.entry.verb, state.entry.what
+        hosts = listed(list(self._targets(state)))
+        if action.aims[verb] == "nodes":
+            return f"{verb} {hosts}{duration_text}"
+        return f"{verb} {getattr(action, verb)}{f' on {hosts}' if hosts else ''}{duration_text}"
 
     # -- time --
     def _now(self) -> str:
@@ -119,7 +127,7 @@ class Control:
         return await self.status()
 
     async def step(self, duration: str) -> str:
-        """Let that much simulated time pass at once."""
+        """Simulate `duration` as fast as possible."""
         try:
             length = parse_duration(duration)
         except ValueError as error:
@@ -138,12 +146,12 @@ class Control:
         elif pacer.reached is not None and not pacer.paused:
             state += f", but it cannot keep up and reaches {pacer.reached:.3g}"
         leader = self.simulation.cluster.leader()
-        first = f"{self._now()}: {state}; {f'{leader} is the leader' if leader else 'there is no leader'}"
-        return "\n".join([first, *(f"in force: {self._describe(fate)}" for fate in self._in_force())])
+        headline = f"{self._now()}: {state}; {f'{leader} is the leader' if leader else 'there is no leader'}"
+        return "\n".join([headline, *(f"in force: {self._describe(state)}" for state in self._in_force())])
 
     # -- results --
     async def result(self, file: str = "Scenario") -> Result:
-        """The result so far. `file` is where its scenario would be saved."""
+        """Return the result so far. `file` is the name under which its scenario would be saved."""
         self.pacer.sync()
         return self.simulation.result(file)
 
@@ -156,7 +164,7 @@ class Control:
         return result
 
     async def export(self, file: str) -> dict[str, str]:
-        """The text of a scenario that replays all that has happened, to be saved as `file`, and its digest."""
+        """Return the text of a scenario that replays the run so far, to be saved as `file`, and the run's digest."""
         result = await self.result(file)
         return {"text": scenario_text(result), "digest": result.digest}
 
@@ -167,15 +175,15 @@ class Control:
 
 
 def report_lines(result: Result) -> list[str]:
-    """The report of a run that is not saved, and so without its last line, which says how to repeat it."""
+    """Return the report of an unsaved run. The last line, the command that repeats the run, is omitted."""
     from ..report.page import lines
 
     return [line.text for line in lines(result)[:-1]]
 
 
-def scenario_text(result: Result, words: dict[str, Any] | None = None) -> str:
+def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:
     comments = [
         f"Question: {result.scenario.question or 'what happens?'}",
         "Recorded by `swarmsim serve`, without the contents of secrets.",
     ]
-    return as_file(words or result.scenario.words, comments, result.stamp)
+    return as_file(data or result.scenario.words, comments, result.stamp)

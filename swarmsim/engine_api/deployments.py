@@ -1,4 +1,7 @@
-"""Compares what a command claims with its exit code to what became of its deployments (docs/scripts.md#the-verdict)."""
+"""Checks a command's exit code against the real outcome of its deployments (docs/scripts.md#the-verdict).
+
+A deployment is a change that the command made to a service's task template or replica count.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ from ..trace.events import ContainerExited, ServiceChanged, StepAnswered, StepSe
 from ..trace.recorder import Recorded
 from ..workload.api_request import ApiRequest
 
-#: A command that has waited this long for a deployment which faults hold up may give up on it.
+#: If faults delay a deployment, a command may report failure after waiting this long.
 PATIENCE: Micros = 60_000_000
 _ROLLBACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
 _PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
@@ -28,12 +31,12 @@ _PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 @dataclass
 class Deployment:
-    """The version of a service that the command asked for last."""
+    """The latest version of a service that the command requested."""
 
     event: ServiceChanged
-    replaces: str  # the template of the version before it
-    has_run: bool = False  # the managers have seen all its replicas run
-    looked_done: bool = False  # that, or they have called its update complete
+    replaces: str  # the task template of the version that this one replaces
+    has_run: bool = False  # the managers have seen all of its replicas running
+    looked_done: bool = False  # it has run, or the managers have reported its update as complete
     rolled_back: bool = False
     crashes: int = 0
 
@@ -43,101 +46,117 @@ def _is_scaled_to_zero(service: ServiceChanged) -> bool:
 
 
 class Deployments:
-    """Follows the swarm from the start of a command."""
+    """A record of the deployments that one command makes, and of their outcomes."""
 
     def __init__(self, simulation: Simulation, expected: CommandWords) -> None:
         self.simulation, self.cluster, self.expected = simulation, simulation.cluster, expected
+        # By service name.
         self.current: dict[str, Deployment] = {}
+        # How often the command changed each service.
         self.changes: Counter[str] = Counter()
         self.written_at: Micros = simulation.now
-        self._latest = {one.event.service: one.event for one in simulation.trace.of(ServiceChanged)}
-        self._verbs: dict[str, str] = {}  # of the latest request, by its target
-        self._refused: dict[str, str] = {}  # the error of the latest request, by its target
+        self._latest = {recorded.event.service: recorded.event for recorded in simulation.trace.of(ServiceChanged)}
+        self._verbs: dict[str, str] = {}  # the verb of the latest request for each target
+        self._refused: dict[str, str] = {}  # the error, if any, of the latest request for each target
         self._templates: dict[str, str] = {}  # by task
         self._changed_nodes = self._reverted = False
-        self._serving = {one.service for one in self.cluster.containers()}
+        self._serving = {container.service for container in self.cluster.containers()}
         self._drained = self._unavailable()
         self._version: object = None
-        self._unfinished: dict[str, str] = {}  # when the command ended
+        self._unfinished: dict[str, str] = {}  # the progress of each deployment that was unfinished at the exit
         self._may_give_up = self.had_faults = False
-        self.waited: Micros = 0  # from its last write to its end
+        self.waited: Micros = 0  # the time from the command's last write to its exit
         simulation.trace.listeners.append(self._hear)
 
-    # -- what happens --
+    # -- while the command runs --
     def _hear(self, recorded: Recorded) -> None:
-        e = recorded.event
-        if type(e) is ServiceChanged:
-            self._service_changed(e)
-        elif type(e) is TaskChanged and e.service in self.current:
-            self._templates[e.task] = e.template
-        elif type(e) is ContainerExited and e.why == "exited" and e.code and (one := self.current.get(e.service)):
-            keeps_running = one.event.ends_alone and not one.event.mode.endswith("job")
-            one.crashes += keeps_running and self._templates.get(e.task) == one.event.template
-        elif type(e) is StepSent and self._is_request(e.entry):
-            self._verbs[e.target], self.written_at = e.verb, recorded.at
-            self._changed_nodes |= bool(e.nodes)
-        elif type(e) is StepAnswered and self._is_request(e.entry):
-            self._refused[e.target] = e.error
+        event = recorded.event
+        if type(event) is ServiceChanged:
+            self._service_changed(event)
+        elif type(event) is TaskChanged and event.service in self.current:
+            self._templates[event.task] = event.template
+        elif (
+            type(event) is ContainerExited
+            and event.why == "exited"
+            and event.code
+            and (deployment := self.current.get(event.service))
+        ):
+            exit_is_crash = deployment.event.ends_alone and not deployment.event.mode.endswith("job")
+            deployment.crashes += exit_is_crash and self._templates.get(event.task) == deployment.event.template
+        elif type(event) is StepSent and self._is_request(event.entry):
+            self._verbs[event.target], self.written_at = event.verb, recorded.at
+            self._changed_nodes |= bool(event.nodes)
+        elif type(event) is StepAnswered and self._is_request(event.entry):
+            self._refused[event.target] = event.error
 
     def _is_request(self, label: str) -> bool:
-        fate = self.simulation.timeline.lives.get(label)
-        return fate is not None and isinstance(fate.entry.what, ApiRequest)
+        state = self.simulation.timeline.lives.get(label)
+        return state is not None and isinstance(state.entry.what, ApiRequest)
 
-    def _service_changed(self, e: ServiceChanged) -> None:
-        before, self._latest[e.service] = self._latest.get(e.service), e
-        one, verb = self.current.get(e.service), self._verbs.get(e.service)
+    def _service_changed(self, event: ServiceChanged) -> None:
+        before, self._latest[event.service] = self._latest.get(event.service), event
+        deployment, verb = self.current.get(event.service), self._verbs.get(event.service)
         if verb is None:
             return
-        if e.action == "REMOVE":
-            self._reverted |= self.current.pop(e.service, None) is not None
+        if event.action == "REMOVE":
+            self._reverted |= self.current.pop(event.service, None) is not None
             return
-        before = before if before is not None and before.id == e.id else None
-        if before is not None and (before.template, before.replicas) == (e.template, e.replicas):
+        before = before if before is not None and before.id == event.id else None
+        if before is not None and (before.template, before.replicas) == (event.template, event.replicas):
             return
-        is_new = before is None or before.template != e.template
-        if one is not None and is_new and (e.update in _ROLLBACK or e.template == one.replaces):
+        has_new_template = before is None or before.template != event.template
+        if (
+            deployment is not None
+            and has_new_template
+            and (event.update in _ROLLBACK or event.template == deployment.replaces)
+        ):
             self._reverted = True
-            if not one.has_run or one.crashes or (e.update in _ROLLBACK and verb != "rollback"):
-                one.rolled_back = True
+            if not deployment.has_run or deployment.crashes or (event.update in _ROLLBACK and verb != "rollback"):
+                deployment.rolled_back = True
                 return
-        self.changes[e.service] += 1
-        if one is None or is_new:
-            self.current[e.service] = Deployment(e, before.template if before and is_new else "")
+        self.changes[event.service] += 1
+        if deployment is None or has_new_template:
+            self.current[event.service] = Deployment(event, before.template if before and has_new_template else "")
         else:
-            one.event, one.has_run, one.looked_done = e, False, False
+            deployment.event, deployment.has_run, deployment.looked_done = event, False, False
 
     def look(self) -> None:
-        """Call this whenever the command could see the swarm, and while the swarm settles."""
+        """Update each deployment's progress. Call this before each request, and while the swarm settles."""
         store = self.cluster.store()
         if self._version == (store, store.index):
             return
         self._version = store, store.index
-        for name, one in self.current.items():
+        for name, deployment in self.current.items():
             service = store.by_name(Service, name)
-            if service is None or one.has_run or one.rolled_back or service.spec_version < one.event.spec_version:
+            if (
+                service is None
+                or deployment.has_run
+                or deployment.rolled_back
+                or service.spec_version < deployment.event.spec_version
+            ):
                 continue
-            running, wanted, outdated = self._count(service)
+            running, desired, outdated = self._count(service)
             is_complete = service.update_status is not None and service.update_status.state is UpdateState.COMPLETED
-            one.has_run = running >= wanted and not outdated
-            one.looked_done |= one.has_run or (is_complete and not outdated)
+            deployment.has_run = running >= desired and not outdated
+            deployment.looked_done |= deployment.has_run or (is_complete and not outdated)
 
     def _count(self, service: Service) -> tuple[int, int, int]:
-        """The tasks of the current version that run or have completed, how many should, and the outdated tasks."""
+        """Count the up-to-date tasks that are running or complete, the desired tasks, and the outdated tasks."""
         store, mode = self.cluster.store(), service.spec.mode
         done, live, outdated = set[int | str](), set[int | str](), 0
         for task in store.tasks_of_service(service.id):
-            is_wanted, slot = task.desired_state <= TaskState.COMPLETE, task.slot or task.node_id
+            is_desired, slot = task.desired_state <= TaskState.COMPLETE, task.slot or task.node_id
             if not isinstance(mode, Replicated | Global):
-                slot, is_wanted = task.id, is_wanted and task.job_iteration == service.job_iteration
-                live |= {task.node_id} if is_wanted else set()
-                done |= {slot} if is_wanted and task.state is TaskState.COMPLETE else set()
+                slot, is_desired = task.id, is_desired and task.job_iteration == service.job_iteration
+                live |= {task.node_id} if is_desired else set()
+                done |= {slot} if is_desired and task.state is TaskState.COMPLETE else set()
             elif is_task_dirty(service, task, store.nodes.get(task.node_id)):
-                outdated += is_wanted and task.state <= TaskState.RUNNING
+                outdated += is_desired and task.state <= TaskState.RUNNING
             else:
-                live |= {slot} if is_wanted else set()
+                live |= {slot} if is_desired else set()
                 done |= (
                     {slot}
-                    if task.state is TaskState.COMPLETE or (is_wanted and task.state is TaskState.RUNNING)
+                    if task.state is TaskState.COMPLETE or (is_desired and task.state is TaskState.RUNNING)
                     else set()
                 )
         if isinstance(mode, Replicated | ReplicatedJob):
@@ -146,8 +165,8 @@ class Deployments:
 
     def _progress(self, name: str) -> str:
         service = self.cluster.store().by_name(Service, name)
-        running, wanted, outdated = (0, 0, 0) if service is None else self._count(service)
-        return f"{running} of {wanted} tasks" + f", and {outdated} of the old version" * bool(outdated)
+        running, desired, outdated = (0, 0, 0) if service is None else self._count(service)
+        return f"{running} of {desired} tasks" + f", and {outdated} of the old version" * bool(outdated)
 
     def _unavailable(self) -> set[str]:
         nodes = self.cluster.store().nodes.items()
@@ -155,31 +174,35 @@ class Deployments:
 
     @property
     def drains(self) -> list[str]:
-        """The nodes that are no longer available for tasks."""
+        """The nodes that the command has left drained or paused."""
         return sorted(self._unavailable() - self._drained) if self._changed_nodes else []
 
     def command_ended(self) -> None:
         self.look()
-        self._unfinished = {name: self._progress(name) for name, one in self.current.items() if not one.looked_done}
+        self._unfinished = {
+            name: self._progress(name) for name, deployment in self.current.items() if not deployment.looked_done
+        }
         self.waited = self.simulation.now - self.written_at
-        lives = self.simulation.timeline.lives.values()
-        faults = [fate for fate in lives if fate.entry.is_fault and fate.begun_at is not None]
+        states = self.simulation.timeline.lives.values()
+        faults = [state for state in states if state.entry.is_fault and state.begun_at is not None]
         self.had_faults = bool(faults)
-        is_held_up = any(fate.ended_at is None for fate in faults) or not all(d.has_run for d in self.current.values())
-        self._may_give_up = self.had_faults and is_held_up and self.waited >= PATIENCE
+        is_delayed = any(state.ended_at is None for state in faults) or not all(
+            deployment.has_run for deployment in self.current.values()
+        )
+        self._may_give_up = self.had_faults and is_delayed and self.waited >= PATIENCE
 
     # -- after the swarm has settled --
     def failures(self) -> Iterator[tuple[str, str, str]]:
-        """The deployments that did not succeed: the service, the kind of failure, and what happened."""
-        for name, one in self.current.items():
-            version = f"{name} ({one.event.image.partition('@')[0]})"
-            if one.rolled_back:
+        """Yield the service name, the kind of failure and a description for each deployment that failed."""
+        for name, deployment in self.current.items():
+            version = f"{name} ({deployment.event.image.partition('@')[0]})"
+            if deployment.rolled_back:
                 yield name, "rolled-back", f"the update of {version} was rolled back"
-            elif one.crashes:
+            elif deployment.crashes:
                 yield name, "crashes", f"the containers of {version} crash"
-            elif not one.has_run:
-                why = "its update is paused" if self._latest[name].update in _PAUSED else "it never ran completely"
-                yield name, "incomplete", f"{version} has {self._progress(name)}: {why}"
+            elif not deployment.has_run:
+                reason = "its update is paused" if self._latest[name].update in _PAUSED else "it never ran completely"
+                yield name, "incomplete", f"{version} has {self._progress(name)}: {reason}"
         for name, verb in self._verbs.items():
             if verb in ("update", "scale") and self._refused.get(name) and name not in self.changes:
                 yield name, "not-deployed", f"the {verb} of {name} failed: {self._refused[name]}"
@@ -188,7 +211,7 @@ class Deployments:
                 yield name, "not-deployed", f"{name} was not changed, although the command changes it without faults"
 
     def _undelivered(self) -> Iterator[tuple[str, str]]:
-        """The services that do not end as `command.deploys` says."""
+        """Yield the name and a description of each service that does not match the scenario's `command.deploys`."""
         for name, image in self.expected.deploys.items():
             latest = self._latest.get(name)
             if latest is None or latest.action == "REMOVE":
@@ -200,12 +223,14 @@ class Deployments:
 
     @property
     def is_idle(self) -> bool:
-        """The command has deployed nothing that runs, and has changed no node."""
-        return not self._changed_nodes and all(_is_scaled_to_zero(one.event) for one in self.current.values())
+        """True if the command has deployed nothing that runs and has changed no node."""
+        return not self._changed_nodes and all(
+            _is_scaled_to_zero(deployment.event) for deployment in self.current.values()
+        )
 
     @property
     def summary(self) -> str:
-        """What the command has done to the services, and what it has left out."""
+        """A description of the services that the command deployed, scaled to 0, removed or did not change."""
         groups: dict[str, list[str]] = {"deployed": [], "scaled to 0": [], "removed": [], "not changed": []}
         for name, latest in self._latest.items():
             if latest.action == "REMOVE":
@@ -219,12 +244,15 @@ class Deployments:
         groups["left drained or paused"] = self.drains
         deployed = ", ".join(groups.pop("deployed"))
         first = f"the new version of {deployed} runs" if deployed else "it deployed nothing"
-        return "; ".join([first, *(f"{what}: {', '.join(sorted(names))}" for what, names in groups.items() if names)])
+        return "; ".join([first, *(f"{label}: {', '.join(sorted(names))}" for label, names in groups.items() if names)])
 
     def false_claims(self, code: int, must_wait: bool) -> Iterator[Violation]:
-        """With `must_wait`, a deployment has to be finished when the command exits with 0, and not only later."""
+        """Yield a violation wherever the exit code contradicts the outcome of the deployments.
+
+        With `must_wait`, exit code 0 also requires that each deployment had finished when the command exited.
+        """
         failures = list(self.failures())
-        failed = {one[0] for one in failures}
+        failed = {failure[0] for failure in failures}
         failures += [(name, "not-as-declared", text) for name, text in self._undelivered() if name not in failed]
         if not code:
             for name, kind, text in failures:
@@ -232,7 +260,7 @@ class Deployments:
                     "false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text
                 )
             for name, progress in self._unfinished.items() if must_wait else ():
-                if self.current[name].rolled_back:  # its progress is that of the old version
+                if self.current[name].rolled_back:  # the recorded progress is that of the old version
                     continue
                 text = "exited with code 0 before the new version of {service} ran: it had {progress}"
                 yield violation("early-success", text, service=name, progress=progress)
@@ -244,7 +272,7 @@ class Deployments:
 
     @property
     def had_trouble(self) -> bool:
-        """Did the command have any reason to fail?"""
+        """True if there was a fault, a paused update, a rejected request or a failed deployment."""
         is_paused = any(self._latest[name].update in _PAUSED for name in self.current)
         return self.had_faults or is_paused or any(self._refused.values()) or any(self.failures())
 
@@ -256,15 +284,15 @@ class Deployments:
         return any(self.changes[name] < count for name, count in self.expected.changes.items())
 
     def damage(self, code: int) -> Iterator[Violation]:
-        """What the command has left broken, whatever it reported."""
+        """Yield a violation for each service or node that the command left broken."""
         store = self.cluster.store()
-        for name in sorted(self._serving - {one.service for one in self.cluster.containers()}):
+        for name in sorted(self._serving - {container.service for container in self.cluster.containers()}):
             service, latest = store.by_name(Service, name), self._latest[name]
             if (latest.ends_alone and name not in self.current) or latest.mode.endswith("job"):
                 continue
-            is_meant = service is None or _is_scaled_to_zero(latest)
+            is_intended = service is None or _is_scaled_to_zero(latest)
             is_blamed = name in self._verbs or self._changed_nodes
-            if is_blamed and (code or not is_meant) and not (name in self.current and self._is_healthy(name, code)):
+            if is_blamed and (code or not is_intended) and not (name in self.current and self._is_healthy(name, code)):
                 text = "left {service} without a running container"
                 yield violation("left-broken", text, service=name, variant="service")
         for node in self.drains if self.expected.changes is not None else ():
@@ -273,6 +301,11 @@ class Deployments:
                 yield violation("left-broken", text, node=node, variant="node")
 
     def _is_healthy(self, name: str, code: int) -> bool:
-        """It has no container because they have done their work, or because of a fault after its deployment."""
-        one = self.current[name]
-        return one.has_run and not one.crashes and not one.rolled_back and bool(one.event.replicas or not code)
+        """Return whether the deployment worked, so that the containers must have completed or hit a later fault."""
+        deployment = self.current[name]
+        return (
+            deployment.has_run
+            and not deployment.crashes
+            and not deployment.rolled_back
+            and bool(deployment.event.replicas or not code)
+        )

@@ -1,6 +1,6 @@
-"""How `swarmsim env` and `swarmsim inject` find a running server and talk to it. Imports no web framework.
+"""Finds a running server and calls it, for `swarmsim env` and `swarmsim inject`. Imports no web framework.
 
-A server has a control socket in its socket folder. It also puts a link to that folder into the user's runtime folder.
+Each server has a control socket in its socket folder, and puts a link to that folder in the user's runtime folder.
 """
 
 from __future__ import annotations
@@ -17,28 +17,27 @@ from typing import Any
 
 from ..errors import SwarmsimError
 
-#: No host name starts with a dot.
+#: The leading dot avoids a clash with the socket of a host, because no host name starts with a dot.
 CONTROL = ".control"
 SOCKET_DIR = "SWARMSIM_SOCKET_DIR"
-#: Variables that would send a client elsewhere, or make it expect TLS.
+#: Environment variables that would send a Docker client elsewhere, or make it expect TLS.
 CONFLICTING = ("DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH")
 
 
 def runtime_folder() -> Path:
-    """A folder that only this user can enter."""
+    """Return swarmsim's runtime folder, which only this user can access. Create it if necessary."""
     if not hasattr(socket, "AF_UNIX") or not hasattr(os, "getuid"):
         raise SwarmsimError("the Engine API server needs Unix sockets; on Windows, run it in WSL")
     base = os.environ.get("XDG_RUNTIME_DIR", "")
     folder = Path(base if os.path.isdir(base) else tempfile.gettempdir()) / f"swarmsim-{os.getuid()}"
     folder.mkdir(mode=0o700, exist_ok=True)
-    found = folder.lstat()
-    if not stat.S_ISDIR(found.st_mode) or found.st_uid != os.getuid() or found.st_mode & 0o077:
+    status = folder.lstat()
+    if not stat.S_ISDIR(status.st_mode) or status.st_uid != os.getuid() or status.st_mode & 0o077:
         raise SwarmsimError(f"{folder} is not a private folder of yours; remove it, or set XDG_RUNTIME_DIR")
     return folder
 
 
 def answers(path: Path) -> bool:
-    """Is something listening on this Unix socket?"""
     with socket.socket(socket.AF_UNIX) as probe:
         probe.settimeout(1)
         try:
@@ -51,12 +50,12 @@ def answers(path: Path) -> bool:
 
 
 def find_server(socket_dir: str | None) -> Path:
-    """The socket folder of the server that was named, or that DOCKER_HOST points to, or of the only one running."""
-    runtime, named = runtime_folder(), socket_dir or os.environ.get(SOCKET_DIR)
-    if named:
-        if not answers(Path(named) / CONTROL):
-            raise SwarmsimError(f"no server is running in {named}; start one with `swarmsim serve`")
-        return Path(named)
+    """Return a server's socket folder: the one specified, the one in DOCKER_HOST, or that of the only server."""
+    runtime, specified = runtime_folder(), socket_dir or os.environ.get(SOCKET_DIR)
+    if specified:
+        if not answers(Path(specified) / CONTROL):
+            raise SwarmsimError(f"no server is running in {specified}; start one with `swarmsim serve`")
+        return Path(specified)
     folders = dict.fromkeys(link.resolve() for link in sorted(runtime.glob("*.server")))
     running = [folder for folder in folders if answers(folder / CONTROL)]
     current = Path(os.environ.get("DOCKER_HOST", "").removeprefix("unix://")).parent.resolve()
@@ -73,15 +72,15 @@ def find_server(socket_dir: str | None) -> Path:
 
 def call(folder: Path, command: str, **arguments: Any) -> Any:
     """Call a method of the server's `Control`."""
-    with socket.socket(socket.AF_UNIX) as connected, closing(http.client.HTTPConnection("swarmsim")) as connection:
+    with socket.socket(socket.AF_UNIX) as unix_socket, closing(http.client.HTTPConnection("swarmsim")) as connection:
         try:
-            connected.connect(str(folder / CONTROL))
-            connection.sock = connected
+            unix_socket.connect(str(folder / CONTROL))
+            connection.sock = unix_socket
             connection.request("POST", f"/{command}", json.dumps(arguments, default=str))
             response = connection.getresponse()
-            answer = json.load(response)
+            body = json.load(response)
         except (OSError, ValueError, http.client.HTTPException):
             raise SwarmsimError(f"the server in {folder} has stopped answering") from None
     if response.status != 200:
-        raise SwarmsimError(answer["message"])
-    return answer
+        raise SwarmsimError(body["message"])
+    return body

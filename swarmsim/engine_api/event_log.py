@@ -1,4 +1,7 @@
-"""The events of a daemon (moby daemon/events.go): what its manager commits, and what happens on its host."""
+"""Records a daemon's events for `docker events`: changes that its manager commits, and activity on its host.
+
+Follows daemon/events.go in moby.
+"""
 
 from __future__ import annotations
 
@@ -16,21 +19,21 @@ from ..store.actions import Change
 
 Event = dict[str, Any]
 
-#: The daemon remembers this many events.
+#: The number of past events that a daemon keeps.
 HISTORY = 256
 TYPES = {Node: "node", Service: "service", Network: "network", Secret: "secret", Config: "config"}
 
 
 class EventLog:
-    """The events of one daemon. `now` returns the timestamp of the simulation's present."""
+    """The recent events of one daemon, and their subscribers. `now` returns the current timestamp."""
 
     def __init__(self, node: SwarmNode, now: Callable[[], int]) -> None:
         self.node = node
         self.now = now
         self.past: deque[Event] = deque(maxlen=HISTORY)
         self.followers: list[asyncio.Queue[Event]] = []
-        self.may_be_stats: list[asyncio.Queue[Event]] = []  # the followers that asked for what `docker stats` does
-        self.stats: asyncio.Queue[Event] | None = None  # the latest one that turned out to be it
+        self.may_be_stats: list[asyncio.Queue[Event]] = []  # subscribers with the same filter as `docker stats`
+        self.stats: asyncio.Queue[Event] | None = None  # the latest candidate confirmed as `docker stats`
         node.on_commit = self._committed
         if node.store is not None:
             node.store.observer = self._committed
@@ -38,7 +41,7 @@ class EventLog:
     def _committed(self, changes: list[Change]) -> None:
         for change in changes:
             new, kind = change.new, TYPES.get(type(change.new))
-            if kind is None or not self.node.registered:  # a manager that starts only reads its log again
+            if kind is None or not self.node.registered:  # a starting manager is only replaying its log
                 continue
             name = (new.description.hostname if new.description else "") if kind == "node" else new.name
             attributes = {"name": name}
@@ -51,15 +54,22 @@ class EventLog:
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
 
     def end_stats(self) -> None:
-        """End the stream of `docker stats`. The empty event wakes its handler."""
+        """End the event stream of `docker stats`. An empty event wakes up its handler."""
         if self.stats is not None and self.stats in self.followers and not self.stats.full():
             self.followers.remove(self.stats)
             self.stats.put_nowait({})
 
     def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
-        at, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}
-        event = {"Type": kind, "Action": action, "Actor": actor, "scope": scope, "time": at // 10**9, "timeNano": at}
-        if kind in ("container", "image"):  # the fields of API 1.21
+        timestamp, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}
+        event = {
+            "Type": kind,
+            "Action": action,
+            "Actor": actor,
+            "scope": scope,
+            "time": timestamp // 10**9,
+            "timeNano": timestamp,
+        }
+        if kind in ("container", "image"):  # legacy fields from API 1.21
             event |= given(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
         for queue in list(self.followers):
@@ -70,7 +80,7 @@ class EventLog:
 
 
 def _watched(obj: Any) -> dict[str, str]:
-    """The values whose changes an event reports."""
+    """Return the fields whose old and new values appear in an update event."""
     if isinstance(obj, Node):
         values = {"availability": obj.spec.availability, "desiredrole": obj.spec.desired_role, "role": obj.role}
         return {key: value.name.lower() for key, value in {**values, "state": obj.status.state}.items()}

@@ -1,4 +1,4 @@
-"""`docker events`: the route that filters and streams what `event_log.py` records."""
+"""The route for `docker events`, which filters and streams the events that `event_log.py` records."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..workload.api_filters import Filters, invalid
 from .event_log import TYPES, Event
 from .protocol import Call, Routes, Stream, encode, unix_time
 
-#: A client that has not read this many events is disconnected.
+#: A client that falls this many events behind is disconnected.
 MAX_BACKLOG = 10_000
 _ACTOR_FILTERS = (*TYPES.values(), "daemon", "container", "volume", "plugin")
 
@@ -19,7 +19,7 @@ _ACTOR_FILTERS = (*TYPES.values(), "daemon", "container", "volume", "plugin")
 def _matches(filters: Filters, event: Event) -> bool:
     actor = event["Actor"]
     image = actor["Attributes"].get("name" if event["Type"] == "image" else "image", "")
-    # These actions are followed by a colon and details.
+    # These actions are followed by a colon and details, so they are matched by prefix.
     by_prefix = {"health_status", "exec_create", "exec_start"}.intersection(filters["event"])
     return (
         filters.exact("type", event["Type"])
@@ -35,14 +35,15 @@ async def events(call: Call) -> Stream:
     since, until, filters = unix_time(call.query, "since"), unix_time(call.query, "until"), Filters(call.query, None)
     if since is not None and until is not None and until < since:
         raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
-    may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}  # see `connection`
+    # `connection.py` explains why `docker stats` has to be recognized.
+    may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}
     log = call.local.events
 
-    def wanted(event: Event) -> bool:
-        in_time = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
-        return in_time and _matches(filters, event)
+    def is_selected(event: Event) -> bool:
+        in_range = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
+        return in_range and _matches(filters, event)
 
-    async def end(queue: asyncio.Queue[Event]) -> None:
+    async def end_at_until(queue: asyncio.Queue[Event]) -> None:
         if until is not None:
             await call.pacer.reach(until)
             await queue.put({})
@@ -52,16 +53,16 @@ async def events(call: Call) -> Stream:
         past = [] if since is None and until is None else list(log.past)
         log.followers.append(queue)
         log.may_be_stats += [queue] * may_be_stats
-        ending = asyncio.ensure_future(end(queue))
+        end_task = asyncio.ensure_future(end_at_until(queue))
         try:
             yield b""
-            for event in filter(wanted, past):
+            for event in filter(is_selected, past):
                 yield encode(event)
             while (queue in log.followers or not queue.empty()) and (event := await queue.get()):
-                if event and wanted(event):
+                if event and is_selected(event):
                     yield encode(event)
         finally:
-            ending.cancel()
+            end_task.cancel()
             if may_be_stats:
                 log.may_be_stats.remove(queue)
             with suppress(ValueError):

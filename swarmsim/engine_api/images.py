@@ -1,4 +1,4 @@
-"""The routes for the images of a host, and for the registry (moby api/server/router/image, distribution)."""
+"""Routes for a host's images and for the registry (moby api/server/router/image and distribution)."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from .writes import created_before, perform
 
 
 def image_summary(call: Call, image: Image) -> Json:
-    """All images are as old as the simulation, and have no size and no labels."""
+    """Return an entry for `docker images`. Every image was created at time zero, and has no size or labels."""
     return {
         **_names(image),
         "ParentId": "",
@@ -41,8 +41,10 @@ def _names(image: Image) -> Json:
 
 
 def _is_like(name: str, pattern: str) -> bool:
-    """As Go's `path.Match`, in which `*` does not match a slash."""
-    return name.count("/") == pattern.count("/") and any(fnmatchcase(one, pattern) for one in (name, repository(name)))
+    """Match like Go's `path.Match`, in which `*` does not match a slash."""
+    return name.count("/") == pattern.count("/") and any(
+        fnmatchcase(candidate, pattern) for candidate in (name, repository(name))
+    )
 
 
 async def images(call: Call) -> Any:
@@ -50,25 +52,27 @@ async def images(call: Call) -> Any:
     dangling, patterns = filters.boolean("dangling"), filters["reference"]
     if call.version < (1, 41) and call.query.get("filter"):
         patterns += (call.query["filter"],)
-    others = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
-    if others or filters["label"] or not created_before(call, filters):
+    references = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
+    if references or filters["label"] or not created_before(call, filters):
         return []
-    found = [
-        one._replace(names=tuple(name for name in one.names if any(_is_like(name, p) for p in patterns)))
+    candidates = [
+        entry._replace(
+            names=tuple(name for name in entry.names if any(_is_like(name, pattern) for pattern in patterns))
+        )
         if patterns
-        else one
-        for one in images_of(call.local.engine)
+        else entry
+        for entry in images_of(call.local.engine)
     ]
-    return [image_summary(call, one) for one in found if one.names and not (dangling and one.tags)]
+    return [image_summary(call, entry) for entry in candidates if entry.names and not (dangling and entry.tags)]
 
 
 async def image(call: Call) -> Any:
-    """An image with a tag that the registry has counts as present until it is removed, because none can be built."""
+    """Inspect an image. Since images cannot be built, any tag in the registry is assumed present until removed."""
     engine, platform = call.local.engine, call.daemon.node.description.platform
     try:
-        found = find_image(engine, call.id)
+        local_image = find_image(engine, call.id)
     except EngineError:
-        # `docker inspect NAME` tries images before the objects of the swarm, so a bare name must not be found.
+        # `docker inspect NAME` tries images before swarm objects, so a name without a tag must not match.
         name = kept_as(image_name(call.id))
         digest = engine.registry.digest(name)
         if (
@@ -78,9 +82,9 @@ async def image(call: Call) -> Any:
             or not call.local.assumed.setdefault(name, True)
         ):
             raise
-        found = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
+        local_image = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
     return {
-        **_names(found),
+        **_names(local_image),
         **unset("", "Parent Comment DockerVersion Author"),
         "Created": dj.format_time(call.clock(0)),
         "Config": {**unset(None, "Env Cmd Entrypoint Labels Volumes OnBuild"), **unset("", "User WorkingDir")},
@@ -88,13 +92,13 @@ async def image(call: Call) -> Any:
         "Os": platform.os,
         "Size": 0,
         "GraphDriver": {"Name": "overlay2", "Data": {}},
-        "RootFS": {"Type": "layers", "Layers": [f"sha256:{dj.hex_id(f'layer {found.digest}')}"]},
+        "RootFS": {"Type": "layers", "Layers": [f"sha256:{dj.hex_id(f'layer {local_image.digest}')}"]},
         "Metadata": {"LastTagTime": "0001-01-01T00:00:00Z"},
     }
 
 
 async def _make_present(call: Call, name: str) -> None:
-    """If `image` has told the client that the host has it."""
+    """Pull an image that `inspect_image` has reported as present, if the host does not really have it."""
     if call.local.assumed.get(name) and name not in call.local.engine.images:
         await perform(call, "POST /images/create", query={"fromImage": name})
 
@@ -107,12 +111,12 @@ async def pull(call: Call) -> Response:
     if not call.query.get("fromImage"):
         raise not_simulated("`docker import`")
     name = PullImage(Request("", call.query, None)).image
-    digest, had = await perform(call, "POST /images/create")
+    digest, was_present = await perform(call, "POST /images/create")
     call.local.events.publish("image", "pull", name, {"name": repository(name)})
     return _progress(
         {"status": f"Pulling from {repository(name)}", "id": re.sub("^.*?[@:]", "", name.rpartition("/")[2])},
         {"status": f"Digest: {digest}"},
-        {"status": f"Status: {'Image is up to date' if had else 'Downloaded newer image'} for {name}"},
+        {"status": f"Status: {'Image is up to date' if was_present else 'Downloaded newer image'} for {name}"},
     )
 
 
@@ -131,20 +135,20 @@ async def push(call: Call) -> Response:
 async def tag(call: Call) -> Response:
     name = TagImage(Request(call.id, call.query, None)).image
     await _make_present(call, kept_as(image_name(call.id)))
-    found = await perform(call, "POST /images/{id}/tag")
-    call.local.events.publish("image", "tag", found.id, {"name": name})
+    tagged = await perform(call, "POST /images/{id}/tag")
+    call.local.events.publish("image", "tag", tagged.id, {"name": name})
     return Response(status_code=201)
 
 
-async def _remove(call: Call, text: str, query: dict[str, str] | None = None) -> list[Json]:
-    found, names = await perform(call, "DELETE /images/{id}", text, query)
+async def _remove(call: Call, reference: str, query: dict[str, str] | None = None) -> list[Json]:
+    removed, names = await perform(call, "DELETE /images/{id}", reference, query)
     call.local.assumed |= dict.fromkeys(names, False)
-    call.local.events.publish("image", "untag", found.id, {"name": found.id})
-    is_used = any(image_of(one).digest == found.digest for one in call.local.containers())
-    if len(names) < len(found.names) or is_used:
+    call.local.events.publish("image", "untag", removed.id, {"name": removed.id})
+    is_used = any(image_of(container).digest == removed.digest for container in call.local.containers())
+    if len(names) < len(removed.names) or is_used:
         return [{"Untagged": name} for name in names]
-    call.local.events.publish("image", "delete", found.id, {"name": found.id})
-    return [*({"Untagged": name} for name in names), {"Deleted": found.id}]
+    call.local.events.publish("image", "delete", removed.id, {"name": removed.id})
+    return [*({"Untagged": name} for name in names), {"Deleted": removed.id}]
 
 
 async def remove(call: Call) -> Any:
@@ -154,12 +158,12 @@ async def remove(call: Call) -> Any:
 
 async def prune(call: Call) -> Any:
     filters = Filters(call.query, ("dangling", "label", "label!", "until"))
-    tagged_too, removed = filters.boolean("dangling") is False, []
-    used = {image_of(one).digest for one in call.local.containers()}
-    for one in images_of(call.local.engine) if created_before(call, filters) and filters.prunes({}) else ():
-        if one.digest not in used and (tagged_too or not one.tags):
-            with suppress(EngineError):  # a task has begun to use it
-                removed += await _remove(call, one.id, {"force": "1"})
+    include_tagged, removed = filters.boolean("dangling") is False, []
+    used_digests = {image_of(container).digest for container in call.local.containers()}
+    for entry in images_of(call.local.engine) if created_before(call, filters) and filters.prunes({}) else ():
+        if entry.digest not in used_digests and (include_tagged or not entry.tags):
+            with suppress(EngineError):  # a task has started to use it
+                removed += await _remove(call, entry.id, {"force": "1"})
     call.local.events.publish("image", "prune", "", {"reclaimed": "0"})
     return {"ImagesDeleted": removed or None, "SpaceReclaimed": 0}
 
@@ -171,11 +175,11 @@ async def _reach_registry(call: Call, image: str) -> None:
 
 
 async def login(call: Call) -> Any:
-    """Any name and password are right. They are neither kept nor sent anywhere."""
+    """Accept any user name and password. They are not stored or sent anywhere."""
     shape = dict.fromkeys(("username", "password", "identitytoken", "serveraddress"), str)
-    given = read(dj.parse_body(await read_body(call.request)), shape, "AuthConfig")
-    await _reach_registry(call, given.get("serveraddress", "docker.io"))
-    if not ({"username", "password"} <= given.keys() or "identitytoken" in given):
+    credentials = read(dj.parse_body(await read_body(call.request)), shape, "AuthConfig")
+    await _reach_registry(call, credentials.get("serveraddress", "docker.io"))
+    if not ({"username", "password"} <= credentials.keys() or "identitytoken" in credentials):
         raise EngineError("unauthorized: incorrect username or password", "Unauthenticated")
     return {"IdentityToken": "", "Status": "Login Succeeded"}
 
@@ -184,14 +188,17 @@ async def distribution(call: Call) -> Any:
     cluster, host, image = call.daemon.cluster, call.daemon.name, image_name(call.id)
     registry = cluster.image_registry
     await _reach_registry(call, image)
-    credentials = cluster.env.now if call.has_credentials else None
+    credentials_at = cluster.env.now if call.has_credentials else None
     digest = registry.digest(image)
-    if not digest or registry.denies(host, image, credentials):
+    if not digest or registry.denies(host, image, credentials_at):
         raise EngineError(f"errors:\n{DENIED}\n", "PermissionDenied")
-    # An image of which the scenario says nothing runs on every node.
-    usual = (Platform("linux", "amd64"), Platform("linux", "arm64"))
-    platforms = registry.platforms(image) or (*usual, *(one.platform for one in cluster.spec.hosts))
-    names = dict.fromkeys((go_arch(one.architecture), one.os) for one in platforms)
+    # If the scenario lists no platforms for an image, it runs on every node.
+    default_platforms = (Platform("linux", "amd64"), Platform("linux", "arm64"))
+    platforms = registry.platforms(image) or (
+        *default_platforms,
+        *(host_spec.platform for host_spec in cluster.spec.hosts),
+    )
+    names = dict.fromkeys((go_arch(platform.architecture), platform.os) for platform in platforms)
     return {
         "Descriptor": {"mediaType": "application/vnd.oci.image.index.v1+json", "digest": digest, "size": 1024},
         "Platforms": [{"architecture": architecture, "os": os} for architecture, os in names],

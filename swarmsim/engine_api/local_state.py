@@ -1,4 +1,4 @@
-"""What a daemon has that no task depends on, and that is therefore kept outside the simulation."""
+"""The part of a daemon's state that no task depends on, which is therefore kept outside the simulation."""
 
 from __future__ import annotations
 
@@ -17,10 +17,11 @@ ANONYMOUS = "com.docker.volume.anonymous"
 
 
 class Command(NamedTuple):
-    """Of `docker run` or `docker exec`. `process` is the container itself, or stands for the process in it."""
+    """A command started by `docker run` or `docker exec`."""
 
     text: str
     result: CommandResult
+    #: For `run`, the container itself; for `exec`, a stand-in for the process inside it.
     process: Container
     tty: bool
     container: Container
@@ -37,7 +38,7 @@ class LocalState:
         self.volumes: dict[str, dict[str, Any]] = {}
         self.runs: dict[str, Command] = {}  # by `Container.task`
         self.execs: dict[str, Command] = {}  # by ID
-        #: Images that the host has not pulled: True if `docker image inspect` has shown one, False if it was removed.
+        #: Images that the host never pulled: True if `docker image inspect` reported it as present, False if removed.
         self.assumed: dict[str, bool] = {}
         self._count = 0
         self.engine.observer = self.notice
@@ -48,9 +49,9 @@ class LocalState:
         return self.cluster.env.now
 
     def containers(self) -> list[Container]:
-        """The oldest first."""
-        everything = [*self.engine.containers.values(), *(one.container for one in self.runs.values())]
-        return sorted(everything, key=lambda one: one.created_at)
+        """Return the containers of tasks and of `docker run`, oldest first."""
+        unsorted = [*self.engine.containers.values(), *(command.container for command in self.runs.values())]
+        return sorted(unsorted, key=lambda container: container.created_at)
 
     def new_id(self) -> str:
         self._count += 1
@@ -58,7 +59,7 @@ class LocalState:
 
     # -- volumes --
     def add_volume(self, name: str, driver: str, labels: Any, options: Any) -> dict[str, Any]:
-        """One that exists stays as it is."""
+        """Create a volume unless it exists, and return its JSON."""
         if name not in self.volumes:
             self.volumes[name] = {
                 "CreatedAt": dj.format_time(self.events.now() // 10**9 * 10**9),
@@ -78,14 +79,14 @@ class LocalState:
 
     # -- commands --
     def start(self, command: Command) -> None:
-        process, takes = command.process, command.result.takes
+        process, duration = command.process, command.result.takes
         process.started_at, process.exit_code = self.now, None
         if process is command.container:
             self.notice("start", process)
         else:
             self.publish(f"exec_start: {command.text}", command.container, execID=process.task)
-        if takes:
-            self.cluster.env.timeout(takes).callbacks.append(lambda _: self.end(command, command.result.exit))
+        if duration:
+            self.cluster.env.timeout(duration).callbacks.append(lambda _: self.end(command, command.result.exit))
         else:
             self.end(command, command.result.exit)
 
@@ -106,18 +107,20 @@ class LocalState:
             container.deleted = True
             self.notice("destroy", container)
 
-    def _crashed(self, how: str, cause: int) -> None:
+    def _crashed(self, kind: str, cause: int) -> None:
         for command in list(self.runs.values()):
             self.end(command, FOUND_DEAD)
 
     # -- events --
-    def publish(self, action: str, container: Container, **more: str) -> None:
-        about = {"image": container.spec.spec.container.image, "name": name_of(container)}
-        self.events.publish("container", action, dj.container_id(container.task), labels_of(container) | about | more)
+    def publish(self, action: str, container: Container, **attributes: str) -> None:
+        identity = {"image": container.spec.spec.container.image, "name": name_of(container)}
+        self.events.publish(
+            "container", action, dj.container_id(container.task), labels_of(container) | identity | attributes
+        )
 
     def notice(self, action: str, container: Container) -> None:
-        """The observer of the engine."""
-        more: dict[str, str] = {}
+        """Publish a container's event and apply its side effects. The simulated engine calls this as its observer."""
+        attributes: dict[str, str] = {}
         if action == "create":
             for name, mount in volumes_of(container):
                 labels = dict(mount.options.get("labels") or {}) | ({} if mount.source else {ANONYMOUS: ""})
@@ -128,21 +131,23 @@ class LocalState:
         elif action == "start":
             self._publish_attachments(container, "mount", "connect")
         elif action == "die":
-            for command in [one for one in self.execs.values() if one.container is container]:
+            for command in [execution for execution in self.execs.values() if execution.container is container]:
                 self.end(command, 137)
             self._publish_attachments(container, "unmount", "disconnect")
             if container.stopping:
                 self.publish("stop", container)
             seconds = (self.now - (container.started_at or 0)) // 10**6
-            more = {"exitCode": str(container.exit_code), "execDuration": str(seconds)}
+            attributes = {"exitCode": str(container.exit_code), "execDuration": str(seconds)}
         elif action.startswith("kill "):
-            action, more["signal"] = action.split()
-        self.publish(action, container, **more)
+            action, attributes["signal"] = action.split()
+        self.publish(action, container, **attributes)
 
-    def _publish_attachments(self, container: Container, of_volume: str, of_network: str) -> None:
-        about = {"container": dj.container_id(container.task)}
+    def _publish_attachments(self, container: Container, volume_action: str, network_action: str) -> None:
+        container_id = {"container": dj.container_id(container.task)}
         for name, mount in volumes_of(container):
-            self.events.publish("volume", of_volume, name, {**about, "driver": mount.volume_driver or "local"})
+            self.events.publish(
+                "volume", volume_action, name, {**container_id, "driver": mount.volume_driver or "local"}
+            )
         for network, _ in networks_of(self.cluster, container):
-            more = {"name": network.name, "type": network.spec.driver or "overlay"}
-            self.events.publish("network", of_network, network.id, about | more)
+            attributes = {"name": network.name, "type": network.spec.driver or "overlay"}
+            self.events.publish("network", network_action, network.id, container_id | attributes)

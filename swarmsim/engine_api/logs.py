@@ -1,4 +1,7 @@
-"""The logs of services, tasks and containers. No program runs, so the lines describe each container's life."""
+"""Routes for the logs of services, tasks and containers.
+
+No program really runs, so a log has one line for each start, health change and exit of a container.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,7 @@ from .protocol import Call, Routes, Stream, unix_time
 from .reads import find_task
 
 _EVENTS = (ContainerStarted, ContainerHealthChanged, ContainerExited)
-_SYSTEM_ERROR = 3  # the stream that a client takes for a failure
+_SYSTEM_ERROR = 3  # clients treat anything on this stream as a failure
 _INCOMPLETE = (
     "Error grabbing logs: rpc error: code = Unknown desc = warning: incomplete log stream. "
     "some logs could not be retrieved for the following reasons: "
@@ -36,34 +39,36 @@ _INCOMPLETE = (
 async def service_logs(call: Call) -> Stream:
     view = await call.view()
     service = view.ask(GetService(call.id))
-    started = [one for one in view.all("task", services=(service.id,)) if one.state >= TaskState.RUNNING]
+    started = [task for task in view.all("task", services=(service.id,)) if task.state >= TaskState.RUNNING]
     return _from_nodes(call, view, started, lambda task: task.service_id == service.id, service.spec.task)
 
 
 async def task_logs(call: Call) -> Stream:
     view = await call.view()
-    found = find_task(view, call.id)
-    return _from_nodes(call, view, [found], lambda task: task.id == found.id, found.spec)
+    target = find_task(view, call.id)
+    return _from_nodes(call, view, [target], lambda task: task.id == target.id, target.spec)
 
 
 def _from_nodes(call: Call, view: View, tasks: list[Task], selects: Callable[[Task], bool], spec: TaskSpec) -> Stream:
-    """Unless it is followed, the log ends with an error if a node cannot be asked (SwarmKit manager/logbroker)."""
+    """Stream the tasks' logs. Without `follow`, end with an error if a node is down (SwarmKit manager/logbroker)."""
     if flag(call.query, "follow"):
         return _logs(call, selects, spec)
     hosts = call.daemon.cluster.hosts
-    ready = {one.id for one in view.all("node") if one.status.state is NodeState.READY and hosts[one.hostname].up}
-    absent = dict.fromkeys(one.node_id for one in tasks if one.node_id and one.node_id not in ready)
-    reasons = [f"node {dj.docker_id(id)} is not available" for id in absent]
-    reasons += [f"task {one.id} has not been scheduled" for one in tasks if not one.node_id]
+    ready = {node.id for node in view.all("node") if node.status.state is NodeState.READY and hosts[node.hostname].up}
+    unavailable = dict.fromkeys(task.node_id for task in tasks if task.node_id and task.node_id not in ready)
+    reasons = [f"node {dj.docker_id(id)} is not available" for id in unavailable]
+    reasons += [f"task {task.id} has not been scheduled" for task in tasks if not task.node_id]
     error = f"{_INCOMPLETE}{', '.join(reasons)}\n" if reasons else ""
     return _logs(call, lambda task: selects(task) and task.node_id in ready, spec, error=error)
 
 
 async def container_logs(call: Call) -> Stream:
-    found = find_container(call)
-    if not found.service:
-        return _command_log(call, call.local.runs[found.task])
-    return _logs(call, lambda task: task.id == found.task, found.spec.spec, lambda: found.exit_code is not None)
+    container = find_container(call)
+    if not container.service:
+        return _command_log(call, call.local.runs[container.task])
+    return _logs(
+        call, lambda task: task.id == container.task, container.spec.spec, lambda: container.exit_code is not None
+    )
 
 
 def _command_log(call: Call, command: Command) -> Stream:
@@ -83,40 +88,40 @@ def _stream(call: Call, frames: AsyncGenerator[bytes, None], framed: bool) -> St
 
 
 def _logs(
-    call: Call, selects: Callable[[Task], bool], spec: TaskSpec, ended: Callable[[], bool] = bool, error: str = ""
+    call: Call, selects: Callable[[Task], bool], spec: TaskSpec, has_ended: Callable[[], bool] = bool, error: str = ""
 ) -> Stream:
-    """A client that follows the log is served until `ended`."""
+    """Stream the logs of the tasks that `selects` accepts. With `follow`, continue until `has_ended` returns true."""
     if not flag(call.query, "stdout") and not flag(call.query, "stderr"):
         raise EngineError("Bad parameters: you must choose at least one stream", "Unknown")
     tail, since = _tail(call.query.get("tail") or "all"), unix_time(call.query, "since") or 0
     cluster, trace = call.daemon.cluster, call.server.simulation.trace
     framed = not spec.container.options.get("tty")
 
-    first = call.pacer.of_age(call.query.get("since", "")) if call.from_cli else None
+    earliest = call.pacer.of_age(call.query.get("since", "")) if call.from_cli else None
 
     def is_recent(at: int) -> bool:
-        return call.clock(at) >= since if first is None else at >= first
+        return call.clock(at) >= since if earliest is None else at >= earliest
 
     def select(events: Iterable[Recorded]) -> list[tuple[Recorded, Container]]:
-        """A log is on its node, and is deleted with its container."""
-        found = []
+        """Return the events to log. A log is unavailable while its host is down, and is deleted with its container."""
+        selected = []
         for recorded in events if flag(call.query, "stdout") else ():
             event = recorded.event
             if type(event) in _EVENTS and cluster.hosts[event.node].up and is_recent(recorded.at):
                 container = cluster.engines[event.node].containers.get(event.task)
-                # The first state of health is recorded before the start, and is no change.
+                # The initial health state is recorded before the start, and is not a change.
                 if container is not None and selects(container.spec) and recorded.seq >= container.start_event:
-                    found.append((recorded, container))
-        return found
+                    selected.append((recorded, container))
+        return selected
 
     async def frames() -> AsyncGenerator[bytes, None]:
-        lines, seen, is_last = select(trace.of(*_EVENTS)), len(trace), ended()
+        lines, seen, is_last = select(trace.of(*_EVENTS)), len(trace), has_ended()
         yield b""
         if tail is not None:
             by_task = defaultdict(list)
             for line in lines:
                 by_task[line[1].task].append(line)
-            lines = [line for some in by_task.values() for line in some[max(len(some) - tail, 0) :]]
+            lines = [line for task_lines in by_task.values() for line in task_lines[max(len(task_lines) - tail, 0) :]]
         while True:
             for recorded, container in lines:
                 yield frame(STDOUT, _line(call, recorded, container), framed)
@@ -125,7 +130,7 @@ def _logs(
                     yield frame(_SYSTEM_ERROR, error, framed)
                 return
             await call.pacer.until(lambda seen=seen: len(trace) > seen, drives=False)  # type: ignore[misc]
-            lines, seen, is_last = select(trace.events[seen:]), len(trace), ended()
+            lines, seen, is_last = select(trace.events[seen:]), len(trace), has_ended()
 
     return _stream(call, frames(), framed)
 

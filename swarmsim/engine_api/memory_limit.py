@@ -1,4 +1,4 @@
-"""Bounds the memory of a server. A simulation keeps all its events for the checks, at about 700 bytes each."""
+"""Limits a server's memory use. A simulation keeps all of its events for the checks, at about 700 bytes each."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from collections.abc import Callable
 from ..runner.live import Simulation
 
 MAX_EVENTS = 1_000_000
-#: A large swarm may have this many more for each task that it has now.
+#: Each task in the store raises the limit by this many events, to allow for large swarms.
 PER_TASK = 50
 
 
 class MemoryLimit:
-    """Call it whenever the simulation has advanced. It warns at a tenth of the limit, and stops it at the limit."""
+    """A hook to call after each advance. It warns at a tenth of `MAX_EVENTS` and stops the simulation at the limit."""
 
     def __init__(self, simulation: Simulation, warn: Callable[[str], None]) -> None:
         self.simulation = simulation

@@ -1,4 +1,4 @@
-"""The routes that list and inspect networks (moby api/server/router/network, daemon/network.go)."""
+"""Routes that list and inspect networks (moby api/server/router/network, daemon/network.go)."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _BRIDGE_OPTIONS = {
 
 
 async def _view_if_possible(call: Call) -> View | None:
-    """Local networks are listed even when the swarm's cannot be."""
+    """Return the swarm's state, or None if it is unavailable. Local networks are listed even then."""
     try:
         return await call.view(STATS_TIMEOUT)
     except ApiError:
@@ -46,70 +46,81 @@ async def networks(call: Call) -> Any:
     if dangling and dangling[0] not in ("", "0", "false", "1", "true"):
         raise invalid('invalid value for filter \'dangling\', must be "true" (or "1") or "false" (or "0")')
     view = await _view_if_possible(call)
-    used = {one.target for found in view.all("service") for one in found.spec.task.networks} if view else set()
-    listed = []
-    for one in (*local.swarm_networks(call.daemon, view), *local.local_networks(call.daemon)):
-        data = _network_to_json(call, one)
-        built_in = one.name in local.PREDEFINED
-        in_use = built_in or one.spec.ingress or one.name in (*used, local.GATEWAY_BRIDGE)
+    used = (
+        {attachment.target for service in view.all("service") for attachment in service.spec.task.networks}
+        if view
+        else set()
+    )
+    matches = []
+    for candidate in (*local.swarm_networks(call.daemon, view), *local.local_networks(call.daemon)):
+        data = _network_to_json(call, candidate)
+        built_in = candidate.name in local.PREDEFINED
+        in_use = built_in or candidate.spec.ingress or candidate.name in (*used, local.GATEWAY_BRIDGE)
         if (
             filters.exact("driver", data["Driver"])
             and filters.exact("scope", data["Scope"])
             and filters.exact("type", "builtin" if built_in else "custom")
             and filters.exact("dangling", *(("0", "false") if in_use else ("", "1", "true")))
-            and filters.pattern("id", one.id)
-            and filters.pattern("name", one.name)
-            and filters.has_labels(one.spec.labels)
+            and filters.pattern("id", candidate.id)
+            and filters.pattern("name", candidate.name)
+            and filters.has_labels(candidate.spec.labels)
         ):
-            listed.append(data)
-    return listed
+            matches.append(data)
+    return matches
 
 
 async def network(call: Call) -> Any:
     if not call.id:
         return await networks(call)
     verbose, scope = boolean(call.query, "verbose"), call.query.get("scope", "")
-    found = local.local_networks(call.daemon) if scope in ("", "local") else []
+    candidates = local.local_networks(call.daemon) if scope in ("", "local") else []
     view = None
-    if scope in ("", "swarm") and not any(call.id in (one.id, one.name) for one in found):
+    if scope in ("", "swarm") and not any(call.id in (candidate.id, candidate.name) for candidate in candidates):
         view = await _view_if_possible(call)
-        # With the scope, `bridge` and `host` are the swarm's objects that services refer to.
-        found += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)
-    one = local.find_network(found, call.id)
-    data = _network_to_json(call, one) | _attached(call, one)
+        # With `scope=swarm`, `bridge` and `host` mean the swarm's network objects, which services refer to.
+        candidates += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)
+    match = local.find_network(candidates, call.id)
+    data = _network_to_json(call, match) | _attached(call, match)
     if verbose and view is not None:
-        data["Services"] = _services_on(view, one)
+        data["Services"] = _services_on(view, match)
     return data
 
 
 def _network_to_json(call: Call, network: Network) -> dict[str, Any]:
     data = dj.network_to_json(network, call.clock)
     if local.is_local(network):
-        own = {f"com.docker.network.{key}": value for key, value in _BRIDGE_OPTIONS.get(network.name, {}).items()}
-        data |= {"Scope": "local", "Containers": {}, "Options": data["Options"] or own, "Labels": data["Labels"] or {}}
+        bridge_options = {
+            f"com.docker.network.{key}": value for key, value in _BRIDGE_OPTIONS.get(network.name, {}).items()
+        }
+        data |= {
+            "Scope": "local",
+            "Containers": {},
+            "Options": data["Options"] or bridge_options,
+            "Labels": data["Labels"] or {},
+        }
     return data
 
 
 def _attached(call: Call, network: Network) -> dict[str, Any]:
-    """The endpoints of an overlay network on this host, and the hosts that have it. Empty if this one does not."""
+    """Return an overlay network's endpoints on this host and its peers, or {} if this host is not attached."""
     cluster, addresses = call.daemon.cluster, {}
     for name, host in cluster.nodes.items():
         node = cluster.chronicle.told(Node, host.identity.node_id) if host.identity and host.host.up else None
-        for one in node.attachments if node else ():
-            if one.network_id == network.id and one.addresses:
-                addresses[name] = one.addresses[0]
+        for attachment in node.attachments if node else ():
+            if attachment.network_id == network.id and attachment.addresses:
+                addresses[name] = attachment.addresses[0]
     if call.daemon.name not in addresses:
         return {}
 
     def endpoint(owner: str, name: str, address: str) -> dict[str, str]:
-        found = {"Name": name, "EndpointID": dj.hex_id(owner + network.id), "MacAddress": mac_address(address)}
-        return found | {"IPv4Address": address, "IPv6Address": ""}
+        fields = {"Name": name, "EndpointID": dj.hex_id(owner + network.id), "MacAddress": mac_address(address)}
+        return fields | {"IPv4Address": address, "IPv6Address": ""}
 
     endpoints = {
         dj.container_id(container.task): endpoint(container.task, name_of(container), address)
         for container in call.local.engine.running()
-        for one, address in networks_of(cluster, container)
-        if one.id == network.id
+        for attached, address in networks_of(cluster, container)
+        if attached.id == network.id
     }
     balancer = f"{network.name}-sbox" if network.spec.ingress else f"lb-{network.name}"
     endpoints[balancer] = endpoint(call.daemon.name, f"{network.name}-endpoint", addresses[call.daemon.name])
@@ -118,25 +129,29 @@ def _attached(call: Call, network: Network) -> dict[str, Any]:
 
 
 def _services_on(view: View, network: Network) -> dict[str, Any]:
-    found, hosts = {}, {node.id: node.status.addr for node in view.all("node")}
-    for one in view.all("service"):
-        vip = dict(one.endpoint.virtual_ips if one.endpoint else ()).get(network.id, "")
+    services, hosts = {}, {node.id: node.status.addr for node in view.all("node")}
+    for service in view.all("service"):
+        vip = dict(service.endpoint.virtual_ips if service.endpoint else ()).get(network.id, "")
         endpoints = [
-            {"Name": task_name(task), "EndpointID": dj.hex_id(task.id + network.id), "EndpointIP": at.partition("/")[0]}
+            {
+                "Name": task_name(task),
+                "EndpointID": dj.hex_id(task.id + network.id),
+                "EndpointIP": cidr.partition("/")[0],
+            }
             | {"Info": {"Host IP": hosts.get(task.node_id, "")}}
-            for task in view.all("task", services=(one.id,))
+            for task in view.all("task", services=(service.id,))
             for attachment in task.networks
             if attachment.network_id == network.id and task.state is TaskState.RUNNING
-            for at in attachment.addresses
+            for cidr in attachment.addresses
         ]
         if vip or endpoints:
-            found[one.name] = {
+            services[service.name] = {
                 "VIP": vip.partition("/")[0] or "<nil>",
                 "Ports": [],
                 "LocalLBIndex": 0,
                 "Tasks": endpoints,
             }
-    return found
+    return services
 
 
 ROUTES: Routes = {"GET /networks": networks, "GET /networks/{id:path}": network}

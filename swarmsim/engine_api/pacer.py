@@ -14,29 +14,34 @@ from ..errors import SwarmsimError
 from ..runner.live import Simulation
 
 MAX_SPEED = 100_000
-#: Nanoseconds of simulation before requests get their turn again.
+#: Real nanoseconds to spend simulating before the event loop can handle requests again.
 SLICE = 20_000_000
-#: The simulation may fall this many nanoseconds behind; beyond that, it gives the time up.
+#: If the simulation falls more than this many nanoseconds behind the wall clock, it stops trying to catch up.
 MAX_LAG = 250_000_000
-#: It warns once it has given up this much time, and then keeps quiet for a while.
+#: Warn after losing this many nanoseconds, and then at most once per `WARNING_INTERVAL`.
 LOST_BEFORE_WARNING, QUIET = 1_000_000_000, 30_000_000_000
-#: The longest sleep, in seconds.
 IDLE = 1.0
 
 
 @dataclass(eq=False)
 class Waiter:
-    """`drives`: time passes for it even while the simulation is paused."""
+    """A coroutine's wait until `condition` is true or the simulated time `deadline` is reached."""
 
     holds: Callable[[], bool]
     until: float
+    #: If true, this wait makes time pass even while the simulation is paused.
     drives: bool
+    #: If true, time passes as fast as possible during this wait.
     hurries: bool = False
     done: asyncio.Future[None] = field(default_factory=lambda: asyncio.get_running_loop().create_future())
 
 
 class Pacer:
-    """`wall` returns nanoseconds since 1970. `warn` is called with messages for the user."""
+    """The real-time driver of a simulation. All methods run on one asyncio loop.
+
+    `wall` returns nanoseconds since 1970, and `warn` shows a message to the user. Callers pass `bool`, which returns
+    False when called without arguments, as a condition that is never true.
+    """
 
     def __init__(
         self,
@@ -50,13 +55,14 @@ class Pacer:
         self.paused = False
         self.warn = warn
         self._wall = wall
-        self.driven = False  # see `drive`
-        self.epoch: int | None = None  # if set, the timestamp of 0s; timestamps are then simulated time
+        self.driven = False  # if true, time passes only in `drive` and `step`
+        self.epoch: int | None = None  # the timestamp of 0s, if timestamps follow simulated time instead of real time
         self._released = 0
         self.after_advance: list[Callable[[], None]] = []
-        self.reached: float | None = None  # the real speed, while that is too low
-        self.failure: Exception | None = None  # what the simulation raised
-        # Simulated times after `_starts[i]` happened at `wall + rate * elapsed`, where `_lines[i]` is (wall, rate).
+        self.reached: float | None = None  # the actual speed, while the simulation cannot keep up
+        self.failure: Exception | None = None  # the exception that the simulation raised
+        # A piecewise linear map from simulated time to wall-clock time. From `_segment_starts[i]` on, the timestamp is
+        # `wall + rate * elapsed`, where `_segments[i]` is (wall, rate).
         self._starts: list[Micros] = []
         self._lines: list[tuple[int, float]] = []
         self._waiters: list[Waiter] = []
@@ -67,24 +73,27 @@ class Pacer:
 
     # -- timestamps --
     def wall(self) -> int:
-        """The present, on the clock that timestamps follow."""
+        """Return the current time, in nanoseconds since 1970, on the clock that the API's timestamps follow."""
         return self._wall() if self.epoch is None else self.timestamp(self.simulation.now)
 
     def by_age(self, at: Micros) -> int:
-        """A timestamp that is as old on the wall clock as `at` is in the simulation."""
+        """Return a timestamp whose age on the wall clock equals the age of `at` in the simulation."""
         return self._wall() - (self.simulation.now - at) * 1000
 
     def of_age(self, text: str) -> Micros | None:
-        """The CLI turns `--since 1m` into whole seconds on the wall clock. None if the text is another timestamp."""
+        """Return the simulated time that has the same age as a timestamp from the CLI, or None for other timestamps.
+
+        The CLI converts an age such as `--since 1m` to whole seconds on the wall clock.
+        """
         if not (text.isascii() and text.isdecimal()) or len(text) > 12:
             return None
         seconds, now = int(text), self._wall() // 10**9
         if self.epoch is not None and abs(seconds - self.wall() // 10**9) < abs(seconds - now):
-            return None  # it comes from the simulated `date`
+            return None  # the timestamp came from the simulated `date`
         return self.simulation.now + (seconds - now) * 10**6
 
     def timestamp(self, at: Micros) -> int:
-        """When a simulated time was on the wall clock. Clients compare timestamps with their own clocks."""
+        """Convert a simulated time to a wall-clock timestamp, which clients compare with their own clocks."""
         if self.epoch is not None:
             return self.epoch + at * 1000
         index = max(bisect_left(self._starts, at) - 1, 0)
@@ -92,7 +101,7 @@ class Pacer:
         return wall + round((at - self._starts[index]) * rate)
 
     def _anchor(self, jumps: bool = False) -> None:
-        """Let the present of the simulation be the present of the wall clock. In a jump, no wall time passes."""
+        """Start a new segment that maps the current simulated time to now. With `jumps`, it takes no wall time."""
         now, self._anchored = self.simulation.now, self._wall()
         wall = max(self._anchored, self.timestamp(now)) if self._starts else self._anchored
         if len(self._starts) > 1 and (self._starts[-1] == now or self.epoch is not None):
@@ -113,17 +122,17 @@ class Pacer:
         self._anchor()
         self.wake()
 
-    async def step(self, duration: Micros, holds: Callable[[], bool] = bool) -> None:
-        """Simulate that much time as fast as possible, or until `holds`."""
+    async def step(self, duration: Micros, condition: Callable[[], bool] = bool) -> None:
+        """Simulate `duration` as fast as possible, stopping early if `condition` becomes true."""
         self.sync()
-        await self._await(Waiter(holds, self.simulation.now + duration, drives=True, hurries=True))
+        await self._await(Waiter(condition, self.simulation.now + duration, drives=True, hurries=True))
 
-    async def until(self, holds: Callable[[], bool], within: float = math.inf, drives: bool = True) -> None:
-        """Wait until `holds`, or for `within` simulated microseconds."""
-        await self._await(Waiter(holds, self.simulation.now + within, drives))
+    async def until(self, condition: Callable[[], bool], within: float = math.inf, drives: bool = True) -> None:
+        """Wait until `condition` is true, for at most `within` simulated microseconds. See `Waiter` for `drives`."""
+        await self._await(Waiter(condition, self.simulation.now + within, drives))
 
     async def reach(self, timestamp: int) -> None:
-        """Wait until that time, on the clock that timestamps follow."""
+        """Wait until `current_timestamp` reaches `timestamp`."""
         if self.epoch is None or timestamp <= self.wall():
             await asyncio.sleep((timestamp - self.wall()) / 1e9)
         else:
@@ -140,34 +149,34 @@ class Pacer:
             self._waiters.remove(waiter)
 
     def wake(self) -> None:
-        """Call this after acting on the simulation."""
+        """Wake up the main loop. Call this after changing the simulation."""
         self._wake.set()
 
     def sync(self) -> None:
-        """Bring the simulation up to the present. Call this before looking at it or acting on it."""
+        """Advance the simulation to the present. Call this before reading or changing it."""
         if not self._busy:
             self._advance()
 
     @property
     def driving(self) -> int:
-        """How many waiters need time to pass."""
+        """The number of waiters that need time to pass."""
         return sum(waiter.drives and not waiter.done.done() for waiter in self._waiters)
 
     async def drive(self, to: Micros, interrupted: Callable[[], bool], watched: bool) -> None:
-        """While `driven`, time passes only here and in `step`: until `to`, a waiter's release, or `interrupted`.
+        """Advance as fast as possible until the time `to`, until a waiter is released, or until `interrupted`.
 
-        Unless the swarm is `watched`, these are not looked at after each event.
+        These conditions are checked after every event only if the swarm is `watched` by a client.
         """
         simulation, released = self.simulation, self._released
 
-        def goes_on() -> bool:
+        def should_continue() -> bool:
             is_over = simulation.now >= to or simulation.stopped or self.failure or self._released > released
             return not (is_over or self._jumps() or interrupted())
 
-        while goes_on():
+        while should_continue():
             limit = self._wall() + SLICE
             self._anchor(jumps=True)
-            while goes_on() and self._wall() < limit:
+            while should_continue() and self._wall() < limit:
                 self._advance_towards(to, 1 if watched else 1_000_000)
             self._anchor()
             self._advance()
@@ -175,14 +184,14 @@ class Pacer:
 
     # -- the loop --
     async def run(self) -> None:
-        """Runs until it is cancelled, or raises what the simulation raised."""
+        """Keep the simulation in step until canceled. Re-raise any exception from the simulation."""
         loop = asyncio.get_running_loop()
         while True:
             self._wake.clear()
             self._advance()
             if self.failure is not None:
                 raise self.failure
-            # A short sleep even when it is busy, because one request takes several turns of the event loop.
+            # Sleep briefly even when busy, because one request takes several iterations of the event loop.
             timer = loop.call_later(0.002 if self._busy else self._sleep(), self._wake.set)
             try:
                 await self._wake.wait()
@@ -196,19 +205,24 @@ class Pacer:
         return float(min(max((due - self._due()) / self.speed / 1e6, 0.001), IDLE))
 
     def _next_event(self) -> float:
-        """`advance_to` stops within a microsecond, so finish that one first. Otherwise the next event is always now."""
+        """Return the time of the next event after the current microsecond.
+
+        `advance_to` stops partway through a microsecond, so finish it first. Otherwise the result would always be now.
+        """
         env = self.simulation.env
         if env.peek() == env.now and not self.simulation.stopped:
             self.simulation.wait(env.timeout(0))
         return env.peek()
 
     def _due(self) -> Micros:
-        """The simulated time that corresponds to the present."""
+        """Return the simulated time that corresponds to the current wall-clock time."""
         return self._starts[-1] + int((self._wall() - self._anchored) * self.speed / 1000)
 
     def _jumps(self) -> bool:
         on_demand = self.paused and not self.driven
-        return any(w.hurries or (w.drives and on_demand) for w in self._waiters if not w.done.done())
+        return any(
+            waiter.hurries or (waiter.drives and on_demand) for waiter in self._waiters if not waiter.done.done()
+        )
 
     def _advance(self) -> None:
         if self.failure is not None:
@@ -245,12 +259,12 @@ class Pacer:
             self._told_stopped = True
             self.warn(f"the simulation stopped because of {simulation.stopped}; it accepts no more changes")
 
-    def _advance_towards(self, due: float, beyond: Micros = 0) -> None:
-        """To just after the next event, so that waiting requests end when their condition holds."""
+    def _advance_towards(self, limit: float, overshoot: Micros = 0) -> None:
+        """Advance to just after the next event, so that a waiting request ends as soon as its condition is true."""
         simulation = self.simulation
-        waiting = [waiter.until for waiter in self._waiters if not waiter.done.done()]
-        beyond = beyond or (1_000 if waiting else 20_000)
-        target = min([due, self._next_event() + beyond, simulation.now + 10**12, *waiting])
+        deadlines = [waiter.until for waiter in self._waiters if not waiter.done.done()]
+        overshoot = overshoot or (1_000 if deadlines else 20_000)
+        target = min([limit, self._next_event() + overshoot, simulation.now + 10**12, *deadlines])
         simulation.advance_to(max(int(target), simulation.now + 1))
         self._release()
 

@@ -1,4 +1,4 @@
-"""Looks at a command's processes in Linux's /proc, to tell whether any of them is still working."""
+"""Inspects a command's processes through Linux's /proc, to tell whether any of them is still working."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ _STATUS = re.compile(r"Name:\t(.*)\n(?s:.*?)State:\t(.)")
 
 
 class Process(NamedTuple):
-    """Two equal looks at a process mean that it has not run in between."""
+    """A snapshot of a process. If two snapshots are equal, the process has not run between them."""
 
     pid: int
     name: str
-    states: str  # a letter for each thread: R is running, S sleeping, Z ended
-    switches: tuple[str, ...]  # how often each thread has left the processor
+    states: str  # one letter per thread: R for running, S for sleeping, Z for zombie
+    switches: tuple[str, ...]  # the counters of each thread
     children: tuple[int, ...]
-    on_pipe: bool  # it waits for another process to write or read
+    on_pipe: bool
 
     @property
     def has_ended(self) -> bool:
@@ -39,9 +39,9 @@ def _read(path: str) -> str:
 
 
 def look_at(pid: int, ignored: Collection[int] = ()) -> Process | None:
-    """None if it is gone. `ignored` are IDs of threads and children."""
+    """Return a snapshot of a process, or None if it is gone. `ignored` lists threads and children to leave out."""
     try:
-        threads = [one for one in os.listdir(f"/proc/{pid}/task") if int(one) not in ignored]
+        threads = [thread for thread in os.listdir(f"/proc/{pid}/task") if int(thread) not in ignored]
     except OSError:
         return None
     names, states, switches, children, on_pipe = [], "", [], list[int](), False
@@ -50,20 +50,20 @@ def look_at(pid: int, ignored: Collection[int] = ()) -> Process | None:
         status = _read(f"{folder}/status")
         children += [child for child in map(int, _read(f"{folder}/children").split()) if child not in ignored]
         on_pipe = on_pipe or "pipe" in _read(f"{folder}/wchan")
-        found = _STATUS.match(status)
-        names.append(found[1] if found else "")
-        states += found[2] if found else "R"  # it has just ended
+        match = _STATUS.match(status)
+        names.append(match[1] if match else "")
+        states += match[2] if match else "R"  # the thread has just exited
         switches.append(status[status.find("voluntary_ctxt") :])
     return Process(pid, names[0], states, tuple(switches), tuple(children), on_pipe) if threads else None
 
 
 def tree(roots: Iterable[int], ignored: Collection[int] = ()) -> dict[int, Process]:
-    """These processes and all their descendants."""
-    found: dict[int, Process] = {}
-    waiting = list(roots)
-    while waiting:
-        pid = waiting.pop()
-        if pid not in found and (process := look_at(pid, ignored)):
-            found[pid] = process
-            waiting += process.children
-    return found
+    """Return snapshots of these processes and all their descendants, by process ID."""
+    snapshots: dict[int, Process] = {}
+    pending = list(roots)
+    while pending:
+        pid = pending.pop()
+        if pid not in snapshots and (process := look_at(pid, ignored)):
+            snapshots[pid] = process
+            pending += process.children
+    return snapshots

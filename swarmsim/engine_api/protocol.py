@@ -1,4 +1,4 @@
-"""What all routes share: API versions, headers, the form of errors, limits and streams (moby api/server)."""
+"""The HTTP layer shared by all routes: API versions, headers, errors, size limits and streams (moby api/server)."""
 
 from __future__ import annotations
 
@@ -47,13 +47,13 @@ HEADERS = [
     (b"ostype", b"linux"),
     (b"server", f"Docker/{DOCKER_VERSION} (linux)".encode()),
 ]
-#: The CLI prints their timestamps as ages on its own clock: `Running 5 minutes ago`.
+#: The CLI prints the timestamps in these lists as ages on its own clock, such as `Running 5 minutes ago`.
 _LISTS_WITH_AGES = ("/tasks", "/containers/json", "/secrets", "/configs")
 _VERSION = re.compile(r"/v([0-9.]{1,20})(/.*)", re.DOTALL)
 
 
 class Call:
-    """A request to the daemon of one host."""
+    """A request to the Docker daemon of one host, with everything that a route's handler needs."""
 
     def __init__(self, server: ServerState, request: Request) -> None:
         self.server = server
@@ -62,9 +62,10 @@ class Call:
         self.daemon = Daemon(server.simulation.cluster, request.state.host)
         self.version: tuple[int, ...] = request.state.version
         self.id: str = request.path_params.get("id", "")
-        self.query = dict(reversed(request.query_params.multi_items()))  # the first value of a key counts
+        self.query = dict(reversed(request.query_params.multi_items()))  # if a key is repeated, its first value is used
         self.connection: Connection = request.state.connection
         shows_ages = self.from_cli and request.scope["path"] in _LISTS_WITH_AGES
+        # `clock` converts a simulated time to a timestamp for the response.
         self.clock = server.pacer.by_age if shows_ages else server.pacer.timestamp
 
     @property
@@ -77,11 +78,11 @@ class Call:
 
     @property
     def has_credentials(self) -> bool:
-        """For a registry. A client that has none for the image sends `{}` in base64."""
+        """True if the request has registry credentials. A client that has none sends `{}` in base64, or `e30`."""
         return self.request.headers.get("x-registry-auth", "").rstrip("=") not in ("", "e30")
 
     async def view(self, within: Micros = CLIENT_TIMEOUT) -> View:
-        """The swarm as its leader has it. Use it before the next `await`."""
+        """Wait for the leader's view of the swarm and return it. The view is valid only until the next `await`."""
         limit = self.server.simulation.now + within
         while (view := self.daemon.view()) is None:
             if self.server.simulation.now >= limit:
@@ -97,12 +98,12 @@ class Call:
 
 
 Handler = Callable[[Call], Awaitable[Any]]
-#: By method and path, such as `GET /nodes/{id}`. A handler returns a `Response`, or what to send as JSON.
+#: Handlers by method and path, such as `GET /nodes/{id}`. Each returns a `Response`, or data to send as JSON.
 Routes = Mapping[str, Handler]
 
 
 class EngineApi:
-    """The ASGI application of all hosts. The state of a connection names its host, and its port if it is TCP."""
+    """The ASGI application that serves all hosts. A connection's state names its host and, for TCP, its port."""
 
     def __init__(self, server: ServerState, routes: Routes) -> None:
         self.server = server
@@ -110,7 +111,7 @@ class EngineApi:
         for line, handler in routes.items():
             methods, path = line.split()
             table.append(Route(path, self._endpoint(handler), methods=methods.split(",")))
-        table.append(Route("/{rest:path}", error_response(404, "page not found")))  # also for a wrong method
+        table.append(Route("/{rest:path}", error_response(404, "page not found")))  # also matches an unsupported method
         self.router = Router(table, redirect_slashes=False, default=error_response(404, "page not found"))
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -130,8 +131,8 @@ class EngineApi:
                 self.server.pacer.sync()
                 call = Call(self.server, request)
                 await call.pacer.until(lambda: not call.daemon.frozen, drives=False)
-                answer = await handler(call)
-                return answer if isinstance(answer, Response) else json_response(answer)
+                result = await handler(call)
+                return result if isinstance(result, Response) else json_response(result)
             except ApiError as error:
                 return error_response(STATUS.get(error.code, 500), str(error))
             except SwarmsimError as error:
@@ -139,8 +140,8 @@ class EngineApi:
             except ClientDisconnect:
                 return error_response(400, "unexpected EOF")
             except Exception as error:
-                where = f"{request.method} {request.scope['path']}"
-                return error_response(500, self.server.report_bug(error, where))
+                route = f"{request.method} {request.scope['path']}"
+                return error_response(500, self.server.report_bug(error, route))
 
         return endpoint
 
@@ -150,6 +151,7 @@ def _numbers(version: str) -> tuple[int, ...]:
 
 
 def _refusal(scope: Scope, version: str) -> Response | None:
+    """Return an error response for a request from a web page or with an unsupported API version, or None."""
     headers, port = Request(scope).headers, scope["state"].get("port")
     from_page = "origin" in headers or headers.get("sec-fetch-site", "none") != "none"
     if from_page or (port is not None and not is_own(headers, port)):
@@ -168,7 +170,7 @@ def encode(data: Any) -> bytes:
 
 
 def json_response(data: Any, status: int = 200) -> Response:
-    """The CLI compares the content type as a string, so it must not name a charset."""
+    """Return a JSON response. Its content type has no charset, because the CLI compares it as a string."""
     return Response(encode(data), status, media_type="application/json")
 
 
@@ -176,9 +178,9 @@ def error_response(status: int, message: str) -> Response:
     return json_response({"message": message}, status)
 
 
-def not_simulated(what: str, instead: str = "") -> EngineError:
-    text = f"{what} is not simulated: swarmsim runs no containers, only a swarm's control plane"
-    return EngineError(f"{text}; {instead}" if instead else text, "Unimplemented")
+def not_simulated(operation: str, advice: str = "") -> EngineError:
+    text = f"{operation} is not simulated: swarmsim runs no containers, only a swarm's control plane"
+    return EngineError(f"{text}; {advice}" if advice else text, "Unimplemented")
 
 
 async def read_body(request: Request) -> bytes:
@@ -194,24 +196,24 @@ async def read_body(request: Request) -> bytes:
 
 
 def check_content_type(request: Request, body: bytes) -> None:
-    given = request.headers.get("content-type", "")
-    if (body or given) and given.partition(";")[0].strip().lower() != "application/json":
-        if not given:
+    content_type = request.headers.get("content-type", "")
+    if (body or content_type) and content_type.partition(";")[0].strip().lower() != "application/json":
+        if not content_type:
             raise invalid("malformed Content-Type header (): mime: no media type")
-        raise invalid(f"unsupported Content-Type header ({given}): must be 'application/json'")
+        raise invalid(f"unsupported Content-Type header ({content_type}): must be 'application/json'")
 
 
 def unix_time(query: Mapping[str, str], key: str) -> int | None:
-    """`since` or `until`, as nanoseconds."""
+    """Parse the query parameter `since` or `until` as nanoseconds since 1970. Return None if it is absent."""
     text = query.get(key, "")
-    found = re.fullmatch(r"(-?[0-9]{1,19})(?:\.([0-9]+))?", text)
-    if text and not found:
+    match = re.fullmatch(r"(-?[0-9]{1,19})(?:\.([0-9]+))?", text)
+    if text and not match:
         raise invalid(f'invalid value for {key}: strconv.ParseInt: parsing "{text}": invalid syntax')
-    return int(found[1]) * 10**9 + int((found[2] or "").ljust(9, "0")[:9]) if found else None
+    return int(match[1]) * 10**9 + int((match[2] or "").ljust(9, "0")[:9]) if match else None
 
 
 class Stream(Response):
-    """A chunked response. Its headers go out at once, and it ends as soon as the client hangs up."""
+    """A chunked response that sends its headers immediately and ends as soon as the client disconnects."""
 
     def __init__(self, chunks: AsyncGenerator[bytes, None], media_type: str) -> None:
         self.chunks = chunks
@@ -220,18 +222,18 @@ class Stream(Response):
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         async def write() -> None:
             async with aclosing(self.chunks):
-                # A generator yields b"" first, once it is sure not to miss anything that the client then does.
+                # Each generator first yields b"", once it can no longer miss anything that the client does next.
                 await anext(self.chunks)
                 await send({"type": "http.response.start", "status": 200, "headers": self.raw_headers})
                 async for chunk in self.chunks:
                     await send({"type": "http.response.body", "body": chunk, "more_body": True})
             await send({"type": "http.response.body"})
 
-        async def hang_up() -> None:
+        async def await_disconnect() -> None:
             while (await receive())["type"] != "http.disconnect":
                 pass
 
-        tasks = [asyncio.ensure_future(write()), asyncio.ensure_future(hang_up())]
+        tasks = [asyncio.ensure_future(write()), asyncio.ensure_future(await_disconnect())]
         try:
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             for task in done:

@@ -1,4 +1,4 @@
-"""The routes that list and inspect the objects of the swarm (moby daemon/cluster/filters.go)."""
+"""Routes that list and inspect the swarm's objects (moby daemon/cluster/filters.go)."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ async def nodes(call: Call) -> Any:
     filters = Filters(call.query, ("id", "name", "label", "node.label", "role", "membership"))
     roles, memberships = _members(filters, "role", NodeRole), _members(filters, "membership", Membership)
     view = await call.view()
-    found = view.all(
+    matches = view.all(
         "node",
         name_prefixes=filters["name"],
         labels=filters.labels(),
@@ -56,14 +56,14 @@ async def nodes(call: Call) -> Any:
         roles=roles,
         memberships=memberships,
     )
-    listed = [dj.node_to_json(node, call.clock, view.managers.get(node.id)) for node in found]
-    return sorted((node for node in listed if filters.prefix("id", node["ID"])), key=lambda node: node["ID"])
+    node_list = [dj.node_to_json(node, call.clock, view.managers.get(node.id)) for node in matches]
+    return sorted((node for node in node_list if filters.prefix("id", node["ID"])), key=lambda node: node["ID"])
 
 
 async def node(call: Call) -> Any:
     view = await call.view()
-    found = view.node(call.id)
-    return dj.node_to_json(found, call.clock, view.managers.get(found.id))
+    match = view.node(call.id)
+    return dj.node_to_json(match, call.clock, view.managers.get(match.id))
 
 
 # ---- services and tasks ----------------------------------------------------------------------------------
@@ -74,26 +74,28 @@ async def services(call: Call) -> Any:
     filters = Filters(call.query, ("id", "name", "label", "mode", "runtime"))
     with_status = call.version >= (1, 41) and boolean(call.query, "status")
     view = await call.view()
-    # Dashboards and controllers poll this route, and nearly always get the same answer.
-    key, recent = (view.version, call.query.get("filters"), with_status), call.server.service_lists
-    if key not in recent:
-        if len(recent) >= MAX_CACHED:
-            del recent[next(iter(recent))]
-        recent[key] = encode(_list_services(call, view, filters, with_status))
-    return Response(recent[key], media_type="application/json")
+    # Dashboards and controllers poll this route, and nearly always get the same response.
+    key, cache = (view.version, call.query.get("filters"), with_status), call.server.service_lists
+    if key not in cache:
+        if len(cache) >= MAX_CACHED:
+            del cache[next(iter(cache))]
+        cache[key] = encode(_list_services(call, view, filters, with_status))
+    return Response(cache[key], media_type="application/json")
 
 
 def _list_services(call: Call, view: View, filters: Filters, with_status: bool) -> Any:
-    found = view.all("service", name_prefixes=filters["name"], id_prefixes=filters["id"], labels=filters.labels())
-    found = tuple(
-        one
-        for one in found
-        if filters.exact("mode", _MODES[type(one.spec.mode)]) and _has_runtime(filters, one.spec.task)
+    matches = view.all("service", name_prefixes=filters["name"], id_prefixes=filters["id"], labels=filters.labels())
+    matches = tuple(
+        candidate
+        for candidate in matches
+        if filters.exact("mode", _MODES[type(candidate.spec.mode)]) and _has_runtime(filters, candidate.spec.task)
     )
-    statuses = view.ask(m.ListServiceStatuses(tuple(one.id for one in found))) if with_status else [None] * len(found)
+    statuses = (
+        view.ask(m.ListServiceStatuses(tuple(match.id for match in matches))) if with_status else [None] * len(matches)
+    )
     return [
-        dj.service_to_json(one, call.clock, view.directory, status=status)
-        for one, status in zip(found, statuses, strict=True)
+        dj.service_to_json(match, call.clock, view.directory, status=status)
+        for match, status in zip(matches, statuses, strict=True)
     ]
 
 
@@ -110,13 +112,13 @@ async def service(call: Call) -> Any:
 
 async def tasks(call: Call) -> Any:
     call.daemon.check_manager()
-    known = ("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date")
-    filters = Filters(call.query, known)
+    supported = ("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date")
+    filters = Filters(call.query, supported)
     desired = _members(filters, "desired-state", TaskState)
     if repeated := call.connection.task_lists.get(call.query.get("filters", "")):
         return repeated.pop()
     view = await call.view()
-    found = view.all(
+    matches = view.all(
         "task",
         id_prefixes=filters["id"],
         labels=filters.labels(),
@@ -125,27 +127,30 @@ async def tasks(call: Call) -> Any:
         desired_states=desired,
     )
     if filters["_up-to-date"]:
-        found = _up_to_date(view, found)
-    found = tuple(
-        one
-        for one in found
-        if _has_runtime(filters, one.spec) and (not filters["name"] or filters.prefix("name", task_name(one)))
+        matches = _up_to_date(view, matches)
+    matches = tuple(
+        candidate
+        for candidate in matches
+        if _has_runtime(filters, candidate.spec)
+        and (not filters["name"] or filters.prefix("name", task_name(candidate)))
     )
-    answer = json_response([dj.task_to_json(one, call.clock, view.directory) for one in found])
-    is_stack_rm = call.from_cli and call.connection.removed_a_service and filters["label"]  # see `connection`
-    if is_stack_rm and any(TaskState.RUNNING < one.state <= TaskState.REJECTED for one in found):
-        call.connection.task_lists[call.query["filters"]] = [answer] * (len(found) - 1)
-    return answer
+    response = json_response([dj.task_to_json(candidate, call.clock, view.directory) for candidate in matches])
+    # `connection.py` explains this workaround for `docker stack rm`.
+    is_stack_rm = call.from_cli and call.connection.removed_a_service and filters["label"]
+    if is_stack_rm and any(TaskState.RUNNING < candidate.state <= TaskState.REJECTED for candidate in matches):
+        call.connection.task_lists[call.query["filters"]] = [response] * (len(matches) - 1)
+    return response
 
 
-def _up_to_date(view: View, found: tuple[Task, ...]) -> tuple[Task, ...]:
-    """The tasks that an update of their service has no need to replace."""
-    services = {one.id: one for one in view.all("service")}
-    nodes = {one.id: one for one in view.all("node")}
+def _up_to_date(view: View, candidates: tuple[Task, ...]) -> tuple[Task, ...]:
+    """Return the tasks that already match their service's spec, so that an update would not replace them."""
+    services = {stored.id: stored for stored in view.all("service")}
+    nodes = {stored.id: stored for stored in view.all("node")}
     return tuple(
-        one
-        for one in found
-        if one.service_id in services and not is_task_dirty(services[one.service_id], one, nodes.get(one.node_id))
+        candidate
+        for candidate in candidates
+        if candidate.service_id in services
+        and not is_task_dirty(services[candidate.service_id], candidate, nodes.get(candidate.node_id))
     )
 
 
@@ -154,11 +159,13 @@ async def task(call: Call) -> Any:
     return dj.task_to_json(find_task(view, call.id), call.clock, view.directory)
 
 
-def find_task(view: View, wanted: str) -> Task:
-    """By its full name, else by its ID or a prefix of that."""
-    named = view.all("task", id_prefixes=(wanted.rpartition(".")[2],)) if "." in wanted else ()
-    found: Task = next((one for one in named if task_name(one) == wanted), None) or view.ask(m.GetTask(wanted))
-    return found
+def find_task(view: View, reference: str) -> Task:
+    """Find a task by its full name, or else by its ID or an ID prefix."""
+    candidates = view.all("task", id_prefixes=(reference.rpartition(".")[2],)) if "." in reference else ()
+    match: Task = next((candidate for candidate in candidates if task_name(candidate) == reference), None) or view.ask(
+        m.GetTask(reference)
+    )
+    return match
 
 
 # ---- secrets and configs ---------------------------------------------------------------------------------
@@ -167,17 +174,19 @@ _FILES = {"secret": (m.GetSecret, dj.secret_to_json), "config": (m.GetConfig, dj
 
 
 async def files(kind: str, call: Call) -> Any:
-    """An object is listed if any of its IDs and names matches."""
+    """List secrets or configs. Unlike other filters, an object needs to match only one of the ID and name filters."""
     call.daemon.check_manager()
     filters = Filters(call.query, ("id", "name", "label", *(("names",) if kind == "secret" else ())))
-    found = (await call.view()).all(kind, labels=filters.labels())
+    matches = (await call.view()).all(kind, labels=filters.labels())
     ids, prefixes, names = filters["id"], filters["name"], filters["names"]
     if ids or prefixes or names:
-        found = tuple(
-            one for one in found if one.id.startswith(ids) or one.name.startswith(prefixes) or one.name in names
+        matches = tuple(
+            candidate
+            for candidate in matches
+            if candidate.id.startswith(ids) or candidate.name.startswith(prefixes) or candidate.name in names
         )
     to_json: Any = _FILES[kind][1]
-    return [to_json(one, call.clock) for one in found]
+    return [to_json(candidate, call.clock) for candidate in matches]
 
 
 async def file(kind: str, call: Call) -> Any:

@@ -1,4 +1,4 @@
-"""A live simulation with its clock, its sockets and its routes."""
+"""The server of `swarmsim serve`: connects a live simulation to its clock, sockets and routes."""
 
 from __future__ import annotations
 
@@ -53,11 +53,11 @@ ROUTES = {
 
 
 class Server(ServerState):
-    """Make it, then `await run(...)`.
+    """A simulated swarm that serves the Docker Engine API. Create it, then `await run(...)`.
 
-    Hosts listen on `socket_dir/NAME.sock`, or with `port` on that port and the following ones (0: any free ports).
-    Without `socket_dir`, it makes a temporary one. If it is `listed`, `swarmsim env` finds it without being told where.
-    `images` has `x-sim` settings by image. With `view`, the live viewer is at `view_url`.
+    Each host listens on `socket_dir/NAME.sock`; the default is a temporary folder. With `port`, the hosts listen on
+    consecutive TCP ports instead, or on any free ports if it is 0. If `listed`, `swarmsim env` can discover the server.
+    `images` has the `x-sim` settings of each image. With `view`, the live viewer is served at `view_url`.
     """
 
     def __init__(
@@ -89,14 +89,14 @@ class Server(ServerState):
         self.timing = Timing(EngineApi(self, ROUTES), self)
         self._config = configure(self.timing)
         self._cleanup = ExitStack()
-        self._down: dict[str, bool] = {}  # hosts that crashed: are their sockets closed yet?
+        self._down: dict[str, bool] = {}  # for each, whether its socket has been closed yet
 
-    async def run(self, meanwhile: Callable[[], Awaitable[T]]) -> T:
-        """Serve until `meanwhile` returns. However it ends, the sockets are removed."""
+    async def run(self, main: Callable[[], Awaitable[T]]) -> T:
+        """Serve until `main` returns, and return its result. The sockets are removed even if it fails."""
         with self._cleanup:
             self._open()
             pacing = asyncio.ensure_future(self.pacer.run())
-            work = asyncio.ensure_future(self._started(meanwhile))
+            work = asyncio.ensure_future(self._started(main))
             try:
                 await asyncio.wait([pacing, work], return_when=asyncio.FIRST_COMPLETED)
                 if pacing.done():
@@ -107,12 +107,15 @@ class Server(ServerState):
                     task.cancel()
                 await asyncio.wait([pacing, work])
 
-    async def _started(self, meanwhile: Callable[[], Awaitable[T]]) -> T:
-        """The scenario's own services exist before anybody is told that the server is ready."""
+    async def _started(self, main: Callable[[], Awaitable[T]]) -> T:
+        """Wait until the scenario's own services exist, so that no client sees the swarm without them.
+
+        Then run `main`.
+        """
         await self.pacer.step(1)
         if self.simulation.cluster.founder:
             await self.pacer.step(60_000_000, lambda: self.simulation.timeline.created)
-        return await meanwhile()
+        return await main()
 
     def _open(self) -> None:
         names, cleanup = self.simulation.cluster.names, self._cleanup
@@ -163,19 +166,20 @@ class Server(ServerState):
         listener.open()
         return listener
 
-    # -- a host listens while its daemon runs --
+    # -- a host accepts connections only while its daemon is running --
     def _hear(self, recorded: Recorded) -> None:
         if type(recorded.event) is HostCrashed:
             self._down[recorded.event.node] = False
 
     def _follow_hosts(self) -> None:
+        """Open sockets for new and restarted hosts, and close those of crashed hosts."""
         assert self.folder is not None, "the server is not open"
         cluster = self.simulation.cluster
         for name in cluster.names[len(self.listeners) :]:
-            where: Path | int = self.folder / f"{name}.sock"
+            address: Path | int = self.folder / f"{name}.sock"
             if self._port is not None:
-                where = self._port and self._port + len(self.listeners)
-            self.listeners[name] = self._listen(Listener(where, self._config, host=name))
+                address = self._port and self._port + len(self.listeners)
+            self.listeners[name] = self._listen(Listener(address, self._config, host=name))
             log = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
             self.hosts[name] = LocalState(cluster, name, log)
             if not cluster.hosts[name].up:

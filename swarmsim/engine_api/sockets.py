@@ -1,6 +1,6 @@
-"""The listening sockets of a server, and their connections. uvicorn speaks HTTP on each connection.
+"""Manages a server's listening sockets and their connections. uvicorn handles HTTP on each connection.
 
-`uvicorn.Server` cannot close and reopen one of its sockets, which a crashed host needs, so it is not used.
+`uvicorn.Server` is not used, because it cannot close and reopen a single socket, as a host's crash requires.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ from .connection import Connection
 from .discovery import answers
 
 BACKLOG = 512
-#: Open files besides the listening sockets: connections, mostly.
+#: File descriptors to reserve in addition to the listening sockets, mostly for connections.
 SPARE_FILES = 256
-#: The lower of the limits of Linux and macOS.
+#: The maximum length of a Unix socket's path in bytes: the lower of the limits of Linux and macOS.
 MAX_PATH = 103
 
 
 class Http(H11Protocol):
-    """After `docker attach` or `exec` has hijacked the connection, the client may stop sending and go on reading."""
+    """An HTTP connection that `docker attach` or `exec` can hijack. The client may then close its sending side only."""
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
@@ -53,7 +53,7 @@ class Http(H11Protocol):
         super().connection_lost(exc)
 
     def send_400_response(self, msg: str) -> None:
-        """For a request that is not HTTP. It gets Docker's error form too."""
+        """Reply to a malformed request in Docker's error format."""
         body = b'{"message":"malformed HTTP request"}\n'
         head = b"HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\nConnection: close\r\n"
         self.transport.write(head + b"Content-Length: %d\r\n\r\n" % len(body) + body)
@@ -71,7 +71,7 @@ def configure(app: ASGIApp) -> Config:
         log_config=None,
         log_level="critical",
         access_log=False,
-        timeout_keep_alive=86_400,  # like the daemon, it does not close a connection that a client may be about to use
+        timeout_keep_alive=86_400,  # Like dockerd, do not close an idle connection that a client may be about to reuse.
         h11_max_incomplete_event_size=1 << 20,
     )
     config.load()
@@ -79,10 +79,10 @@ def configure(app: ASGIApp) -> Config:
 
 
 class Listener:
-    """A Unix socket at a path, or a loopback TCP port (0: any). Requests find `state` in their scope."""
+    """A listener on a Unix socket path or a loopback TCP port (0 for any). `state` is added to each request's scope."""
 
-    def __init__(self, where: Path | int, config: Config, **state: Any) -> None:
-        self.where = where
+    def __init__(self, address: Path | int, config: Config, **state: Any) -> None:
+        self.where = address
         self.config = config
         self.state = state
         self._socket: socket.socket | None = None
@@ -110,9 +110,9 @@ class Listener:
 
     def _bind(self) -> socket.socket:
         if isinstance(self.where, int):
-            made = bind(self.where)
-            self.where = self.state["port"] = made.getsockname()[1]
-            return made
+            bound_socket = bind(self.where)
+            self.where = self.state["port"] = bound_socket.getsockname()[1]
+            return bound_socket
         path = self.where
         if len(os.fsencode(path)) > MAX_PATH:
             raise SwarmsimError(
@@ -121,32 +121,33 @@ class Listener:
         if os.path.lexists(path):
             if not stat.S_ISSOCK(path.lstat().st_mode) or answers(path):
                 raise SwarmsimError(f"{path}: exists and is not replaced; choose another --socket-dir")
-            path.unlink()  # a server that was killed left it behind
-        made = socket.socket(socket.AF_UNIX)
+            path.unlink()  # left behind by a server that was killed
+        bound_socket = socket.socket(socket.AF_UNIX)
         try:
-            made.bind(str(path))
+            bound_socket.bind(str(path))
             self._created = True
-            path.chmod(0o600)  # nobody can connect before `listen`
+            path.chmod(0o600)  # no race: clients cannot connect before `listen`
         except OSError:
-            made.close()
+            bound_socket.close()
             raise
-        return made
+        return bound_socket
 
     def _watch(self) -> None:
         if self._listening and self._socket is not None:
             asyncio.get_running_loop().add_reader(self._socket, self._accept, self._socket)
 
-    def _accept(self, listening: socket.socket) -> None:
+    def _accept(self, listening_socket: socket.socket) -> None:
         loop = asyncio.get_running_loop()
         try:
-            connection, _ = listening.accept()
+            connection, _ = listening_socket.accept()
         except OSError as error:
-            if error.errno in (errno.EMFILE, errno.ENFILE):  # until other clients have hung up
-                loop.remove_reader(listening)
+            # Out of file descriptors: retry after other clients have disconnected.
+            if error.errno in (errno.EMFILE, errno.ENFILE):
+                loop.remove_reader(listening_socket)
                 loop.call_later(0.1, self._watch)
             return
-        make = partial(Http, self.config, self._http, {**self.state, "connection": Connection()})
-        task = loop.create_task(loop.connect_accepted_socket(make, connection))
+        create_protocol = partial(Http, self.config, self._http, {**self.state, "connection": Connection()})
+        task = loop.create_task(loop.connect_accepted_socket(create_protocol, connection))
         self._starting.add(task)
         task.add_done_callback(self._starting.discard)
 
@@ -174,16 +175,16 @@ class Listener:
 
 
 def allow_open_files(sockets: int) -> None:
-    """Raise this process's limit on open files, as far as it may."""
+    """Raise this process's limit on open files, up to the hard limit, to make room for `sockets` listeners."""
     import resource
 
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = sockets + 16 * SPARE_FILES
-    if soft == resource.RLIM_INFINITY or soft >= wanted:
+    target = sockets + 16 * SPARE_FILES
+    if soft == resource.RLIM_INFINITY or soft >= target:
         return
     with suppress(ValueError, OSError):
         resource.setrlimit(
-            resource.RLIMIT_NOFILE, (wanted if hard == resource.RLIM_INFINITY else min(wanted, hard), hard)
+            resource.RLIMIT_NOFILE, (target if hard == resource.RLIM_INFINITY else min(target, hard), hard)
         )
     limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
     if limit < sockets + min(SPARE_FILES, 20 + sockets // 50):

@@ -1,4 +1,4 @@
-"""The scenario that a server starts from. Imports no web framework."""
+"""Builds the scenario that a server starts from. Imports no web framework."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Hosts = int | Sequence[str] | None
 
 
 def empty_swarm(managers: Hosts, workers: Hosts, hosts: Hosts, **cluster: Any) -> Scenario:
-    """A formed swarm without services, or with `hosts` that many hosts outside any swarm."""
+    """Return a scenario with a formed swarm and no services, or with `hosts` that are not in any swarm."""
     if hosts is None:
         cluster = {
             "managers": 3 if managers is None else managers,
@@ -36,7 +36,7 @@ def empty_swarm(managers: Hosts, workers: Hosts, hosts: Hosts, **cluster: Any) -
 def starting_scenario(
     file: str | None, overrides: Overrides, script: tuple[str, ...], hosts: str | None = None
 ) -> Scenario:
-    """From a command line. Without a file, it is a swarm that has no services."""
+    """Load the scenario that a command line describes. Without a file, it is a swarm with no services."""
     if file is not None:
         if hosts is not None:
             raise SwarmsimError("--hosts cannot be combined with a file; in a scenario, write `swarm: none`")
@@ -50,16 +50,16 @@ def starting_scenario(
 
 
 def servable(scenario: Scenario) -> Scenario:
-    """Clients ask the registry for digests, so it must have them."""
+    """Return the scenario with image digests enabled, because Docker clients look them up in the registry."""
     if scenario.cluster.only:
         raise SwarmsimError("a Raft-only cluster has no Docker daemons, so it cannot be served")
-    made = scenario.but(cluster={"digests": True})
-    made.warnings = scenario.warnings
-    return made
+    prepared = scenario.but(cluster={"digests": True})
+    prepared.warnings = scenario.warnings
+    return prepared
 
 
 def check_images(images: Mapping[str, Mapping[str, Any]]) -> None:
-    """Check `x-sim` settings by image before any client depends on them."""
+    """Validate the `x-sim` settings of each image, so that a mistake is reported before any client connects."""
     for image, settings in images.items():
         try:
             behaviour.of_image("any", {"*": settings})

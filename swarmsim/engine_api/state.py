@@ -1,4 +1,4 @@
-"""What the routes and the control socket of a server share."""
+"""The state that a server's routes and its control socket share."""
 
 from __future__ import annotations
 
@@ -16,13 +16,14 @@ from .sockets import Listener
 
 
 class StandIns:
-    """Keeps the contents of secrets out of the simulation, which needs only their size and whether they are equal."""
+    """Placeholders that keep secrets' contents out of the simulation, which needs only their size and equality."""
 
     def __init__(self) -> None:
         self._numbers: dict[bytes, int] = {}
         self._count: Counter[int] = Counter()
 
     def of(self, data: bytes) -> dict[str, int]:
+        """Return the size of `data`, and a number that tells it apart from other contents of that size."""
         key = hashlib.sha256(data).digest()
         if key not in self._numbers:
             self._numbers[key] = self._count[len(data)]
@@ -39,14 +40,17 @@ class ServerState:
     warn: Callable[[str], None]
     images: dict[str, dict[str, Any]]  # `x-sim` settings by image
     stand_ins: StandIns = field(default_factory=StandIns)
-    service_lists: dict[object, bytes] = field(default_factory=dict)  # the latest answers to `GET /services`
-    bugs: list[Exception] = field(default_factory=list)  # raised by routes
+    service_lists: dict[object, bytes] = field(default_factory=dict)  # recent responses to `GET /services`
+    bugs: list[Exception] = field(default_factory=list)  # unexpected exceptions that routes raised
     listeners: dict[str, Listener] = field(default_factory=dict)
     hosts: dict[str, LocalState] = field(default_factory=dict)
 
-    def report_bug(self, error: Exception, where: str) -> str:
-        """A request raised an unexpected error. The server goes on; returns the message for the client."""
-        text = f"a bug in swarmsim, in {where}: {bug_said(error)}"
+    def report_bug(self, error: Exception, route: str) -> str:
+        """Record an unexpected exception from a request, and return the message for the client.
+
+        The server keeps running.
+        """
+        text = f"a bug in swarmsim, in {route}: {bug_said(error)}"
         self.bugs.append(error)
         self.warn(text)
         return text

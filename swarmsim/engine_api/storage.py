@@ -1,4 +1,4 @@
-"""The routes for the local volumes of a host, and for its disk usage (moby volume/service, daemon/disk_usage.go)."""
+"""Routes for a host's local volumes and disk usage (moby volume/service, daemon/disk_usage.go)."""
 
 from __future__ import annotations
 
@@ -23,26 +23,26 @@ _NAME = "[a-zA-Z0-9][a-zA-Z0-9_.-]"
 
 
 def _users(call: Call) -> dict[str, list[str]]:
-    """The IDs of the containers that mount each volume."""
-    found: dict[str, list[str]] = {}
+    """Return the IDs of the containers that mount each volume."""
+    users: dict[str, list[str]] = {}
     for container in call.local.containers():
         for name, _ in volumes_of(container):
-            found.setdefault(name, []).append(dj.container_id(container.task))
-    return found
+            users.setdefault(name, []).append(dj.container_id(container.task))
+    return users
 
 
 async def volumes(call: Call) -> Any:
     filters, users = Filters(call.query, ("dangling", "name", "driver", "label")), _users(call)
     dangling = filters.boolean("dangling")
-    found = [
-        one
-        for name, one in call.local.volumes.items()
+    matches = [
+        data
+        for name, data in call.local.volumes.items()
         if dangling in (None, name not in users)
         and filters.pattern("name", name)
-        and filters.exact("driver", one["Driver"])
-        and filters.has_labels(one["Labels"] or {})
+        and filters.exact("driver", data["Driver"])
+        and filters.has_labels(data["Labels"] or {})
     ]
-    return {"Volumes": found, "Warnings": None}
+    return {"Volumes": matches, "Warnings": None}
 
 
 async def volume(call: Call) -> Json:
@@ -52,13 +52,13 @@ async def volume(call: Call) -> Json:
 
 
 async def create(call: Call) -> Response:
-    asked = read(dj.parse_body(await read_body(call.request)), _CREATE, "CreateOptions")
-    if "ClusterVolumeSpec" in asked:
+    body = read(dj.parse_body(await read_body(call.request)), _CREATE, "CreateOptions")
+    if "ClusterVolumeSpec" in body:
         raise not_simulated("creating a cluster volume through the API")
-    name, driver = asked.get("Name") or call.local.new_id(), asked.get("Driver", "local")
+    name, driver = body.get("Name") or call.local.new_id(), body.get("Driver", "local")
     options, labels = (
-        asked.get("DriverOpts", {}),
-        asked.get("Labels", {}) | ({} if "Name" in asked else {ANONYMOUS: ""}),
+        body.get("DriverOpts", {}),
+        body.get("Labels", {}) | ({} if "Name" in body else {ANONYMOUS: ""}),
     )
     plugins = call.daemon.node.description.plugins
     if ("Volume", driver) not in plugins and ("Volume", f"{driver}:latest") not in plugins:
@@ -66,8 +66,8 @@ async def create(call: Call) -> Response:
         raise EngineError(text, "NotFound")
     if driver == "local":
         if len(name) > 1 and not re.fullmatch(f"{_NAME}+", name):
-            why = f'"{name}" includes invalid characters for a local volume name, only "{_NAME}" are allowed'
-            raise invalid(f"create {name}: {why}. If you intended to pass a host directory, use absolute path")
+            reason = f'"{name}" includes invalid characters for a local volume name, only "{_NAME}" are allowed'
+            raise invalid(f"create {name}: {reason}. If you intended to pass a host directory, use absolute path")
         for key in sorted(options.keys() - {"type", "o", "device", "size"}):
             raise invalid(f'create {name}: invalid option: "{key}"')
     return json_response(call.local.add_volume(name, driver, labels, options), 201)
@@ -84,13 +84,15 @@ async def remove(call: Call) -> Response:
 
 async def prune(call: Call) -> Any:
     filters, users = Filters(call.query, ("label", "label!", "all")), _users(call)
-    named_too = call.version < (1, 42) or filters.boolean("all")
+    include_named = call.version < (1, 42) or filters.boolean("all")
     unused = {
-        name: one["Labels"] or {}
-        for name, one in call.local.volumes.items()
-        if name not in users and one["Driver"] == "local" and not one["Options"]
+        name: data["Labels"] or {}
+        for name, data in call.local.volumes.items()
+        if name not in users and data["Driver"] == "local" and not data["Options"]
     }
-    names = [name for name, labels in unused.items() if (named_too or ANONYMOUS in labels) and filters.prunes(labels)]
+    names = [
+        name for name, labels in unused.items() if (include_named or ANONYMOUS in labels) and filters.prunes(labels)
+    ]
     for name in names:
         call.local.remove_volume(name)
     call.local.events.publish("volume", "prune", "", {"reclaimed": "0"})
@@ -103,17 +105,17 @@ async def prune_build_cache(call: Call) -> Any:
 
 async def disk_usage(call: Call) -> Any:
     containers, users = call.local.containers(), _users(call)
-    used = [image_of(one).digest for one in containers]
+    used_digests = [image_of(container).digest for container in containers]
     return {
         "LayersSize": 0,
         "Images": [
-            image_summary(call, one) | {"Containers": used.count(one.digest), "SharedSize": 0}
-            for one in images_of(call.local.engine)
+            image_summary(call, image) | {"Containers": used_digests.count(image.digest), "SharedSize": 0}
+            for image in images_of(call.local.engine)
         ],
-        "Containers": [summary_of(call, one) for one in containers],
+        "Containers": [summary_of(call, container) for container in containers],
         "Volumes": [
-            one | {"UsageData": {"RefCount": len(users.get(name, ())), "Size": 0}}
-            for name, one in call.local.volumes.items()
+            data | {"UsageData": {"RefCount": len(users.get(name, ())), "Size": 0}}
+            for name, data in call.local.volumes.items()
         ],
         "BuildCache": [],
     }

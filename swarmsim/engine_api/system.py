@@ -1,4 +1,4 @@
-"""The routes about the daemon itself, and clear refusals of what is not simulated."""
+"""Routes that describe the daemon itself, and routes that reject operations that are not simulated."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ async def ping(call: Call) -> Response:
     if state == "active":
         state += "/manager" if call.daemon.is_manager else "/worker"
     headers = {
-        "Builder-Version": "1",  # the classic builder, whose request can be refused with a message
+        "Builder-Version": "1",  # the classic builder, whose request we can reject with a message
         "Cache-Control": "no-cache, no-store, must-revalidate",
         "Pragma": "no-cache",
         "Swarm": state,
@@ -69,13 +69,16 @@ async def version(call: Call) -> Any:
 
 async def info(call: Call) -> Any:
     swarm = await _swarm_info(call)
-    about, engine = call.daemon.node.description, call.daemon.node.engine
+    description, engine = call.daemon.node.description, call.daemon.node.engine
     containers = call.local.containers()
-    running = sum(one.running for one in containers)
-    plugins = {kind: [name for of, name in about.plugins if of == kind] for kind in ("Volume", "Network", "Log")}
+    running = sum(container.running for container in containers)
+    plugins = {
+        kind: [name for plugin_kind, name in description.plugins if plugin_kind == kind]
+        for kind in ("Volume", "Network", "Log")
+    }
     return {
-        "ID": str(UUID(dj.hex_id(f"daemon {about.hostname}")[:32], version=4)),
-        "Name": about.hostname,
+        "ID": str(UUID(dj.hex_id(f"daemon {description.hostname}")[:32], version=4)),
+        "Name": description.hostname,
         "Containers": len(containers),
         "ContainersRunning": running,
         "ContainersPaused": 0,
@@ -97,16 +100,16 @@ async def info(call: Call) -> Any:
         "CgroupVersion": "2",
         "KernelVersion": KERNEL,
         "OperatingSystem": "swarmsim (simulated)",
-        "OSType": about.platform.os,
-        "Architecture": about.platform.architecture,
+        "OSType": description.platform.os,
+        "Architecture": description.platform.architecture,
         "IndexServerAddress": "https://index.docker.io/v1/",
         "RegistryConfig": {"IndexConfigs": {"docker.io": _HUB}, "InsecureRegistryCIDRs": _LOOPBACK, "Mirrors": None},
-        "NCPU": max(about.resources.nano_cpus // 10**9, 1),
-        "MemTotal": about.resources.memory_bytes,
+        "NCPU": max(description.resources.nano_cpus // 10**9, 1),
+        "MemTotal": description.resources.memory_bytes,
         "GenericResources": None,
         "DockerRootDir": "/var/lib/docker",
-        "Labels": [f"{key}={value}" for key, value in about.engine_labels.items()],
-        "ServerVersion": about.engine_version,
+        "Labels": [f"{key}={value}" for key, value in description.engine_labels.items()],
+        "ServerVersion": description.engine_version,
         "Runtimes": {name: {"path": "runc"} for name in ("io.containerd.runc.v2", "runc")},
         "FirewallBackend": {"Driver": "iptables"},
         "Containerd": {"Address": "", "Namespaces": {"Containers": "moby", "Plugins": "plugins.moby"}},
@@ -122,22 +125,25 @@ async def info(call: Call) -> Any:
 
 async def _swarm_info(call: Call) -> dict[str, Any]:
     daemon, node = call.daemon, call.daemon.node
-    known: dict[str, Any] = {}
+    manager_fields: dict[str, Any] = {}
     if daemon.is_manager:
         try:
             view = await call.view(STATS_TIMEOUT)
             nodes = view.all("node")
-            managers = sum(one.id in view.managers for one in nodes)
-            known = {"Nodes": len(nodes), "Managers": managers}
-            known["Cluster"] = dj.swarm_to_json(view.swarm, call.clock, tokens=False)
-            known |= {"Warnings": [TWO_MANAGERS]} if managers == 2 else {}
+            managers = sum(member.id in view.managers for member in nodes)
+            manager_fields = {"Nodes": len(nodes), "Managers": managers}
+            manager_fields["Cluster"] = dj.swarm_to_json(view.swarm, call.clock, tokens=False)
+            manager_fields |= {"Warnings": [TWO_MANAGERS]} if managers == 2 else {}
         except ApiError as error:
-            known = {"Error": str(error)}
+            manager_fields = {"Error": str(error)}
     identity = node.identity if node.error is None else None
-    others = [Daemon(daemon.cluster, name) for name in identity.managers] if identity else []
+    remote_daemons = [Daemon(daemon.cluster, name) for name in identity.managers] if identity else []
     remote = [
-        {"NodeID": dj.docker_id(one.node.identity.node_id if one.node.identity else one.name), "Addr": one.address}
-        for one in others
+        {
+            "NodeID": dj.docker_id(other.node.identity.node_id if other.node.identity else other.name),
+            "Addr": other.address,
+        }
+        for other in remote_daemons
     ]
     return {
         "NodeID": dj.docker_id(identity.node_id) if identity else "",
@@ -146,12 +152,12 @@ async def _swarm_info(call: Call) -> dict[str, Any]:
         "ControlAvailable": daemon.is_manager,
         "Error": "" if node.error is None else str(node.error),
         "RemoteManagers": remote or None,
-        **known,
+        **manager_fields,
     }
 
 
-async def refuse(what: str, call: Call) -> Any:
-    raise not_simulated(what)
+async def refuse(operation: str, call: Call) -> Any:
+    raise not_simulated(operation)
 
 
 async def no_plugins(call: Call) -> Any:
@@ -159,7 +165,7 @@ async def no_plugins(call: Call) -> Any:
 
 
 async def no_such_plugin(call: Call) -> Any:
-    """`docker inspect NAME` tries plugins before secrets and configs, and stops at any other error."""
+    """Report "not found": `docker inspect NAME` tries plugins before secrets and configs, and stops on other errors."""
     raise EngineError(f'plugin "{call.id}" not found', "NotFound")
 
 
@@ -176,7 +182,7 @@ ROUTES: Routes = {
     "GET /plugins/{id:path}/json": no_such_plugin,
 }
 
-#: These come after all other routes.
+#: Catch-all routes, which must be registered after all others.
 REFUSED: Routes = {
     "POST /build{rest:path}": partial(refuse, "`docker build`"),
     "POST /session": partial(refuse, "`docker build`"),

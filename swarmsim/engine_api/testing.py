@@ -1,4 +1,4 @@
-"""A served swarm for tests: the `docker_swarm` fixture (docs/serve.md#test-a-script-with-pytest)."""
+"""`ServedSwarm`, the class behind the `docker_swarm` fixture (docs/serve.md#test-a-script-with-pytest)."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ T = TypeVar("T")
 
 
 class ServedSwarm:
-    """Runs `swarmsim serve` in a thread until `close()`; it is also a context manager.
+    """A simulated swarm that serves the Docker API from a thread until `close()`. It is also a context manager.
 
-    The arguments are the options of that command. `images` has `x-sim` settings by image, and `cluster` the other keys
-    of a scenario's `cluster:`.
+    The arguments are the options of `swarmsim serve`. `images` has the `x-sim` settings of each image, and `cluster`
+    has the other keys of a scenario's `cluster:` section.
     """
 
     def __init__(
@@ -75,8 +75,8 @@ class ServedSwarm:
     def _serve(self, ready: Future[asyncio.AbstractEventLoop]) -> None:
         async def until_closed() -> None:
             async with session_of(self._server, self._paced) as self._session:
-                own = processes.look_at(os.getpid())
-                ignored = {threading.get_native_id(), *(own.children if own else ())}
+                this_process = processes.look_at(os.getpid())
+                ignored = {threading.get_native_id(), *(this_process.children if this_process else ())}
                 self._session.clock.follow(os.getpid(), ignored, 0, None)
                 ready.set_result(asyncio.get_running_loop())
                 await self._stop.wait()
@@ -88,6 +88,7 @@ class ServedSwarm:
             self._ended.set_exception(error)
 
     def _await(self, future: Future[T]) -> T:
+        """Block until `future` is done and return its result. Raise an error if the server stops first."""
         both: list[Future[Any]] = [future, self._ended]
         wait(both, return_when=FIRST_COMPLETED)
         if not future.done() or future.cancelled():
@@ -102,7 +103,7 @@ class ServedSwarm:
         return self._await(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
 
     def close(self) -> None:
-        """Stop serving. Raises the error if the simulator itself failed meanwhile."""
+        """Stop serving. If the simulator itself has failed, raise its exception."""
         if not self._ended.done():
             self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join()
@@ -118,11 +119,11 @@ class ServedSwarm:
 
     # -- clients --
     def docker_host(self, host: str | None = None) -> str:
-        """The value of DOCKER_HOST for a host; by default, for the first one."""
+        """Return the value of DOCKER_HOST for a host, by default the first one."""
         return self._call(self._control.endpoint(host))
 
     def environ(self, host: str | None = None) -> dict[str, str]:
-        """This process's environment, for a subprocess that talks to that host."""
+        """Return a copy of this process's environment, set up for a subprocess that talks to `host`."""
         return self._session.environ(self.docker_host(host))
 
     def run(self, command: Sequence[str | os.PathLike[str]]) -> CommandRun:
@@ -131,18 +132,18 @@ class ServedSwarm:
         async def run() -> CommandRun:
             await self._session.await_services()
             with tempfile.TemporaryFile() as output:
-                ended = await self._session.run([os.fspath(word) for word in command], output)
-                return ended.judged().with_output(output)
+                finished = await self._session.run([os.fspath(argument) for argument in command], output)
+                return finished.judged().with_output(output)
 
         return self._call(run())
 
     # -- faults --
     def inject(self, fault: str, target: Any, **settings: Any) -> None:
-        """Begin a fault: `inject("crash", "w1", for_="30s")`."""
+        """Start a fault, for example `inject("crash", "w1", for_="30s")`."""
         self._call(self._control.inject({fault: target, **{key.rstrip("_"): value for key, value in settings.items()}}))
 
     def heal(self, host: str | None = None) -> None:
-        """End the faults that have no duration: all of them, or those that hit one host."""
+        """End the faults that have no duration: all of them, or only those that affect `host`."""
         self._call(self._control.heal(host))
 
     # -- time --
@@ -153,28 +154,28 @@ class ServedSwarm:
         return self._server.simulation.now / 1e6
 
     def pause(self) -> None:
-        """Stop the clock. Time then passes only in `step`, and while a request waits for its answer."""
+        """Stop the clock. Time then passes only in `step`, and while a request waits for its response."""
         self._call(self._control.pause())
 
     def resume(self) -> None:
         self._call(self._control.resume())
 
     def step(self, duration: str) -> None:
-        """Let that much simulated time pass at once, such as "30s"."""
+        """Simulate a duration, such as "30s", as fast as possible."""
         self._call(self._control.step(duration))
 
-    run_for = step  # as `Cluster` calls it
+    run_for = step  # the name that `Cluster` uses
 
     def set_speed(self, speed: float) -> None:
         self._call(self._control.speed(speed))
 
     # -- results --
     def running(self, service: str) -> list[str]:
-        """The image of each container of the service that really runs, whatever the managers believe."""
-        return [one.spec.spec.container.image.partition("@")[0] for one in self.containers(service)]
+        """Return the image of each of the service's running containers, even if the managers' view is different."""
+        return [container.spec.spec.container.image.partition("@")[0] for container in self.containers(service)]
 
     def containers(self, service: str | None = None) -> list[Any]:
-        """The containers that really run, of one service or of all, oldest first."""
+        """Return the containers that are really running, for one service or for all, oldest first."""
 
         async def containers() -> list[Any]:
             simulation = self._server.simulation
@@ -192,7 +193,7 @@ class ServedSwarm:
         return self._call(self._control.settle())
 
     def result(self) -> Result:
-        """The result so far, as `swarmsim.run` returns it."""
+        """Return the result so far, in the same form as `swarmsim.run`."""
         return self._call(self._control.result())
 
     def report(self, path: str | os.PathLike[str]) -> str:
@@ -204,7 +205,7 @@ class ServedSwarm:
         return "\n".join(line.text for line in lines(result))
 
     def save(self, path: str | os.PathLike[str]) -> str:
-        """Write a scenario that replays all that has happened, and return its digest."""
+        """Write a scenario that replays the run so far, and return the run's digest."""
         exported = self._call(self._control.export(os.fspath(path)))
         _write_new(os.fspath(path), exported["text"])
         return exported["digest"]

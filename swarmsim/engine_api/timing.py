@@ -1,4 +1,8 @@
-"""Wraps the Engine API, to adapt requests and answers to simulated time."""
+"""ASGI middleware that adapts Engine API requests and responses to simulated time.
+
+While a user's command runs, each of its requests is delayed in simulated time. The docker CLI's polls for a service's
+progress are delayed by a `CliWait` instead.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +26,7 @@ _VERSION = re.compile(r"^/v[0-9.]+(?=/)")
 
 
 class Timing:
-    """An ASGI application. `before_request` is called for each request of a command, just before it is handled."""
+    """A wrapper around the Engine API. `before_request` is called just before each request of a command is handled."""
 
     def __init__(self, app: ASGIApp, server: ServerState) -> None:
         self.app, self.server, self.pacer = app, server, server.pacer
@@ -46,7 +50,7 @@ class Timing:
             waits[path] = waits.pop(path, None)
         clock.open_requests += 1
         try:
-            with suppress(SwarmsimError):  # the simulation has stopped, which the route reports
+            with suppress(SwarmsimError):  # raised if the simulation has stopped, which the route will report
                 delay = clock.delay_of_request(writes=scope["method"] not in ("GET", "HEAD"))
                 if wait is not None:
                     await _hold(wait, receive)
@@ -56,14 +60,17 @@ class Timing:
                     await self.pacer.until(bool, delay)
             self.before_request()
             if from_cli and path == "/tasks" and "_up-to-date" in query.get("filters", "") and waits:
-                daemon, last = Daemon(self.server.simulation.cluster, scope["state"]["host"]), next(reversed(waits))
-                waits[last] = waits[last] or CliWait(self.pacer, daemon, last.removeprefix("/services/"))
+                daemon, last_path = (
+                    Daemon(self.server.simulation.cluster, scope["state"]["host"]),
+                    next(reversed(waits)),
+                )
+                waits[last_path] = waits[last_path] or CliWait(self.pacer, daemon, last_path.removeprefix("/services/"))
             await self.app(scope, receive, send)
         finally:
             clock.open_requests -= 1
 
     def _waits_of(self, connection: object) -> dict[str, CliWait | None]:
-        """The paths of the services that a connection has read, the latest last, and the CLI's wait for each."""
+        """Return the CLI's wait, or None, for each service path that a connection has read. The latest path is last."""
         if id(connection) not in self._waits:
             weakref.finalize(connection, self._waits.pop, id(connection))
         return self._waits.setdefault(id(connection), {})
@@ -76,13 +83,13 @@ class Timing:
 
 
 async def _hold(wait: CliWait, receive: Receive) -> None:
-    """Until the CLI's next poll, unless it is killed meanwhile."""
+    """Wait for the CLI's next poll, or until the CLI disconnects."""
 
-    async def hang_up() -> None:
+    async def await_disconnect() -> None:
         while (await receive())["type"] != "http.disconnect":
             pass
 
-    tasks = [asyncio.ensure_future(wait.next_poll()), asyncio.ensure_future(hang_up())]
+    tasks = [asyncio.ensure_future(wait.next_poll()), asyncio.ensure_future(await_disconnect())]
     try:
         for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
             task.result()
@@ -92,15 +99,16 @@ async def _hold(wait: CliWait, receive: Receive) -> None:
 
 
 def _with_monitor(wait: CliWait, send: Send) -> Send:
-    held: list[Message] = []
+    """Wrap `send` so that it replaces the `monitor` period in the service's JSON."""
+    pending_headers: list[Message] = []
 
-    async def changed(message: Message) -> None:
+    async def send_rewritten(message: Message) -> None:
         if message["type"] == "http.response.start" and message["status"] == 200:
-            return held.append(message)
-        for start in held:
+            return pending_headers.append(message)
+        for start in pending_headers:
             message = {**message, "body": wait.answer(message["body"])}
             MutableHeaders(scope=start)["content-length"] = str(len(message["body"]))
             await send(start)
         await send(message)
 
-    return changed
+    return send_rewritten

@@ -1,4 +1,4 @@
-"""What a daemon changes in the request of a client with an older API version (moby api/server/router/swarm)."""
+"""Adjusts a request from a client with an older API version, as dockerd does (moby api/server/router/swarm)."""
 
 from __future__ import annotations
 
@@ -30,15 +30,15 @@ _ADDED: dict[type[writes.Write], tuple[tuple[int, str], ...]] = {
 
 
 def _find(data: Any, path: str) -> list[tuple[dict[str, Any], str]]:
-    """Each object that has the field, with its spelling of the name. A list stands for its items."""
+    """Return each object that has the field at the dotted `path`, with its key. Ignore case, and search list items."""
     name, _, rest = path.partition(".")
-    owners = [one for one in (data if isinstance(data, list) else [data]) if isinstance(one, dict)]
-    found = [(owner, key) for owner in owners for key in owner if key.lower() == name.lower()]
-    return [one for owner, key in found for one in _find(owner[key], rest)] if rest else found
+    owners = [item for item in (data if isinstance(data, list) else [data]) if isinstance(item, dict)]
+    matches = [(owner, key) for owner in owners for key in owner if key.lower() == name.lower()]
+    return [match for owner, key in matches for match in _find(owner[key], rest)] if rest else matches
 
 
 async def adjust(call: Call, kind: type[writes.Write], body: Any) -> list[str]:
-    """Changes `body` in place, and returns the warnings for the client."""
+    """Change `body` in place to suit the client's API version, and return the warnings for the client."""
     for base, fields in _ADDED.items():
         for minor, path in fields if issubclass(kind, base) else ():
             for owner, key in _find(body, path) if call.version < (1, minor) else ():
@@ -61,7 +61,7 @@ async def adjust(call: Call, kind: type[writes.Write], body: Any) -> list[str]:
 
 
 async def _pinned(call: Call, text: str) -> str:
-    """The image with its digest, which newer clients look up themselves; "" if the registry does not tell."""
+    """Return the image name with its digest, or "" if the lookup fails. Newer clients do this lookup themselves."""
     registry, host = call.daemon.cluster.image_registry, call.daemon.name
     try:
         image = image_name(text)

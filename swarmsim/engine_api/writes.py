@@ -1,4 +1,7 @@
-"""The routes that change something. Each request becomes an `api` step of the simulation."""
+"""Routes that change the swarm.
+
+Each request becomes an `api` step in the simulation's timeline, so it can be replayed.
+"""
 
 from __future__ import annotations
 
@@ -26,8 +29,8 @@ from ..workload.local_networks import is_local
 from .protocol import Call, Routes, check_content_type, json_response, read_body
 from .versions import adjust
 
-#: An answer is held back this long. Allocation follows a write within milliseconds and changes the object's version,
-#: and a real client is too slow to get in between. Without the delay, its next update would be out of sequence.
+#: The delay before the response to a write. The allocator changes the object's version within milliseconds of a write,
+#: sooner than a real client could read it. Without the delay, a client's next update would be out of sequence.
 SETTLE: Micros = 30_000
 
 _WRITES = writes.WRITES | LOCAL_WRITES
@@ -45,36 +48,36 @@ async def write(route: str, call: Call) -> Response:
     if kind is writes.PruneNetworks and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
     warnings = await adjust(call, kind, body)
-    done, answer = await _perform(call, route, call.id, query, body)
+    step, result = await _perform(call, route, call.id, query, body)
     call.connection.removed_a_service |= kind is writes.RemoveService
     await call.pacer.until(bool, SETTLE)
-    return _response(call, done, answer, warnings or None)
+    return _response(call, step, result, warnings or None)
 
 
 async def perform(call: Call, route: str, id: str = "", query: Query | None = None) -> Any:
-    """Add an `api` step to the simulation and return its answer. The ID and the query default to the request's."""
+    """Add an `api` step to the simulation and return its result. The ID and the query default to the request's."""
     return (await _perform(call, route, id or call.id, call.query if query is None else query, None))[1]
 
 
-async def _perform(call: Call, route: str, id: str, given: Query, body: Any) -> tuple[writes.Write, Any]:
+async def _perform(call: Call, route: str, id: str, full_query: Query, body: Any) -> tuple[writes.Write, Any]:
     kind, server = _WRITES[route], call.server
-    query = {key: given[key] for key in kind.parameters if given.get(key)}
-    checked = kind(writes.Request(id, query, body, images=server.images))  # a malformed request ends here
+    query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
+    step = kind(writes.Request(id, query, body, images=server.images))  # raises an error if the request is malformed
     call.pacer.sync()
     line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
-    words = {"api": line, "via": call.daemon.name, **_settings(call, checked)}
+    entry = {"api": line, "via": call.daemon.name, **_settings(call, step)}
     if names := names_in(call.daemon, line, body):
-        words["names"] = names
-    fate = server.simulation.act(words)
-    await call.pacer.until(lambda: fate.ended_at is not None)
-    answer, fate.answer = fate.answer, None  # an error's traceback would keep this request's body alive
-    if isinstance(answer, ApiError):
-        raise answer
-    return checked, answer
+        entry["names"] = names
+    state = server.simulation.act(entry)
+    await call.pacer.until(lambda: state.ended_at is not None)
+    result, state.answer = state.answer, None  # an error's traceback would keep this request's body alive
+    if isinstance(result, ApiError):
+        raise result
+    return step, result
 
 
 def created_before(call: Call, filters: Filters) -> Micros:
-    """The first simulated time that is too late for the filter `until`: a duration, a date or a Unix time."""
+    """Return the earliest simulated time that the `until` filter excludes: a duration, a date or a Unix time."""
     now = call.server.simulation.now
     if len(filters["until"]) > 1:
         raise invalid("more than one until filter specified")
@@ -92,19 +95,19 @@ def created_before(call: Call, filters: Filters) -> Micros:
     return now + 1
 
 
-def _settings(call: Call, checked: writes.Write) -> dict[str, Any]:
-    """The body and what else the step needs, without secret contents, private keys or registry passwords."""
-    body, settings = checked.request.body, dict[str, Any]()
-    if isinstance(checked, writes.FileWrite) and checked.kind == "secret":
-        body = dj.secret_spec_to_json(checked.spec)
-        # The secrets of the scenario that the server started from have their real contents.
-        stored = call.daemon.cluster.store().by_name(Secret, checked.spec.name)
-        if not (isinstance(checked, writes.UpdateSecret) and stored and stored.spec.data == checked.spec.data):
-            settings = call.server.stand_ins.of(checked.spec.data)
-    elif isinstance(checked, writes.InitSwarm | writes.UpdateSwarm):
+def _settings(call: Call, step: writes.Write) -> dict[str, Any]:
+    """Return the step's body and other settings, without secret contents, private keys or registry passwords."""
+    body, settings = step.request.body, dict[str, Any]()
+    if isinstance(step, writes.FileWrite) and step.kind == "secret":
+        body = dj.secret_spec_to_json(step.spec)
+        # Secrets from the initial scenario have their real contents, which an update must leave unchanged.
+        stored = call.daemon.cluster.store().by_name(Secret, step.spec.name)
+        if not (isinstance(step, writes.UpdateSecret) and stored and stored.spec.data == step.spec.data):
+            settings = call.server.stand_ins.of(step.spec.data)
+    elif isinstance(step, writes.InitSwarm | writes.UpdateSwarm):
         body = _without_signing_key(body)
-    elif isinstance(checked, writes.ServiceWrite | PullImage | PushImage):
-        if isinstance(checked, writes.CreateService) and not checked.spec.name:
+    elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
+        if isinstance(step, writes.CreateService) and not step.spec.name:
             body = {key: value for key, value in body.items() if key.lower() != "name"} | {"Name": _new_name(call)}
         if call.has_credentials:
             settings["with_registry_auth"] = True
@@ -125,42 +128,42 @@ def _without_signing_key(data: Any, depth: int = 3) -> Any:
 
 
 def _survives_yaml(data: Any, depth: int = 12) -> bool:
-    """YAML limits the length of keys, and its versions disagree about exponents."""
+    """Return whether YAML can store `data` safely. It limits key length, and its versions disagree on exponents."""
     if isinstance(data, dict):
-        return bool(depth) and all(len(key) < 100 and _survives_yaml(one, depth - 1) for key, one in data.items())
+        return bool(depth) and all(len(key) < 100 and _survives_yaml(item, depth - 1) for key, item in data.items())
     if isinstance(data, list):
-        return bool(depth) and all(_survives_yaml(one, depth - 1) for one in data)
+        return bool(depth) and all(_survives_yaml(item, depth - 1) for item in data)
     return not isinstance(data, float) or repr(data).lstrip("-").replace(".", "").isdigit()
 
 
 def _new_name(call: Call) -> str:
     simulation = call.server.simulation
-    dice = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.lives)))
-    name = f"{dice.choice(_ADJECTIVES)}_{dice.choice(_SURNAMES)}"
+    random_source = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.lives)))
+    name = f"{random_source.choice(_ADJECTIVES)}_{random_source.choice(_SURNAMES)}"
     return f"{name}{len(simulation.timeline.lives)}" if name in simulation.known.services else name
 
 
-def _response(call: Call, done: writes.Write, answer: Any, warnings: list[str] | None) -> Response:
-    match done:
+def _response(call: Call, step: writes.Write, result: Any, warnings: list[str] | None) -> Response:
+    match step:
         case writes.InitSwarm():
-            return json_response(dj.docker_id(answer.id))
+            return json_response(dj.docker_id(result.id))
         case writes.CreateService():
-            return json_response({"ID": answer.id, "Warnings": warnings}, 201)
+            return json_response({"ID": result.id, "Warnings": warnings}, 201)
         case writes.UpdateService():
             return json_response({"Warnings": warnings})
         case writes.CreateSecret():
-            return json_response({"ID": answer.id}, 201)
+            return json_response({"ID": result.id}, 201)
         case writes.RemoveSecret() | writes.RemoveConfig():
             return Response(status_code=204)
         case writes.CreateNetwork():
-            _announce(call, "create", [answer])
-            return json_response({"Id": answer.id, "Warning": ""}, 201)
+            _announce(call, "create", [result])
+            return json_response({"Id": result.id, "Warning": ""}, 201)
         case writes.RemoveNetwork():
-            _announce(call, "destroy", [answer])
+            _announce(call, "destroy", [result])
             return Response(status_code=204)
         case writes.PruneNetworks():
-            _announce(call, "destroy", answer)
-            return json_response({"NetworksDeleted": [network.name for network in answer] or None})
+            _announce(call, "destroy", result)
+            return json_response({"NetworksDeleted": [network.name for network in result] or None})
     return Response()
 
 

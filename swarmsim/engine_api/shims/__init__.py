@@ -1,5 +1,5 @@
-"""Code that runs inside the user's command and puts it on simulated time. It imports nothing of swarmsim.
+"""Code that runs inside the user's command and puts it on simulated time. It imports nothing from swarmsim.
 
-`swarmsim_clock.py` is `sleep`, `timeout` and `date`, `sitecustomize.py` patches Python programs, and `seconds.bash`
-keeps bash's `SECONDS`. The other end of their socket is `command_clock.py`.
+Read `swarmsim_clock.py` first: it replaces `sleep`, `timeout` and `date`. `sitecustomize.py` patches Python programs,
+and `seconds.bash` updates bash's `SECONDS`. All of them get the time from `command_clock.py`.
 """

@@ -1,4 +1,4 @@
-# Bash reads this file first, because BASH_ENV names it. It puts SECONDS and EPOCHSECONDS on simulated time.
+# Puts SECONDS and EPOCHSECONDS on simulated time. Bash reads this file at startup, because BASH_ENV names it.
 if [ -n "${SWARMSIM_BASH_ENV-}" ]; then . "$SWARMSIM_BASH_ENV"; fi
 if [[ ${BASH_EXECUTION_STRING-} == *SECONDS* ]] || { [ -f "$0" ] && grep -qI SECONDS "$0"; }; then
     unset SECONDS EPOCHSECONDS # from now on they are ordinary variables

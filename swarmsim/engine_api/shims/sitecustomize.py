@@ -1,4 +1,4 @@
-"""Puts a Python program on simulated time. Python imports this module at its start, because it is on PYTHONPATH."""
+"""Puts a Python program on simulated time. Python imports this module at startup, because it is on PYTHONPATH."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def _patch_time(clock: Any) -> None:
     real = {name: getattr(time, name) for name in ("sleep", "gmtime", "localtime", "ctime", "strftime")}
 
     class Function:
-        """Like a built-in function, it does not become a method when a class stores it, as `logging` does."""
+        """A callable that, like a built-in, does not become a method when a class stores it, as in `logging`."""
 
         def __init__(self, name: str, function: Any) -> None:
             self.__name__, self.function = name, function
@@ -32,13 +32,13 @@ def _patch_time(clock: Any) -> None:
         except ConnectionError:
             real["sleep"](seconds)
 
-    def of_now(name: str) -> Any:
+    def defaulting_to_now(name: str) -> Any:
         return lambda at=None: real[name](time.time() if at is None else at)
 
-    patched = {name: of_now(name) for name in ("gmtime", "localtime", "ctime")}
+    patched = {name: defaulting_to_now(name) for name in ("gmtime", "localtime", "ctime")}
     patched.update(sleep=sleep, strftime=lambda form, at=None: real["strftime"](form, at or time.localtime()))
     patched.update(time=lambda: clock.now() / 1e9, time_ns=clock.now)
-    start = clock.now() - 10**9  # asyncio needs a clock whose floats can tell nanoseconds apart
+    start = clock.now() - 10**9  # keep values small: asyncio needs floats with nanosecond precision
     for name in ("monotonic", "perf_counter"):
         patched.update({name: lambda: (clock.now() - start) / 1e9, f"{name}_ns": lambda: clock.now() - start})
     for name, function in patched.items():
@@ -51,11 +51,11 @@ def _patch_datetime() -> None:
 
     real = module.datetime
 
-    class Alike(type):
+    class DatetimeMeta(type):
         def __instancecheck__(cls, value: object) -> bool:
             return isinstance(value, real) if cls is datetime else super().__instancecheck__(value)
 
-    class datetime(real, metaclass=Alike):  # type: ignore[misc,valid-type]  # noqa: N801
+    class datetime(real, metaclass=DatetimeMeta):  # type: ignore[misc,valid-type]  # noqa: N801
         __module__, __qualname__, __slots__ = "datetime", "datetime", ()
 
         @classmethod
@@ -70,7 +70,7 @@ def _patch_datetime() -> None:
 
 
 def _patch_waits(clock: Any) -> None:
-    """The time limits of `asyncio` and `subprocess`."""
+    """Put the timeouts of `asyncio` and `subprocess` on simulated time."""
     import selectors
     import subprocess
 
@@ -89,15 +89,15 @@ def _patch_waits(clock: Any) -> None:
         return select
 
     for name in ("SelectSelector", "PollSelector", "EpollSelector", "KqueueSelector"):
-        if kind := getattr(selectors, name, None):
-            kind.select = on_simulated_time(kind.select)
+        if selector_class := getattr(selectors, name, None):
+            selector_class.select = on_simulated_time(selector_class.select)
     real_wait = subprocess.Popen._wait  # type: ignore[attr-defined]
 
     def wait(self: Any, timeout: float | None) -> Any:
-        """The original polls, and how often depends on the speed of the computer."""
+        """Wait without polling. The original polls, and the number of polls depends on the computer's speed."""
         if timeout is not None and self.poll() is None:
-            with selectors.PollSelector() as selector, open(os.pidfd_open(self.pid), "rb", 0) as ended:
-                selector.register(ended, selectors.EVENT_READ)
+            with selectors.PollSelector() as selector, open(os.pidfd_open(self.pid), "rb", 0) as pidfd:
+                selector.register(pidfd, selectors.EVENT_READ)
                 if not selector.select(timeout):
                     raise subprocess.TimeoutExpired(self.args, timeout)
         return real_wait(self, None)
@@ -107,10 +107,10 @@ def _patch_waits(clock: Any) -> None:
 
 
 def _run_hidden_module() -> None:
-    """The installation may have a `sitecustomize` of its own."""
+    """Run the installation's own `sitecustomize` module, if this module shadows one."""
     from importlib.machinery import PathFinder
 
-    spec = PathFinder.find_spec("sitecustomize", [one for one in sys.path if one != os.path.dirname(__file__)])
+    spec = PathFinder.find_spec("sitecustomize", [folder for folder in sys.path if folder != os.path.dirname(__file__)])
     if spec is not None and spec.loader is not None:
         from importlib.util import module_from_spec
 

@@ -1,4 +1,4 @@
-"""`sleep`, `timeout` and `date` on simulated time. They start for every call, so this module imports little."""
+"""Implements `sleep`, `timeout` and `date` on simulated time. Each call starts Python, so imports are minimal."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ import sys
 import time
 
 UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
-#: Seconds that stand for `infinity`.
+#: The longest wait in seconds, which also stands in for `infinity`.
 FOREVER = 1e9
 SOCKET = os.path.join(os.environ.get("SWARMSIM_SOCKET_DIR", ""), ".clock")
 _real_now = time.time_ns
 
 
 def ask(kind: str, seconds: float = 0) -> tuple[_socket.socket, int]:
-    """Returns a connection that the server closes after `seconds`, and the time now in nanoseconds since 1970."""
+    """Return a connection that the server closes after `seconds`, and the current time in nanoseconds since 1970."""
     connection = _socket.socket(_socket.AF_UNIX)
     try:
         connection.settimeout(None)
@@ -54,7 +54,7 @@ def _seconds(text: str) -> float:
 
 
 def _real(name: str) -> str:
-    """The program that this one hides."""
+    """Return the path of the program that this shim shadows."""
     for folder in os.get_exec_path():
         path = os.path.join(folder, name)
         if os.access(path, os.X_OK) and not os.path.exists(os.path.join(folder, ".swarmsim")):
@@ -62,25 +62,27 @@ def _real(name: str) -> str:
     sys.exit(f"{name}: command not found")
 
 
-def sleep(words: list[str]) -> int:
-    durations = [_seconds(word) for word in words if word != "--"]
+def sleep(args: list[str]) -> int:
+    durations = [_seconds(arg) for arg in args if arg != "--"]
     if not durations:
         raise ValueError("no duration")
     wait(sum(durations))
     return 0
 
 
-def timeout(words: list[str]) -> int:
-    """As in GNU coreutils."""
+def timeout(args: list[str]) -> int:
+    """Run a program with a time limit, like `timeout` in GNU coreutils."""
     import getopt
     from signal import Signals
 
-    names = ["signal=", "kill-after=", "preserve-status", "foreground", "verbose"]
+    long_options = ["signal=", "kill-after=", "preserve-status", "foreground", "verbose"]
     try:
-        given, (duration, program, *arguments) = getopt.getopt(words, "s:k:pfv", names)
-        options = {flag.lstrip("-")[0]: value for flag, value in given}
+        flags, (duration, program, *arguments) = getopt.getopt(args, "s:k:pfv", long_options)
+        options = {flag.lstrip("-")[0]: value for flag, value in flags}
         name = options.get("s", "TERM").upper()
-        first = Signals(int(name)) if name.isdigit() else Signals[name if name.startswith("SIG") else f"SIG{name}"]
+        first_signal = (
+            Signals(int(name)) if name.isdigit() else Signals[name if name.startswith("SIG") else f"SIG{name}"]
+        )
     except (getopt.GetoptError, KeyError):
         raise ValueError("unknown option") from None
     limit, grace = _seconds(duration), _seconds(options.get("k", "0"))
@@ -91,21 +93,21 @@ def timeout(words: list[str]) -> int:
     except OSError as error:
         print(f"timeout: failed to run command '{program}': {error.strerror}", file=sys.stderr)
         return 127 if isinstance(error, FileNotFoundError) else 126
-    sent: list[int] = []
+    sent_signals: list[int] = []
 
     def send(number: int, *_: object) -> None:
         try:  # noqa: SIM105
             os.kill(-child if group else child, number)
-        except OSError:  # it has just ended
+        except OSError:  # the child has just exited
             pass
 
     def watch(timer: _socket.socket) -> None:
         timer.recv(1)
-        sent.append(first)
-        send(first)
+        sent_signals.append(first_signal)
+        send(first_signal)
         if grace:
             ask("limit", grace)[0].recv(1)
-            sent.append(signal.SIGKILL)
+            sent_signals.append(signal.SIGKILL)
             send(signal.SIGKILL)
 
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT):
@@ -113,52 +115,52 @@ def timeout(words: list[str]) -> int:
     if timer is not None:
         _thread.start_new_thread(watch, (timer,))
     code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
-    if sent and "p" not in options and signal.SIGKILL not in sent:
+    if sent_signals and "p" not in options and signal.SIGKILL not in sent_signals:
         return 124
     return code if code >= 0 else 128 - code
 
 
-def date(words: list[str]) -> int:
+def date(args: list[str]) -> int:
     real, nanos = _real("date"), now()
     if sys.platform != "linux":
-        if any(word.startswith(("-r", "-f")) for word in words):
+        if any(arg.startswith(("-r", "-f")) for arg in args):
             raise ValueError("another time")
-        os.execv(real, ["date", "-r", str(nanos // 10**9), *words])
+        os.execv(real, ["date", "-r", str(nanos // 10**9), *args])
     import getopt
 
     try:
-        flags, formats = getopt.gnu_getopt([word for word in words if not _is_format(word)], "uRd:", _DATE_OPTIONS)
+        flags, formats = getopt.gnu_getopt([arg for arg in args if not _is_format(arg)], "uRd:", _DATE_OPTIONS)
     except getopt.GetoptError:
         raise ValueError("another time") from None
     kept = [flag for flag, _ in flags if flag not in ("-d", "--date")]
     for text in [value for flag, value in flags if flag in ("-d", "--date")][-1:]:
         import subprocess
 
-        # A time such as `5 minutes ago` is one that differs when it is read twice.
+        # Detect a relative time, such as `5 minutes ago`, by evaluating it twice: only then do the results differ.
         before, command = _real_now(), [real, *kept, "-d", text, "+%s%N"]
         first, second = (int(subprocess.run(command, capture_output=True, check=False).stdout) for _ in range(2))
         if first == second:
             raise ValueError("another time")
         nanos += round((first - (before + _real_now()) // 2) / 1e9) * 10**9
     at = f"@{nanos // 10**9}.{nanos % 10**9:09d}"
-    os.execv(real, ["date", "-d", at, *kept, *filter(_is_format, words), *formats])
+    os.execv(real, ["date", "-d", at, *kept, *filter(_is_format, args), *formats])
 
 
 _DATE_OPTIONS = ["date=", "utc", "universal", "rfc-email"]
 
 
-def _is_format(word: str) -> bool:
-    return word.startswith(("-I", "-uI", "--iso-8601", "--rfc-3339"))
+def _is_format(arg: str) -> bool:
+    return arg.startswith(("-I", "-uI", "--iso-8601", "--rfc-3339"))
 
 
 def main() -> None:
-    """Arguments that are not understood go to the real program, which also reports mistakes in them."""
-    name, *words = sys.argv[1:]
+    """Run the shim named in `argv`. Unsupported arguments go to the real program, which also reports usage errors."""
+    name, *args = sys.argv[1:]
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, and children would inherit that
         signal.signal(number, signal.SIG_DFL)
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     try:
-        os._exit({"sleep": sleep, "timeout": timeout, "date": date}[name](words))
+        os._exit({"sleep": sleep, "timeout": timeout, "date": date}[name](args))
     except (ValueError, ConnectionError):
-        os.execv(_real(name), [name, *words])
+        os.execv(_real(name), [name, *args])
