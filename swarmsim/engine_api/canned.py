@@ -54,10 +54,10 @@ async def _body(call: Call, shape: Json, name: str) -> Json:
 
 
 def _result(settings: Json, command_line: str) -> CommandResult | None:
-    results = settings.get("commands", ())
-    return next(
-        (result for pattern, result in results if pattern == command_line or fnmatchcase(command_line, pattern)), None
-    )
+    for pattern, result in settings.get("commands", ()):
+        if pattern == command_line or fnmatchcase(command_line, pattern):
+            return result
+    return None
 
 
 def _unanswered(verb: str, image: str, text: str) -> EngineError:
@@ -74,8 +74,9 @@ def frame(stream: int, text: str, framed: bool = True) -> bytes:
 
 def output(command: Command, stdout: bool, stderr: bool) -> bytes:
     """Encode a command's output. The `[simulated]` marker goes to stderr, so that scripts can parse stdout."""
-    marker, text = f"[simulated] {command.text}".rstrip() + "\n", command.result.output
-    return frame(STDERR, marker * stderr, not command.tty) + frame(STDOUT, text * stdout, not command.tty)
+    marker = f"[simulated] {command.text}".rstrip() + "\n" if stderr else ""
+    text = command.result.output if stdout else ""
+    return frame(STDERR, marker, not command.tty) + frame(STDOUT, text, not command.tty)
 
 
 class Hijacked(Response):
@@ -109,17 +110,12 @@ class Hijacked(Response):
 
 
 def _mounts(config: Json) -> tuple[Mount, ...]:
-    binds = [text.split(":") for text in config.get("Binds", ()) if ":" in text]
-    return (
-        *(
-            Mount("bind" if parts[0].startswith("/") else "volume", parts[1], parts[0], "ro" in parts[2:])
-            for parts in binds
-        ),
-        *(
-            Mount(mount.get("Type", "bind"), mount.get("Target", ""), mount.get("Source", ""))
-            for mount in config.get("Mounts", ())
-        ),
-    )
+    mounts = []
+    for source, target, *options in (bind.split(":") for bind in config.get("Binds", ()) if ":" in bind):
+        mounts.append(Mount("bind" if source.startswith("/") else "volume", target, source, "ro" in options))
+    for mount in config.get("Mounts", ()):
+        mounts.append(Mount(mount.get("Type", "bind"), mount.get("Target", ""), mount.get("Source", "")))
+    return tuple(mounts)
 
 
 async def create(call: Call) -> Response:
@@ -133,7 +129,7 @@ async def create(call: Call) -> Response:
     result = _result(settings, text)
     if result is None:
         raise _unanswered("run", image, text)
-    digest = find_image(local.engine, body["Image"]).digest  # the client pulls it after this error
+    digest = find_image(local.engine, body["Image"]).digest  # if the image is missing, the client pulls it and retries
     key = local.new_id()
     name = call.query.get("name", "").removeprefix("/") or f"simulated_{key[:8]}"
     if not re.fullmatch("[a-zA-Z0-9][a-zA-Z0-9_.-]+", name):
@@ -208,9 +204,8 @@ async def create_exec(call: Call) -> Response:
     if result is None:
         raise _unanswered("exec", container.spec.spec.container.image, text)
     id = local.new_id()
-    local.execs[id] = Command(
-        text, result, Container(id, "", "", 0, container.node, container.spec), "Tty" in body, container
-    )
+    process = Container(id, "", "", 0, container.node, container.spec)
+    local.execs[id] = Command(text, result, process, "Tty" in body, container)
     if len(local.execs) > MAX_EXECS:
         del local.execs[next(iter(local.execs))]
     local.publish(f"exec_create: {text}", container, execID=id)
@@ -259,7 +254,7 @@ def _statistics(call: Call, container: Container) -> Json:
     settings, now = settings_of(call, container), call.local.now
     resources, host = container.spec.spec.resources, call.daemon.node.description.resources
     cpus, cpu_limit = call.local.engine.cpus, resources.limits.nano_cpus if resources else 0
-    nano_cpus = min(round(settings.get("cpu", 0) * 1e9), cpu_limit or cpus * 10**9) * container.running
+    nano_cpus = min(round(settings.get("cpu", 0) * 1e9), cpu_limit or cpus * 10**9) if container.running else 0
     memory_usage = settings.get("memory", container.spec.spec.container.behaviour.memory)
     memory_usage = memory_usage or (resources.reservations.memory_bytes if resources else 0)
 
@@ -283,7 +278,7 @@ def _statistics(call: Call, container: Container) -> Json:
         "cpu_stats": cpu_stats(seconds + 1),
         "precpu_stats": cpu_stats(seconds),
         "memory_stats": {
-            "usage": memory_usage * container.running,
+            "usage": memory_usage if container.running else 0,
             "limit": (resources.limits.memory_bytes if resources else 0) or host.memory_bytes,
             "stats": {"inactive_file": 0},
         },

@@ -46,7 +46,7 @@ class CliWait:
         simulation, update, tasks = self.pacer.simulation, self._update, self._tasks
         started_at, self._polls = simulation.now, self._polls + 1
         await self.pacer.until(bool, POLL)
-        while self._look() and not self._is_stable and self._update == update not in _STOPPED:
+        while self._look() and not self._is_stable and self._update == update and update not in _STOPPED:
             is_complete = update is UpdateState.COMPLETED
             if (is_complete and tasks is None) or (tasks != self._tasks and (is_complete or self._polls < MAX_POLLS)):
                 break

@@ -74,35 +74,26 @@ class Session:
         (folder / "docker" / "config.json").write_text(json.dumps({"auths": auths}))
 
     def environ(self, docker_host: str) -> dict[str, str]:
-        inherited = {
-            name: value for name, value in os.environ.items() if name not in (*CONFLICTING, "DOCKER_AUTH_CONFIG")
-        }
+        excluded = (*CONFLICTING, "DOCKER_AUTH_CONFIG")
+        inherited = {name: value for name, value in os.environ.items() if name not in excluded}
         for name, prepended in (("PATH", self.folder / "bin"), ("PYTHONPATH", _SHIMS)):
             rest = inherited.get(name, os.defpath if name == "PATH" else "").split(os.pathsep)
             inherited[name] = os.pathsep.join(dict.fromkeys(filter(None, [str(prepended), *rest])))
-        if inherited.get("BASH_ENV", bash := str(_SHIMS / "seconds.bash")) != bash:
+        bash = str(_SHIMS / "seconds.bash")
+        if inherited.get("BASH_ENV", bash) != bash:
             inherited["SWARMSIM_BASH_ENV"] = inherited["BASH_ENV"]
         overrides = {"DOCKER_HOST": docker_host, "DOCKER_CONFIG": str(self.folder / "docker"), "BASH_ENV": bash}
         return {**inherited, **overrides, SOCKET_DIR: str(self.server.folder)}
 
     async def await_services(self) -> None:
         """Wait until the scenario's services are running, or until the first timeline entry fires."""
-        timeline = self.simulation.timeline
-
-        def may_start() -> bool:
-            return timeline.steady_at is not None or any(
-                state.begun_at is not None for state in timeline.lives.values()
-            )
-
-        simulation = self.simulation
+        simulation, timeline = self.simulation, self.simulation.timeline
         while not simulation.stopped:
             # Step to a multiple of 100 ms, so that the start time does not depend on gossip.
             await self.server.pacer.step(100_000 - simulation.now % 100_000)
-            if (
-                may_start()
-                or simulation.now >= MAX_START
-                or not (simulation.cluster.founder and simulation.scenario.services)
-            ):
+            has_fired = any(state.begun_at is not None for state in timeline.lives.values())
+            has_services = simulation.cluster.founder and simulation.scenario.services
+            if timeline.steady_at is not None or has_fired or simulation.now >= MAX_START or not has_services:
                 break
 
     async def run(self, command: Sequence[str], output: IO[bytes] | None = None, attended: bool = False) -> Ended:
@@ -115,10 +106,8 @@ class Session:
             request_times.append(self.simulation.now)
             deployments.look()
 
-        environ, previous_tracking = (
-            self.environ(await self.server.control.endpoint()),
-            (clock.root, clock.ignored, clock.latency),
-        )
+        environ = self.environ(await self.server.control.endpoint())
+        previous_tracking = clock.root, clock.ignored, clock.latency
         self.server.timing.before_request = before_request
         limit = config.time_limit or (TEN_YEARS if attended and clock.paced else TIME_LIMIT)
         started_at, entry_count = self.simulation.now, len(self.simulation.timeline.lives)
@@ -131,9 +120,8 @@ class Session:
         clock.follow(process.pid, set(), LATENCY, limit)
         exited, timed_out = asyncio.ensure_future(process.wait()), asyncio.ensure_future(clock.over.wait())
         try:
-            await asyncio.wait(
-                [exited, timed_out], timeout=None if attended else limit / 1e6, return_when="FIRST_COMPLETED"
-            )
+            timeout = None if attended else limit / 1e6
+            await asyncio.wait([exited, timed_out], timeout=timeout, return_when="FIRST_COMPLETED")
             hung = not exited.done()
         finally:
             timed_out.cancel()
@@ -158,7 +146,7 @@ class Session:
     async def _stop(self, process: asyncio.subprocess.Process, exited: asyncio.Future[int]) -> None:
         """Terminate the command and any processes that it left in the background."""
         for signal_number in (signal.SIGTERM, signal.SIGKILL):
-            for pid in self.clock.processes() or [process.pid] * (not exited.done()):
+            for pid in self.clock.processes() or ([] if exited.done() else [process.pid]):
                 with suppress(OSError):
                     os.kill(pid, signal_number)
             await asyncio.wait([exited], timeout=2)

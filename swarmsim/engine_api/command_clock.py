@@ -80,7 +80,8 @@ class CommandClock:
 
     # -- requests from the command --
     def delay_of_request(self, writes: bool) -> Micros:
-        self._polls, self._reads = 0 if writes else self._polls + 1, 0
+        self._polls = 0 if writes else self._polls + 1
+        self._reads = 0
         self._wake()
         if self._polls <= FREE_POLLS:
             return self.latency
@@ -188,9 +189,8 @@ class CommandClock:
             return None
         first_scan = self.processes()
         root = first_scan.get(self.root)
-        if any(process.is_working for process in first_scan.values()) or (
-            processes.AVAILABLE and (not root or root.has_ended)
-        ):
+        has_exited = processes.AVAILABLE and (not root or root.has_ended)
+        if has_exited or any(process.is_working for process in first_scan.values()):
             return None
         for _ in range(TURNS):
             await asyncio.sleep(0)
@@ -209,11 +209,11 @@ class CommandClock:
         """Return the processes that wait neither for the clock nor for another process of the command."""
         alive = {pid: process for pid, process in blocked.items() if not process.has_ended}
         sleeping = {timer.pid for timer in self._timers}
-        leaves = [process for process in alive.values() if not any(child in alive for child in process.children)]
         return [
             process
-            for process in leaves
-            if process.pid not in sleeping and (not process.on_pipe or self._is_test(process.pid))
+            for pid, process in alive.items()
+            if not any(child in alive for child in process.children)
+            if pid not in sleeping and (not process.on_pipe or self._is_test(pid))
         ]
 
     def _is_test(self, pid: int | None) -> bool:
@@ -228,10 +228,8 @@ class CommandClock:
         streams = min(max(self.open_requests - driving, 0), stream_readers)
         if len(waiting) > driving + streams:
             return next((process.name for process in waiting if process.name != "docker"), "docker")
-        wait_is_bounded = any(timer.is_sleep or blocked for timer in self._timers) or (
-            streams and self.limit is not None
-        )
-        return "" if driving or wait_is_bounded else "the command"
+        has_timer = any(timer.is_sleep or blocked for timer in self._timers)
+        return "" if driving or has_timer or (streams and self.limit is not None) else "the command"
 
     async def _jump(self) -> None:
         """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""
@@ -239,9 +237,8 @@ class CommandClock:
         deadlines = [timer.until for timer in self._timers if timer.until - started_at < ENDLESS]
         remaining = LONG_SLEEP if self.limit is None else self.limit - self.waited
         await self._drive(min(deadlines, default=started_at + remaining))
-        self._count(
-            min(self.simulation.now - started_at, LONG_SLEEP) if deadlines else self.simulation.now - started_at
-        )
+        elapsed = self.simulation.now - started_at
+        self._count(min(elapsed, LONG_SLEEP) if deadlines else elapsed)
 
     async def _flow(self, duration: Micros, waiter_name: str) -> bool:
         """Advance by `duration`, which has passed in real time. Return False if the advance was interrupted."""
@@ -264,9 +261,8 @@ class CommandClock:
         self._crashed, activity_count = False, self._asks
 
         def interrupted() -> bool:
-            return (
-                (watched and self._crashed) or self._asks != activity_count or any(queue.qsize() for queue in streams)
-            )
+            has_events = any(queue.qsize() for queue in streams)
+            return (watched and self._crashed) or self._asks != activity_count or has_events
 
         await self.pacer.drive(to, interrupted, watched)
         for _ in range(TURNS):

@@ -69,7 +69,9 @@ def command_of(container: Container) -> str:
 
 
 def state_of(container: Container) -> str:
-    return "running" if container.running else "created" if container.exit_code is None else "exited"
+    if container.running:
+        return "running"
+    return "created" if container.exit_code is None else "exited"
 
 
 def health_of(container: Container) -> str:
@@ -117,7 +119,7 @@ def _mounts(container: Container) -> list[Json]:
     mounts, names = [], {mount.target: name for name, mount in volumes_of(container)}
     for mount in container.spec.spec.container.mounts:
         data = {"Type": mount.type, "Source": _expanded(container, mount.source), "Destination": mount.target}
-        propagation = mount.options.get("propagation", "rprivate" * (mount.type == "bind"))
+        propagation = mount.options.get("propagation", "rprivate" if mount.type == "bind" else "")
         extra = {"Mode": "", "RW": not mount.read_only, "Propagation": propagation}
         if name := names.get(mount.target):
             extra |= {"Name": name, "Source": f"{ROOT}/volumes/{name}/_data", "Mode": "z"}
@@ -151,7 +153,7 @@ def _endpoints(cluster: Cluster, container: Container) -> Json:
             **unset(0, "GwPriority GlobalIPv6PrefixLen"),
             "MacAddress": mac_address(ip),
             "NetworkID": id,
-            "EndpointID": dj.hex_id(container.task + id) * container.running,
+            "EndpointID": dj.hex_id(container.task + id) if container.running else "",
             "IPAddress": ip,
             "IPPrefixLen": int(prefix_length or 0),
             "DNSNames": [name_of(container), dj.container_id(container.task)[:12]] if address else None,
@@ -203,10 +205,11 @@ def summary(cluster: Cluster, clock: dj.Clock, now: int, container: Container) -
 def _health(container: Container, check: HealthConfig, clock: dj.Clock, now: Micros) -> Json:
     """Return the health status. Its log shows only the latest probe, assuming that one ran at every interval."""
     interval, start = check.interval or DEFAULT_INTERVAL, container.started_at or 0
-    end, failed = now if container.running else container.ended_at, container.health is Health.UNHEALTHY
+    end = now if container.running else container.ended_at
+    failed = container.health is Health.UNHEALTHY
     probe_time = dj.format_time(clock(end - (end - start) % interval))
     probe = {"Start": probe_time, "End": probe_time, "ExitCode": int(failed), "Output": "[simulated]"}
-    streak = (check.retries or DEFAULT_RETRIES) * failed
+    streak = (check.retries or DEFAULT_RETRIES) if failed else 0
     log = [] if container.health is Health.STARTING else [probe]
     return {"Status": health_of(container), "FailingStreak": streak, "Log": log}
 
@@ -217,7 +220,7 @@ def _state(container: Container, clock: dj.Clock, now: Micros) -> Json:
         "Running": container.running,
         **unset(False, "Paused Restarting Dead"),
         "OOMKilled": container.out_of_memory,
-        "Pid": dj.process_id(container.task) * container.running,
+        "Pid": dj.process_id(container.task) if container.running else 0,
         "ExitCode": container.exit_code or 0,
         "Error": "",
         "StartedAt": NEVER if container.started_at is None else dj.format_time(clock(container.started_at)),
@@ -258,7 +261,8 @@ def details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
     id, spec = dj.container_id(container.task), container.spec.spec.container
     template, endpoints = template_to_json(container.spec.spec), _endpoints(cluster, container)
     path, *arguments = (*spec.command, *spec.args) or ("",)
-    folder, sandbox = f"{ROOT}/containers/{id}", dj.hex_id(f"sandbox {id}") * container.running
+    folder = f"{ROOT}/containers/{id}"
+    sandbox = dj.hex_id(f"sandbox {id}") if container.running else ""
     ports: Json = {}
     for host_port in _ports(container):
         binding = {"HostIp": host_port["IP"], "HostPort": str(host_port["PublicPort"])}

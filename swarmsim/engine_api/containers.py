@@ -52,10 +52,8 @@ def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
 
 def settings_of(call: Call, container: Container) -> Json:
     """Return a container's `x-sim` settings. They use the service's current labels, so a test can change them."""
-    service, spec = (
-        call.daemon.cluster.chronicle.told(Service, container.spec.service_id),
-        container.spec.spec.container,
-    )
+    service = call.daemon.cluster.chronicle.told(Service, container.spec.service_id)
+    spec = container.spec.spec.container
     return x_sim(call, spec.image, service.spec.labels if service else {}, spec.labels)
 
 
@@ -124,18 +122,14 @@ async def containers(call: Call) -> Any:
     first = max((newest_first.index(find_container(call, name)) + 1 for name in filters["before"]), default=0)
     last = min((newest_first.index(find_container(call, name)) for name in filters["since"]), default=None)
     include_stopped = flag(call.query, "all") or limit or filters["status"]
-    summaries = [
-        (container, summary_of(call, container))
-        for container in newest_first[first:last]
-        if include_stopped or container.running
-    ]
-    ancestors = filters["ancestor"]
-    matches = [
-        data
-        for container, data in summaries
-        if _matches(filters, container, data)
-        and (not ancestors or any(_descends(call, container, name) for name in ancestors))
-    ]
+    ancestors, matches = filters["ancestor"], []
+    for container in newest_first[first:last]:
+        if include_stopped or container.running:
+            data = summary_of(call, container)
+            if not _matches(filters, container, data):
+                continue
+            if not ancestors or any(_descends(call, container, name) for name in ancestors):
+                matches.append(data)
     return matches[: limit or None]
 
 
@@ -143,9 +137,8 @@ def find_container(call: Call, reference: str = "") -> Container:
     """Find a container by name, or else by ID prefix. `reference` defaults to the ID in the request's path."""
     candidates, reference = call.local.containers(), reference or call.id
     matches = [container for container in candidates if name_of(container) == reference.removeprefix("/")]
-    matches = matches or [
-        container for container in candidates if dj.container_id(container.task).startswith(reference)
-    ]
+    if not matches:
+        matches = [container for container in candidates if dj.container_id(container.task).startswith(reference)]
     if not matches:
         raise EngineError(f"No such container: {reference}", "NotFound")
     if len(matches) > 1:

@@ -75,14 +75,11 @@ class Deployments:
             self._service_changed(event)
         elif type(event) is TaskChanged and event.service in self.current:
             self._templates[event.task] = event.template
-        elif (
-            type(event) is ContainerExited
-            and event.why == "exited"
-            and event.code
-            and (deployment := self.current.get(event.service))
-        ):
-            exit_is_crash = deployment.event.ends_alone and not deployment.event.mode.endswith("job")
-            deployment.crashes += exit_is_crash and self._templates.get(event.task) == deployment.event.template
+        elif type(event) is ContainerExited and event.why == "exited" and event.code and event.service in self.current:
+            version = self.current[event.service].event
+            exit_is_crash = version.ends_alone and not version.mode.endswith("job")
+            if exit_is_crash and self._templates.get(event.task) == version.template:
+                self.current[event.service].crashes += 1
         elif type(event) is StepSent and self._is_request(event.entry):
             self._verbs[event.target], self.written_at = event.verb, recorded.at
             self._changed_nodes |= bool(event.nodes)
@@ -128,12 +125,9 @@ class Deployments:
         self._version = store, store.index
         for name, deployment in self.current.items():
             service = store.by_name(Service, name)
-            if (
-                service is None
-                or deployment.has_run
-                or deployment.rolled_back
-                or service.spec_version < deployment.event.spec_version
-            ):
+            if service is None or deployment.has_run or deployment.rolled_back:
+                continue
+            if service.spec_version < deployment.event.spec_version:
                 continue
             running, desired, outdated = self._count(service)
             is_complete = service.update_status is not None and service.update_status.state is UpdateState.COMPLETED
@@ -145,20 +139,20 @@ class Deployments:
         store, mode = self.cluster.store(), service.spec.mode
         done, live, outdated = set[int | str](), set[int | str](), 0
         for task in store.tasks_of_service(service.id):
-            is_desired, slot = task.desired_state <= TaskState.COMPLETE, task.slot or task.node_id
+            is_desired = task.desired_state <= TaskState.COMPLETE
             if not isinstance(mode, Replicated | Global):
-                slot, is_desired = task.id, is_desired and task.job_iteration == service.job_iteration
-                live |= {task.node_id} if is_desired else set()
-                done |= {slot} if is_desired and task.state is TaskState.COMPLETE else set()
+                if is_desired and task.job_iteration == service.job_iteration:
+                    live.add(task.node_id)
+                    if task.state is TaskState.COMPLETE:
+                        done.add(task.id)
             elif is_task_dirty(service, task, store.nodes.get(task.node_id)):
-                outdated += is_desired and task.state <= TaskState.RUNNING
+                if is_desired and task.state <= TaskState.RUNNING:
+                    outdated += 1
             else:
-                live |= {slot} if is_desired else set()
-                done |= (
-                    {slot}
-                    if task.state is TaskState.COMPLETE or (is_desired and task.state is TaskState.RUNNING)
-                    else set()
-                )
+                if is_desired:
+                    live.add(task.slot or task.node_id)
+                if task.state is TaskState.COMPLETE or (is_desired and task.state is TaskState.RUNNING):
+                    done.add(task.slot or task.node_id)
         if isinstance(mode, Replicated | ReplicatedJob):
             return len(done), mode.replicas if isinstance(mode, Replicated) else mode.total_completions, outdated
         return len(done), max(len(live), 1), outdated
@@ -166,7 +160,7 @@ class Deployments:
     def _progress(self, name: str) -> str:
         service = self.cluster.store().by_name(Service, name)
         running, desired, outdated = (0, 0, 0) if service is None else self._count(service)
-        return f"{running} of {desired} tasks" + f", and {outdated} of the old version" * bool(outdated)
+        return f"{running} of {desired} tasks" + (f", and {outdated} of the old version" if outdated else "")
 
     def _unavailable(self) -> set[str]:
         nodes = self.cluster.store().nodes.items()
@@ -186,9 +180,8 @@ class Deployments:
         states = self.simulation.timeline.lives.values()
         faults = [state for state in states if state.entry.is_fault and state.begun_at is not None]
         self.had_faults = bool(faults)
-        is_delayed = any(state.ended_at is None for state in faults) or not all(
-            deployment.has_run for deployment in self.current.values()
-        )
+        all_have_run = all(deployment.has_run for deployment in self.current.values())
+        is_delayed = not all_have_run or any(state.ended_at is None for state in faults)
         self._may_give_up = self.had_faults and is_delayed and self.waited >= PATIENCE
 
     # -- after the swarm has settled --
@@ -224,9 +217,8 @@ class Deployments:
     @property
     def is_idle(self) -> bool:
         """True if the command has deployed nothing that runs and has changed no node."""
-        return not self._changed_nodes and all(
-            _is_scaled_to_zero(deployment.event) for deployment in self.current.values()
-        )
+        all_at_zero = all(_is_scaled_to_zero(deployment.event) for deployment in self.current.values())
+        return all_at_zero and not self._changed_nodes
 
     @property
     def summary(self) -> str:
@@ -234,7 +226,8 @@ class Deployments:
         groups: dict[str, list[str]] = {"deployed": [], "scaled to 0": [], "removed": [], "not changed": []}
         for name, latest in self._latest.items():
             if latest.action == "REMOVE":
-                groups["removed"] += [name] * (name in self._verbs)
+                if name in self._verbs:
+                    groups["removed"].append(name)
             elif name not in self.current:
                 groups["not changed"].append(name)
             elif _is_scaled_to_zero(latest):
@@ -303,9 +296,5 @@ class Deployments:
     def _is_healthy(self, name: str, code: int) -> bool:
         """Return whether the deployment worked, so that the containers must have completed or hit a later fault."""
         deployment = self.current[name]
-        return (
-            deployment.has_run
-            and not deployment.crashes
-            and not deployment.rolled_back
-            and bool(deployment.event.replicas or not code)
-        )
+        succeeded = deployment.has_run and not deployment.crashes and not deployment.rolled_back
+        return succeeded and bool(deployment.event.replicas or not code)

@@ -52,7 +52,8 @@ async def events(call: Call) -> Stream:
         queue: asyncio.Queue[Event] = asyncio.Queue(MAX_BACKLOG)
         past = [] if since is None and until is None else list(log.past)
         log.followers.append(queue)
-        log.may_be_stats += [queue] * may_be_stats
+        if may_be_stats:
+            log.may_be_stats.append(queue)
         end_task = asyncio.ensure_future(end_at_until(queue))
         try:
             yield b""

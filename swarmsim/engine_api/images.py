@@ -42,9 +42,8 @@ def _names(image: Image) -> Json:
 
 def _is_like(name: str, pattern: str) -> bool:
     """Match like Go's `path.Match`, in which `*` does not match a slash."""
-    return name.count("/") == pattern.count("/") and any(
-        fnmatchcase(candidate, pattern) for candidate in (name, repository(name))
-    )
+    same_depth = name.count("/") == pattern.count("/")
+    return same_depth and (fnmatchcase(name, pattern) or fnmatchcase(repository(name), pattern))
 
 
 async def images(call: Call) -> Any:
@@ -55,15 +54,13 @@ async def images(call: Call) -> Any:
     references = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
     if references or filters["label"] or not created_before(call, filters):
         return []
-    candidates = [
-        entry._replace(
-            names=tuple(name for name in entry.names if any(_is_like(name, pattern) for pattern in patterns))
-        )
-        if patterns
-        else entry
-        for entry in images_of(call.local.engine)
-    ]
-    return [image_summary(call, entry) for entry in candidates if entry.names and not (dangling and entry.tags)]
+    summaries = []
+    for entry in images_of(call.local.engine):
+        names = [name for name in entry.names if not patterns or any(_is_like(name, pattern) for pattern in patterns)]
+        match = entry._replace(names=tuple(names))
+        if names and not (dangling and match.tags):
+            summaries.append(image_summary(call, match))
+    return summaries
 
 
 async def image(call: Call) -> Any:
@@ -194,10 +191,8 @@ async def distribution(call: Call) -> Any:
         raise EngineError(f"errors:\n{DENIED}\n", "PermissionDenied")
     # If the scenario lists no platforms for an image, it runs on every node.
     default_platforms = (Platform("linux", "amd64"), Platform("linux", "arm64"))
-    platforms = registry.platforms(image) or (
-        *default_platforms,
-        *(host_spec.platform for host_spec in cluster.spec.hosts),
-    )
+    host_platforms = (host_spec.platform for host_spec in cluster.spec.hosts)
+    platforms = registry.platforms(image) or (*default_platforms, *host_platforms)
     names = dict.fromkeys((go_arch(platform.architecture), platform.os) for platform in platforms)
     return {
         "Descriptor": {"mediaType": "application/vnd.oci.image.index.v1+json", "digest": digest, "size": 1024},

@@ -85,14 +85,10 @@ async def services(call: Call) -> Any:
 
 def _list_services(call: Call, view: View, filters: Filters, with_status: bool) -> Any:
     matches = view.all("service", name_prefixes=filters["name"], id_prefixes=filters["id"], labels=filters.labels())
-    matches = tuple(
-        candidate
-        for candidate in matches
-        if filters.exact("mode", _MODES[type(candidate.spec.mode)]) and _has_runtime(filters, candidate.spec.task)
-    )
-    statuses = (
-        view.ask(m.ListServiceStatuses(tuple(match.id for match in matches))) if with_status else [None] * len(matches)
-    )
+    matches = tuple(match for match in matches if filters.exact("mode", _MODES[type(match.spec.mode)]))
+    matches = tuple(match for match in matches if _has_runtime(filters, match.spec.task))
+    ids = tuple(match.id for match in matches)
+    statuses = view.ask(m.ListServiceStatuses(ids)) if with_status else [None] * len(matches)
     return [
         dj.service_to_json(match, call.clock, view.directory, status=status)
         for match, status in zip(matches, statuses, strict=True)
@@ -128,12 +124,9 @@ async def tasks(call: Call) -> Any:
     )
     if filters["_up-to-date"]:
         matches = _up_to_date(view, matches)
-    matches = tuple(
-        candidate
-        for candidate in matches
-        if _has_runtime(filters, candidate.spec)
-        and (not filters["name"] or filters.prefix("name", task_name(candidate)))
-    )
+    matches = tuple(match for match in matches if _has_runtime(filters, match.spec))
+    if filters["name"]:
+        matches = tuple(match for match in matches if filters.prefix("name", task_name(match)))
     response = json_response([dj.task_to_json(candidate, call.clock, view.directory) for candidate in matches])
     # `connection.py` explains this workaround for `docker stack rm`.
     is_stack_rm = call.from_cli and call.connection.removed_a_service and filters["label"]
@@ -162,9 +155,8 @@ async def task(call: Call) -> Any:
 def find_task(view: View, reference: str) -> Task:
     """Find a task by its full name, or else by its ID or an ID prefix."""
     candidates = view.all("task", id_prefixes=(reference.rpartition(".")[2],)) if "." in reference else ()
-    match: Task = next((candidate for candidate in candidates if task_name(candidate) == reference), None) or view.ask(
-        m.GetTask(reference)
-    )
+    named = next((candidate for candidate in candidates if task_name(candidate) == reference), None)
+    match: Task = named or view.ask(m.GetTask(reference))
     return match
 
 
@@ -181,9 +173,7 @@ async def files(kind: str, call: Call) -> Any:
     ids, prefixes, names = filters["id"], filters["name"], filters["names"]
     if ids or prefixes or names:
         matches = tuple(
-            candidate
-            for candidate in matches
-            if candidate.id.startswith(ids) or candidate.name.startswith(prefixes) or candidate.name in names
+            obj for obj in matches if obj.id.startswith(ids) or obj.name.startswith(prefixes) or obj.name in names
         )
     to_json: Any = _FILES[kind][1]
     return [to_json(candidate, call.clock) for candidate in matches]

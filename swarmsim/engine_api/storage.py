@@ -56,10 +56,8 @@ async def create(call: Call) -> Response:
     if "ClusterVolumeSpec" in body:
         raise not_simulated("creating a cluster volume through the API")
     name, driver = body.get("Name") or call.local.new_id(), body.get("Driver", "local")
-    options, labels = (
-        body.get("DriverOpts", {}),
-        body.get("Labels", {}) | ({} if "Name" in body else {ANONYMOUS: ""}),
-    )
+    options = body.get("DriverOpts", {})
+    labels = body.get("Labels", {}) | ({} if "Name" in body else {ANONYMOUS: ""})
     plugins = call.daemon.node.description.plugins
     if ("Volume", driver) not in plugins and ("Volume", f"{driver}:latest") not in plugins:
         text = f'create {name}: error looking up volume plugin {driver}: plugin "{driver}" not found'

@@ -133,7 +133,8 @@ async def _swarm_info(call: Call) -> dict[str, Any]:
             managers = sum(member.id in view.managers for member in nodes)
             manager_fields = {"Nodes": len(nodes), "Managers": managers}
             manager_fields["Cluster"] = dj.swarm_to_json(view.swarm, call.clock, tokens=False)
-            manager_fields |= {"Warnings": [TWO_MANAGERS]} if managers == 2 else {}
+            if managers == 2:
+                manager_fields["Warnings"] = [TWO_MANAGERS]
         except ApiError as error:
             manager_fields = {"Error": str(error)}
     identity = node.identity if node.error is None else None

@@ -218,11 +218,9 @@ def _write_new(file: str, text: str) -> None:
 
 
 def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:
-    spec = (
-        None
-        if isinstance(source, Scenario)
-        else RunSpec(os.fspath(source), script=()).adding(managers=managers, workers=workers)
-    )
+    spec = None
+    if not isinstance(source, Scenario):
+        spec = RunSpec(os.fspath(source), script=()).adding(managers=managers, workers=workers)
     if hosts is not None or ((managers, workers) != (None, None) and not (spec and is_stack(spec.path))):
         raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")
     return spec.load() if spec else cast(Scenario, source)
