@@ -1,4 +1,4 @@
-"""Logic of one's own in the place of SwarmKit's, or beside it: what to derive from (docs/components.md).
+"""Base classes for components: user classes that replace or extend SwarmKit's logic (docs/components.md).
 
     from swarmsim.components import Placement
 
@@ -8,18 +8,19 @@
 
     swarmsim run shop.yaml --with-component mypackage:BinPack
 
-| derive from         | and write                  | to decide                                                |
+| subclass            | and override               | to decide                                                |
 |---------------------|----------------------------|----------------------------------------------------------|
 | `Placement`         | `choose`                   | which node a task gets                                   |
-| `RestartSupervisor` | `delay_of`, `refusal`      | when, and whether, a task that ended gets a successor    |
+| `RestartSupervisor` | `delay_of`, `refusal`      | when, and whether, a task that ended is replaced         |
 | `Orchestrator`      | `handle`                   | what else the leader does when something changes         |
 | `Updater`           | `order`, `delay_after`     | in which order, and how fast, slots are updated          |
 | `Dispatcher`        | `grace`                    | when a silent node is marked DOWN                        |
-| `Invariant`         | `check`, `at_end`          | whether a run was right; it changes nothing              |
+| `Invariant`         | `check`, `at_end`          | whether a run violated a rule; it changes nothing        |
 | `RawNode`           | any of its methods         | a rule of Raft, each of which is a method                |
 
-`bin_pack` and `rebalancer` are examples. `named` finds the classes that a user names. The class takes its place as
-one does that lacks a rule (`swarmsim.ablation`).
+Start with the examples, `bin_pack` and `rebalancer`. `loader` finds and validates the classes that a user names,
+`modules` imports their files, and `call_counts` finds methods that were never called. A component is substituted for
+the original class by the mechanism that also disables rules (`swarmsim.ablation`).
 """
 
 from ..api.objects import Node, Service, Task

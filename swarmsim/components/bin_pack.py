@@ -1,4 +1,4 @@
-"""An example of a placement: fill nodes one after the other, so that a large task still finds an empty one."""
+"""An example placement: fills nodes one at a time, so that an empty node is left for a large task."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Counts the calls of a component's methods, to find those that a run never called.
+"""Counts the calls to a component's methods, to find the methods that a run never called.
 
-A method is wrapped once, in its own class, so that the class keeps its identity and its attributes. The counts only
-grow, and a run compares those at its start with those at its end.
+Each method is wrapped once, in place, so that the class keeps its identity and its attributes. The counts are never
+reset: a run compares the counts at its start with the counts at its end.
 """
 
 from __future__ import annotations
@@ -18,34 +18,37 @@ from .named import base_of, hooks_of, unreferenced, written_in
 Counts = dict[tuple[type, str], int]
 
 
-def counts(kinds: Sequence[type]) -> Counts:
-    """How often each method of these classes has been called so far."""
-    found = {(kind, name): _counter(kind, name)[0] for kind in kinds for name in written_in(kind, base_of(kind))}
-    for kind in kinds:
-        if issubclass(kind, RawNode):
-            kind.HANDLERS = resolve(kind)  # the table was made with the class, of the methods without their wrappers
-    return found
+def counts(classes: Sequence[type]) -> Counts:
+    """Return how often each method of these classes has been called so far."""
+    totals = {(cls, name): _counter(cls, name)[0] for cls in classes for name in written_in(cls, base_of(cls))}
+    for cls in classes:
+        if issubclass(cls, RawNode):
+            cls.HANDLERS = resolve(cls)  # the table was built with the class, so it held the unwrapped methods
+    return totals
 
 
 def never_called(before: Counts) -> Iterator[tuple[str, str]]:
-    """Each method as `Class.method`, with a hint. A helper is left out, because its caller is the one to report."""
-    for (kind, name), count in before.items():
-        if count < 0 or _counter(kind, name)[0] > count or name == "__init__":
+    """Yield ("Class.method", hint) for each method that was not called since the counts `before` were taken.
+
+    A helper method is skipped, because the method that should have called it is reported instead.
+    """
+    for (cls, name), count in before.items():
+        if count < 0 or _counter(cls, name)[0] > count or name == "__init__":
             continue
-        base = base_of(kind)
-        written = written_in(kind, base)
+        base = base_of(cls)
+        defined = written_in(cls, base)
         if hasattr(base, name):
-            yield f"{kind.__name__}.{name}", ""
-        elif name in unreferenced(written):
-            close = get_close_matches(name, [hook for hook in hooks_of(base) if hook not in written], n=1)
+            yield f"{cls.__name__}.{name}", ""
+        elif name in unreferenced(defined):
+            close = get_close_matches(name, [hook for hook in hooks_of(base) if hook not in defined], n=1)
             hint = f"; did you mean `{close[0]}`?" if close else ""
             if close or not name.startswith("_"):
-                yield f"{kind.__name__}.{name}", f"{base.__name__} has no such method{hint}"
+                yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method{hint}"
 
 
-def _counter(kind: type, name: str) -> list[int]:
-    """A list with the number of calls, which is -1 if the attribute is not a method."""
-    owner = next(one for one in kind.__mro__ if name in vars(one))
+def _counter(cls: type, name: str) -> list[int]:
+    """Return a one-item list with the method's call count, or with -1 if the attribute is not a method."""
+    owner = next(base for base in cls.__mro__ if name in vars(base))
     attribute = vars(owner)[name]
     is_decorated = type(attribute) in (staticmethod, classmethod)
     function = attribute.__func__ if is_decorated else attribute

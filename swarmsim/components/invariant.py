@@ -12,19 +12,19 @@ from ..api.values import Micros
 from ..sim.container import Container
 from ..store import MemoryStore
 
-#: What a method of an `Invariant` returns: nothing or True if it holds; False, a message, or several messages if not.
+#: The result of an `Invariant` method: None or True if the invariant holds; otherwise False or messages.
 Answer = bool | str | Iterable[str] | None
 
 
 @dataclass(frozen=True)
 class Swarm:
-    """The swarm at one time. Do not change the objects that it returns; they are the simulation's own."""
+    """The swarm at one point in time. Do not modify the objects that it returns, because they are not copies."""
 
     now: Micros
     leader: str | None
-    store: MemoryStore  # the leader's; while there is none, that of the manager that is furthest ahead
+    store: MemoryStore  # the leader's store or, without a leader, that of the most up-to-date manager
     _running: Callable[[str | None], list[Container]]
-    _full_name: Callable[[str], str]  # of a service that may be named as in its stack file
+    _full_name: Callable[[str], str]  # adds the stack's prefix to a service name that lacks it
     _reach: Callable[[str], None] = lambda situation: None
 
     @property
@@ -36,13 +36,13 @@ class Swarm:
         return list(self.store.nodes.values())
 
     def tasks(self, service: str | None = None) -> list[Task]:
-        """The tasks that are desired to run, of one service or of all."""
-        wanted = (task for task in self.store.tasks.values() if task.desired_state <= TaskState.COMPLETE)
+        """Return the tasks that are desired to run, of one service or of all services."""
+        desired = (task for task in self.store.tasks.values() if task.desired_state <= TaskState.COMPLETE)
         name = service and self._full_name(service)
-        return [task for task in wanted if name in (None, task.service_name)]
+        return [task for task in desired if name in (None, task.service_name)]
 
     def containers(self, service: str | None = None) -> list[Container]:
-        """The containers that really run, of one service or of all."""
+        """Return the containers that are actually running, of one service or of all services."""
         return self._running(service and self._full_name(service))
 
     def reach(self, situation: str) -> None:
@@ -56,7 +56,7 @@ class Invariant:
     A method reports a violation by returning or yielding a message, by returning False, or with a failing `assert`.
     """
 
-    #: What puts the rule to the test. Count each with `swarm.reach`; `explore` lists those that no run has reached.
+    #: Situations that exercise the rule. Record each with `swarm.reach`; `explore` lists those never reached.
     situations: Sequence[str] = ()
 
     def check(self, swarm: Swarm) -> Answer:

@@ -1,8 +1,8 @@
-"""Imports the user's modules, always as their files are now.
+"""Imports the user's modules, and imports them again after their files are edited.
 
-A module is looked for beside the scenario, in the folder where the command runs, and among installed packages. Modules
-in the first two places are compiled from their source, and are imported again after an edit. Python's bytecode cache is
-not used for them, because it misses an edit that keeps the file's size and is made within the same second.
+A module is searched for in the scenario's folder, in the working directory, and among installed packages. Modules in
+the first two places are compiled from source. Python's bytecode cache is not used for them, because it misses an edit
+that keeps the file's size and is made within the same second.
 """
 
 from __future__ import annotations
@@ -19,24 +19,24 @@ from types import CodeType, ModuleType
 from ..bugs import OURS
 from ..errors import ComponentError, Problem, from_here
 
-#: Where Python and the installed packages are.
+#: The directories of the standard library and of installed packages.
 INSTALLED = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
 
 
 def load_module(module: str, scenario_file: str) -> ModuleType:
-    """Import it from the first folder that has it. Raises `ValueError` if there is no such module."""
+    """Import a module from the first folder that has it. Raise `ValueError` if there is no such module."""
     folders = list(dict.fromkeys([str(Path(scenario_file).resolve().parent), str(Path.cwd())]))
     top = module.partition(".")[0]
     if top == "swarmsim":
         return _import(module, folders)
-    invalidate_caches()  # a file may have been written a moment ago
+    invalidate_caches()  # the file may have just been written
     specs = ((folder, PathFinder.find_spec(top, [folder])) for folder in folders)
     home, spec = next(((folder, spec) for folder, spec in specs if spec is not None), ("", None))
     if spec is None:
         return _import(module, folders)
     _FINDER.use(home)
-    known = sys.modules.get(top)
-    if known is not None and getattr(known.__spec__, "origin", spec.origin) != spec.origin:
+    imported = sys.modules.get(top)
+    if imported is not None and getattr(imported.__spec__, "origin", spec.origin) != spec.origin:
         raise ValueError(f"another module named `{top}` is already imported; rename {from_here(spec.origin or home)}")
     sys.path.insert(0, home)
     _FINDER.importing = True
@@ -46,7 +46,7 @@ def load_module(module: str, scenario_file: str) -> ModuleType:
         _FINDER.importing = False
         sys.path.remove(home)
         if home not in sys.path:
-            sys.path.append(home)  # for later imports, which then prefer Python's own modules
+            sys.path.append(home)  # appended, so that later imports prefer Python's own modules
 
 
 def forget() -> None:
@@ -73,7 +73,7 @@ class _SourceOnly(SourceFileLoader):
 
 
 class _Finder:
-    """Finds the modules that a component imports from its own folder. Other imports of the program are left alone."""
+    """An import finder for the modules that a component imports from its own folder. It ignores other imports."""
 
     def __init__(self) -> None:
         self.home = ""
@@ -81,9 +81,9 @@ class _Finder:
         self.found: dict[str, ModuleSpec] = {}
 
     def use(self, home: str) -> None:
-        """Another folder may have modules with the same names, and an edited module may be imported by the others."""
+        """Switch to the folder `home`, and unload all user modules if the folder changed or a module was edited."""
         loaders = (spec.loader for spec in self.found.values())
-        if home != self.home or any(isinstance(one, _SourceOnly) and one.edited() for one in loaders):
+        if home != self.home or any(isinstance(loader, _SourceOnly) and loader.edited() for loader in loaders):
             forget()
         self.home = home
         if self not in sys.meta_path:
@@ -95,10 +95,10 @@ class _Finder:
         spec = PathFinder.find_spec(name, path, target)
         if spec is None:
             return None
-        place = spec.origin or next(iter(spec.submodule_search_locations or ()), "")
-        if Path(place).is_relative_to(self.home) and not place.startswith((OURS, *INSTALLED)):
+        location = spec.origin or next(iter(spec.submodule_search_locations or ()), "")
+        if Path(location).is_relative_to(self.home) and not location.startswith((OURS, *INSTALLED)):
             if isinstance(spec.loader, SourceFileLoader):
-                spec.loader = _SourceOnly(name, place)
+                spec.loader = _SourceOnly(name, location)
             self.found[name] = spec
         return spec
 

@@ -1,6 +1,6 @@
-"""From what the user names, `mypackage:BinPack`, to the class; is it one that can be used? And whose is an error?
+"""Loads and validates components from names like `mypackage:BinPack`, and attributes exceptions to them.
 
-A mistake in a name raises `ValueError`, one in the user's own file `ComponentError`, which has its line.
+A mistake in a name raises `ValueError`. A mistake in the user's file raises `ComponentError`, with a line number.
 """
 
 from __future__ import annotations
@@ -25,117 +25,119 @@ from .modules import error_text, load_module
 
 _NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
-#: What a component must have.
+#: The method that a subclass of each of these classes must override.
 NEEDED: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
 
 
-def components(named: Sequence[Any], file: str) -> tuple[type, ...]:
-    """The classes of these names (or classes), for a scenario that is in `file`; see that they go together."""
-    found = tuple([component(one, file) for one in named])
-    check_together(found)
-    return found
+def components(names: Sequence[Any], file: str) -> tuple[type, ...]:
+    """Return the validated classes for a list of names or classes. `file` is the scenario that lists them."""
+    classes = tuple([component(name, file) for name in names])
+    check_together(classes)
+    return classes
 
 
-def component(named: Any, file: str) -> type:
-    """The class of this name, or the class itself; see that it can be used."""
-    kind = named if isinstance(named, type) else _find(named, file)
-    check(kind)
-    return kind
+def component(name: Any, file: str) -> type:
+    """Return the validated class for a name or a class."""
+    cls = name if isinstance(name, type) else _find(name, file)
+    check(cls)
+    return cls
 
 
-def name_of(kind: type) -> str:
-    """`mypackage:BinPack`, also where it is written in a module of that package."""
-    steps = kind.__module__.split(".")
-    modules = (".".join(steps[:n]) for n in range(1, len(steps)))
-    home = next((m for m in modules if getattr(sys.modules.get(m), kind.__name__, None) is kind), kind.__module__)
-    return f"{home}:{kind.__qualname__}"
+def name_of(cls: type) -> str:
+    """Return a name like `mypackage:BinPack`, using the outermost package that exports the class."""
+    parts = cls.__module__.split(".")
+    modules = (".".join(parts[:n]) for n in range(1, len(parts)))
+    home = next((m for m in modules if getattr(sys.modules.get(m), cls.__name__, None) is cls), cls.__module__)
+    return f"{home}:{cls.__qualname__}"
 
 
-def described(kind: type) -> str:
-    """Its name, and the first line of what its author says of it."""
-    text = (kind.__doc__ or "").strip().split("\n")[0]
-    return name_of(kind) + (f": {text}" if text else "")
+def described(cls: type) -> str:
+    """Return the component's name and the first line of its docstring."""
+    text = (cls.__doc__ or "").strip().split("\n")[0]
+    return name_of(cls) + (f": {text}" if text else "")
 
 
-def has_name(kind: type) -> bool:
-    """Can another process find it by its name?"""
-    return kind.__module__ != "__main__" and "<locals>" not in kind.__qualname__
+def has_name(cls: type) -> bool:
+    """Return whether another process can import the class by name."""
+    return cls.__module__ != "__main__" and "<locals>" not in cls.__qualname__
 
 
 # ---- finding the class -----------------------------------------------------------------------------------
 
 
-def _find(named: Any, file: str) -> type:
-    match = _NAME.fullmatch(named) if isinstance(named, str) else None
+def _find(reference: Any, file: str) -> type:
+    match = _NAME.fullmatch(reference) if isinstance(reference, str) else None
     if match is None:
-        raise ValueError(f"{said(named)} is not a valid component name; write module:Class, such as mypackage:BinPack")
+        raise ValueError(
+            f"{said(reference)} is not a valid component name; write module:Class, such as mypackage:BinPack"
+        )
     module, name = match.groups()
     loaded = load_module(module, file)
-    kind = getattr(loaded, name, None)
-    if isinstance(kind, type):
-        return kind
+    cls = getattr(loaded, name, None)
+    if isinstance(cls, type):
+        return cls
     classes = [key for key, value in vars(loaded).items() if isinstance(value, type) and value.__module__ == module]
     close = get_close_matches(name, classes, n=1)
-    instead = f"did you mean `{close[0]}`?" if close else f"it has {', '.join(classes) or 'no class at all'}"
-    raise ValueError(f"`{module}` has no class `{name}`; {instead}")
+    hint = f"did you mean `{close[0]}`?" if close else f"it has {', '.join(classes) or 'no class at all'}"
+    raise ValueError(f"`{module}` has no class `{name}`; {hint}")
 
 
-# ---- is it one? ------------------------------------------------------------------------------------------
+# ---- validating the class --------------------------------------------------------------------------------
 
 
-def base_of(kind: type) -> type:
-    """The class of swarmsim that it derives from; `object` if there is none."""
-    return next((base for base in (Orchestrator, Invariant) if issubclass(kind, base)), place_of(kind) or object)
+def base_of(cls: type) -> type:
+    """Return the swarmsim class that the component derives from, or `object` if there is none."""
+    return next((base for base in (Orchestrator, Invariant) if issubclass(cls, base)), place_of(cls) or object)
 
 
-def hooks_of(place: type) -> list[str]:
-    return [name for name, _ in inspect.getmembers(place, inspect.isfunction) if not name.startswith("_")]
+def hooks_of(base: type) -> list[str]:
+    return [name for name, _ in inspect.getmembers(base, inspect.isfunction) if not name.startswith("_")]
 
 
-def check(kind: type) -> None:
-    """Raises `ComponentError` where the class could do nothing, or would fail when it is first asked."""
-    place = base_of(kind)
-    if place is object or kind is place:
+def check(cls: type) -> None:
+    """Raise `ComponentError` if the class would have no effect, or would fail when it is first called."""
+    base = base_of(cls)
+    if base is object or cls is base:
         bases = "Placement, RestartSupervisor, Orchestrator, Updater, Dispatcher, Invariant or RawNode"
         raise ComponentError.at(
-            kind, f"`{kind.__name__}` is not a component; derive it from {bases} of swarmsim.components"
+            cls, f"`{cls.__name__}` is not a component; derive it from {bases} of swarmsim.components"
         )
-    written = written_in(kind, place)
-    known = {name: method for name, method in written.items() if hasattr(place, name)}
-    needed = NEEDED.get(place)
-    if needed and needed not in known:
-        raise ComponentError.at(kind, f"`{kind.__name__}` has no method `{needed}`; write {_header(place, needed)}")
-    if not known.keys() - {"__init__"} if place is Invariant else not known:
-        methods = hooks_of(place)
-        close = [found for name in written for found in get_close_matches(name, methods, n=1)]
-        instead = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
-        raise ComponentError.at(kind, f"`{kind.__name__}` overrides nothing in {place.__name__}; {instead}")
-    if place is Invariant and (typo := _misspelt(written, place)):
-        raise ComponentError.at(kind, f"`{typo[0]}` of `{kind.__name__}` is never called; did you mean `{typo[1]}`?")
-    if isinstance(getattr(kind, "waives", ()), str):
-        raise ComponentError.at(kind, f"`waives` of `{kind.__name__}` must be a list of names; write it in brackets")
-    for name, method in known.items():
-        if name == "__init__" and place is Invariant:
+    defined = written_in(cls, base)
+    overrides = {name: method for name, method in defined.items() if hasattr(base, name)}
+    needed = NEEDED.get(base)
+    if needed and needed not in overrides:
+        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_header(base, needed)}")
+    if not overrides.keys() - {"__init__"} if base is Invariant else not overrides:
+        methods = hooks_of(base)
+        close = [match for name in defined for match in get_close_matches(name, methods, n=1)]
+        hint = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
+        raise ComponentError.at(cls, f"`{cls.__name__}` overrides nothing in {base.__name__}; {hint}")
+    if base is Invariant and (typo := _misspelt(defined, base)):
+        raise ComponentError.at(cls, f"`{typo[0]}` of `{cls.__name__}` is never called; did you mean `{typo[1]}`?")
+    if isinstance(getattr(cls, "waives", ()), str):
+        raise ComponentError.at(cls, f"`waives` of `{cls.__name__}` must be a list of names; write it in brackets")
+    for name, method in overrides.items():
+        if name == "__init__" and base is Invariant:
             continue
         if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
-            raise ComponentError.at(method, f"`{name}` may not be `async`; write {_header(place, name)}")
-        if not _takes_the_same(method, getattr(place, name)):
-            raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_header(place, name)}")
+            raise ComponentError.at(method, f"`{name}` may not be `async`; write {_header(base, name)}")
+        if not _takes_the_same(method, getattr(base, name)):
+            raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_header(base, name)}")
 
 
-def _misspelt(written: dict[str, Any], place: type) -> tuple[str, str] | None:
-    """A method that nothing calls and whose name resembles that of a hook. The invariant would pass without it."""
-    hooks = [name for name in vars(place) if not name.startswith("_") and name not in written]
-    unused = [name for name in unreferenced(written) if not name.startswith("_") and not hasattr(place, name)]
+def _misspelt(defined: dict[str, Any], base: type) -> tuple[str, str] | None:
+    """Return an unused method whose name resembles a hook's, and that hook. Such a typo would pass silently."""
+    hooks = [name for name in vars(base) if not name.startswith("_") and name not in defined]
+    unused = [name for name in unreferenced(defined) if not name.startswith("_") and not hasattr(base, name)]
     close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
-    return next(((name, "` or `".join(found)) for name, found in close if found), None)
+    return next(((name, "` or `".join(matches)) for name, matches in close if matches), None)
 
 
-def unreferenced(written: dict[str, Any]) -> list[str]:
-    """The methods that none of the class's methods mentions."""
-    methods = {name: one for name, one in written.items() if callable(one) or isinstance(one, classmethod)}
-    functions = [one for one in map(inspect.unwrap, methods.values()) if inspect.isfunction(one)]
-    used = {name for one in functions for name in _names_in(one.__code__)}
+def unreferenced(defined: dict[str, Any]) -> list[str]:
+    """Return the names of the methods that no method of the class refers to."""
+    methods = {name: value for name, value in defined.items() if callable(value) or isinstance(value, classmethod)}
+    functions = [method for method in map(inspect.unwrap, methods.values()) if inspect.isfunction(method)]
+    used = {name for function in functions for name in _names_in(function.__code__)}
     return [name for name in methods if name not in used]
 
 
@@ -146,89 +148,91 @@ def _names_in(code: CodeType) -> Iterator[str]:
             yield from _names_in(inner)
 
 
-def written_in(kind: type, place: type) -> dict[str, Any]:
-    """What the user's classes have of their own, the nearest one's first."""
-    own = kind.__mro__[: kind.__mro__.index(place)]
+def written_in(cls: type, base: type) -> dict[str, Any]:
+    """Return the attributes defined in `cls` and its superclasses below `base`. The most derived class wins."""
+    user_classes = cls.__mro__[: cls.__mro__.index(base)]
     return {
         name: value
-        for one in reversed(own)
-        for name, value in vars(one).items()
+        for user_class in reversed(user_classes)
+        for name, value in vars(user_class).items()
         if name == "__init__" or not name.startswith("__")
     }
 
 
 def _takes_the_same(method: Any, original: Any) -> bool:
-    """Can it be called as the original is?"""
+    """Return whether `method` accepts the positional arguments of `original`."""
     if not callable(method) or not callable(original) or isinstance(original, type):
         return True
-    fixed = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
-    asked = [p for p in inspect.signature(original).parameters.values() if p.kind in fixed]
+    positional = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
+    parameters = [p for p in inspect.signature(original).parameters.values() if p.kind in positional]
     try:
-        inspect.signature(method).bind(*asked)
+        inspect.signature(method).bind(*parameters)
     except TypeError:
         return False
     return True
 
 
-def _header(place: type, name: str) -> str:
-    """`def choose(self, task, nodes):`."""
-    return f"def {name}({', '.join(inspect.signature(getattr(place, name)).parameters)}):"
+def _header(base: type, name: str) -> str:
+    """Return the first line of a method's definition, such as `def choose(self, task, nodes):`."""
+    return f"def {name}({', '.join(inspect.signature(getattr(base, name)).parameters)}):"
 
 
-def check_together(kinds: Sequence[type]) -> None:
-    """Two that say the same in different ways would leave one out in silence."""
-    for i, kind in enumerate(kinds):
-        for other in kinds[:i]:
-            place = place_of(kind)
-            if kind.__name__ == other.__name__:
-                raise ValueError(f"two components are called `{kind.__name__}`; use only one, or rename one of them")
-            if place is None or place is not place_of(other):
+def check_together(classes: Sequence[type]) -> None:
+    """Raise `ValueError` if two components share a name or override one method, which would hide one of them."""
+    for i, cls in enumerate(classes):
+        for other in classes[:i]:
+            base = place_of(cls)
+            if cls.__name__ == other.__name__:
+                raise ValueError(f"two components are called `{cls.__name__}`; use only one, or rename one of them")
+            if base is None or base is not place_of(other):
                 continue
-            both = [
-                name for name in written_in(kind, place) if name in written_in(other, place) and hasattr(place, name)
+            conflicts = [
+                name for name in written_in(cls, base) if name in written_in(other, base) and hasattr(base, name)
             ]
-            if both:
+            if conflicts:
                 raise ValueError(
-                    f"both `{other.__name__}` and `{kind.__name__}` define `{both[0]}`; use only one of them"
+                    f"both `{other.__name__}` and `{cls.__name__}` define `{conflicts[0]}`; use only one of them"
                 )
 
 
-# ---- whose error is it? ----------------------------------------------------------------------------------
+# ---- attributing errors ----------------------------------------------------------------------------------
 
 
 @contextmanager
-def blaming(kinds: Sequence[type]) -> Iterator[None]:
-    """What escapes from a run with components of the user's is told as theirs, with the line in their file."""
-    own = [kind for kind in kinds if not kind.__module__.startswith("swarmsim.")]
+def blaming(classes: Sequence[type]) -> Iterator[None]:
+    """Report an unexpected exception as an error of the user's components, with the line in the user's file."""
+    user_classes = [cls for cls in classes if not cls.__module__.startswith("swarmsim.")]
     try:
         yield
     except SwarmsimError:
         raise
     except (Exception, SystemExit) as error:
-        if not own:
+        if not user_classes:
             raise
-        raise _blamed(error, own) from error
+        raise _blamed(error, user_classes) from error
 
 
-def _blamed(error: BaseException, kinds: Sequence[type]) -> SwarmsimError:
-    files = {_file(base): kind for kind in reversed(kinds) for base in kind.__mro__ if base not in REPLACEABLE}
-    one: BaseException | None = error
-    while one is not None:
-        frames = [f for f in traceback.extract_tb(one.__traceback__) if f.filename in files]
+def _blamed(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
+    files = {_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE}
+    cause: BaseException | None = error
+    while cause is not None:
+        frames = [f for f in traceback.extract_tb(cause.__traceback__) if f.filename in files]
         if frames:
-            where, name = frames[-1], files[frames[-1].filename].__name__
-            return ComponentError(Problem(from_here(where.filename), where.lineno or 0, f"`{name}`: {error_text(one)}"))
-        one = one.__cause__ or one.__context__
-    names = ", ".join(name_of(kind) for kind in kinds)
+            frame, name = frames[-1], files[frames[-1].filename].__name__
+            return ComponentError(
+                Problem(from_here(frame.filename), frame.lineno or 0, f"`{name}`: {error_text(cause)}")
+            )
+        cause = cause.__cause__ or cause.__context__
+    names = ", ".join(name_of(cls) for cls in classes)
     return SwarmsimError(
         f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {bug_said(error)}"
     )
 
 
-def _file(kind: type) -> str:
-    """Where its code is; a prompt has no file."""
+def _file(cls: type) -> str:
+    """Return the class's source file, or "" if the class is part of swarmsim or was typed at a prompt."""
     try:
-        file = inspect.getfile(kind)
+        file = inspect.getfile(cls)
     except (OSError, TypeError):
         return ""
     return "" if file.startswith(OURS) else file

@@ -1,4 +1,4 @@
-"""An example of an orchestrator: what users have asked SwarmKit for since 2016 (github:moby/moby#24103)."""
+"""An example orchestrator: rebalances tasks, which users have requested since 2016 (github:moby/moby#24103)."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..store.actions import Change
 
 
 class Rebalancer(Orchestrator):
-    """When a node joins or returns, tasks of each service move there, one after the other, until it has its share."""
+    """When a node joins or comes back, move tasks to it one at a time until each service is evenly spread."""
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work:
         for old, new in ((change.old, change.new) for change in changes if type(change.new) is Node):
@@ -24,10 +24,10 @@ class Rebalancer(Orchestrator):
     def fill(self, node: Node, service: Service, out: Outbox) -> Work:
         while True:
             tasks = [t for t in self.store.tasks_of_service(service.id) if t.status.state is TaskState.RUNNING]
-            on = Counter(task.node_id for task in tasks if task.desired_state is TaskState.RUNNING)
-            busiest = max(on, key=lambda name: on[name], default=node.id)
-            if on[busiest] < on[node.id] + 2:
+            tasks_per_node = Counter(task.node_id for task in tasks if task.desired_state is TaskState.RUNNING)
+            busiest = max(tasks_per_node, key=lambda name: tasks_per_node[name], default=node.id)
+            if tasks_per_node[busiest] < tasks_per_node[node.id] + 2:
                 return
             moved = yield from self.move(next(task for task in tasks if task.node_id == busiest), out)
-            if moved is None or on[moved.node_id] + 2 > on[busiest]:
-                return  # no other node suits it better
+            if moved is None or tasks_per_node[moved.node_id] + 2 > tasks_per_node[busiest]:
+                return  # the scheduler found no better node

@@ -1,19 +1,21 @@
-"""One swarm node: what Docker's engine runs on a host, as its role demands.
+"""The software that the Docker engine runs on one host in a swarm. Follows SwarmKit's node/node.go.
 
-SwarmKit node/node.go. `Supervisor` is the software: it obtains the
-certificate, runs an agent and a gossip member for ever, and a manager while the node's certificate is a manager's: a
-Raft member, a proxy, the control API and `manager`, which starts the leader-only components. `SwarmNode` is the body
-around it: it makes the machines, and says who performs a machine's `update` and `batch` (the proposer of the manager
-on that host).
+Read `supervisor` first. `Supervisor` obtains the node's certificate, and runs an agent and gossip. While the
+certificate has the manager role, it also runs a manager: a Raft member, a proxy, the control API, and the `manager`
+machine, which starts the leader-only components. `swarm_node` creates these machines and connects them to the simulated
+host. `identity` is what a node stores on disk, and `noderunner` restarts a node that has stopped. `guard` checks
+certificates and roles between hosts, and `keyrings` tracks the gossip keys of all hosts.
 
-A manager starts from what its Raft directory holds; where that is lost it asks the others to be let in, and they know
-it by its node's id: it gets its old Raft id back, with an empty log. A node that lost all knows of no swarm.
+A manager starts from its Raft directory. If that is lost, the manager asks to join again. The other managers recognize
+its node ID, so it gets its old Raft ID back, with an empty log. A node that lost its whole disk is no longer in a
+swarm. If a manager cannot start, its whole node stops, including the agent.
 
-A manager that cannot start takes its node with it, agent and all; `noderunner` says what the engine does then. A node
-that was promoted and loses power before its first entry is on the disk comes back with an empty log, knows no other
-member, and cannot answer the leader: it is lost to the group, as in SwarmKit. So is the place of a manager that was
-demoted while it was cut off, if it finds a leader before it hears of that: it joins under a new Raft id, which nobody
-removes when its certificate is a worker's (node.go `superviseManager` says so itself).
+As in SwarmKit, the Raft group can be left with a dead member in two ways:
+
+- A promoted node loses power before its first log entry is on disk. It comes back with an empty log, knows no other
+  member, and cannot answer the leader.
+- A manager is demoted while it is partitioned, and finds a leader before it learns of the demotion. It joins under a
+  new Raft ID, which is not removed when it gets a worker certificate (node.go `superviseManager` admits this).
 """
 
 from .body import SWARM_STATE, RaftServer, SwarmNode

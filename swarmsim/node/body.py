@@ -1,4 +1,8 @@
-"""The body around a node's software: which machines it has, how they are made, who performs their effects."""
+"""Creates, starts and stops the machines of one swarm node, and connects them to the simulated host.
+
+A machine is a part of Docker written as a state machine without I/O (`swarmsim.machine`). `Supervisor` decides which of
+them should run. A `cause` parameter is the sequence number of the trace event that led to the call.
+"""
 
 from __future__ import annotations
 
@@ -55,9 +59,9 @@ from .keyrings import Keyrings, ring_of
 from .noderunner import NodeRunner, Restart
 from .supervisor import Supervisor
 
-#: Whose data is in /var/lib/docker/swarm.
+#: The machines whose data is in /var/lib/docker/swarm.
 SWARM_STATE = ("raft", "node", "agent")
-#: What is a key at all, right or wrong: base64 without padding (SwarmKit manager/encryption).
+#: The syntax of an unlock key: base64 without padding (SwarmKit manager/encryption).
 UNLOCK_KEY = re.compile(r"SWMKEY-1-[A-Za-z0-9+/]*")
 FOREVER: Micros = 1 << 62
 OF_EVERY_NODE = ("node", "noderunner", "agent", "gossip", "client")
@@ -65,7 +69,7 @@ MANAGER_MACHINES = ("manager", "controlapi", "watchapi", "raft")
 
 
 class SwarmNode:
-    """The body of a node's software. `peers` are all hosts, for gossip; none where it is left out."""
+    """The Docker software on one host. `peers` lists all hosts for gossip, and is empty if gossip is skipped."""
 
     def __init__(
         self,
@@ -82,55 +86,55 @@ class SwarmNode:
     ) -> None:
         self.host = host
         self.description = description
-        self.addr = self.own_addr = addr  # `addr` is the one that it advertises
+        self.addr = self.own_addr = addr  # `addr` is the advertised address
         self.port = 2377
         self.swarm_number = 1  # how many swarms the cluster has had
         self.spec = spec
         self.peers = peers
         self.chronicle = chronicle
         self.exact_probes = exact_probes
-        self.common = common or Common()  # of all nodes' gossip
-        self.keyrings = keyrings or Keyrings(host.network)  # likewise
+        self.common = common or Common()  # shared by the gossip of all nodes
+        self.keyrings = keyrings or Keyrings(host.network)  # shared by all nodes
         self.engine = Engine(host)
         self.engine.cpus = -(-description.resources.nano_cpus // 10**9)
         self.engine.os = description.platform.os
         self.engine.follows = lambda task: self.swarm_number == 1 or chronicle.told(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None
-        self.was_member = False  # of any swarm, at any time
-        self.error: ApiError | None = None  # that the node ended with: what `docker info` says under `Swarm: error`
-        self.remotes = Remotes(())  # the managers that it knows, for its agent, its certificate and its Raft member
+        self.was_member = False  # whether the host has ever been in a swarm
+        self.error: ApiError | None = None  # why the node stopped; `docker info` shows it under `Swarm: error`
+        self.remotes = Remotes(())  # the known managers, used by the agent, certificate renewal and Raft joins
         self.raft: RaftNode | None = None
         self.manager: Manager | None = None
         self.store: MemoryStore | None = None
-        self.differences = differences  # from SwarmKit: rules that are off, components of the user's
+        self.differences = differences  # from SwarmKit: disabled rules and the user's components
         self.own = {
-            one.__name__: one for one in differences if not isinstance(one, str) and issubclass(one, Orchestrator)
+            cls.__name__: cls for cls in differences if not isinstance(cls, str) and issubclass(cls, Orchestrator)
         }
-        self.unlocked_with = ""  # since the engine started
-        self.forced = False  # it begins a new cluster with what it has
-        self.on_new_cluster: Callable[[int], int] = lambda cause: cause  # it can, and does
+        self.unlocked_with = ""  # the unlock key in memory; lost when the engine restarts
+        self.forced = False  # set by `docker swarm init --force-new-cluster` until the manager starts
+        self.on_new_cluster: Callable[[int], int] = lambda cause: cause  # called when forcing a new cluster succeeds
         self.on_commit: Observer | None = None  # for `docker events`
         self._formed: Formed | None = None
         self._join: Join | None = None
         self._keys_made = 0
-        self._socket_until: Micros = 0  # its agent uses the local socket of a manager that is shutting down
-        self._awaits_keys = False  # its gossip has not tried to join yet
+        self._socket_until: Micros = 0  # until this time, the agent uses the socket of a manager that is shutting down
+        self._awaits_keys = False  # gossip has not tried to join yet, because it has no keys
         self._runner = NodeRunner()
         host.boot = self.boot
-        host.on_crash.append(lambda how, cause: self.keyrings.forget(host.name))
+        host.on_crash.append(lambda kind, cause: self.keyrings.forget(host.name))
         host.listener = self._listener
         for name in ("raft", "agent", "dispatcher", *(("gossip",) if peers else ())):
             host.network.sleepers[Address(host.name, name)] = None
 
     def _listener(self, machine: str) -> Trace | Unheard:
-        """A manager of a swarm that was given up is not followed; its agent, its engine and its host are."""
-        old = self.host.name in self.chronicle.former and machine not in OF_EVERY_NODE
-        return Unheard() if old else self.host.trace
+        """Return where a machine's events go. Manager events of an abandoned swarm are discarded."""
+        abandoned = self.host.name in self.chronicle.former and machine not in OF_EVERY_NODE
+        return Unheard() if abandoned else self.host.trace
 
-    def follow(self, followed: bool) -> None:
-        """Is its manager one of the swarm that is told of? Not if another has begun a new cluster without it."""
-        if followed:
+    def follow(self, traced: bool) -> None:
+        """Set whether this node's manager is traced. It is not once another manager forces a new cluster."""
+        if traced:
             self.chronicle.former.pop(self.host.name, None)
         else:
             self.chronicle.former[self.host.name] = None
@@ -138,12 +142,12 @@ class SwarmNode:
             driver.out.trace = self._listener(name)
 
     def let_in_by(self, manager: str) -> None:
-        """It belongs to the swarm of that manager now, which may have been given up."""
+        """Record that this node joined the swarm of `manager`, and is traced only if that manager is."""
         self.follow(manager not in self.chronicle.former)
 
     @property
     def identity(self) -> Identity | None:
-        """What its disk says of it. Others see as much of it as its certificate holds."""
+        """The identity stored on the node's disk. Other nodes see only the part that is in the certificate."""
         return self._identity
 
     @identity.setter
@@ -154,32 +158,32 @@ class SwarmNode:
 
     @property
     def wall_clock(self) -> Micros:
-        """What this host takes for the time of day."""
+        """The time of day according to this host's clock."""
         return self.host.wall_clock
 
     def dial_peers(self, cause: int) -> None:
-        """Its manager connects with the others."""
+        """Connect this node's manager to the other managers."""
         if self.host.network.guard is not None:
             self.host.network.guard.connect(self.host.name, cause)
 
     @property
     def is_manager(self) -> bool:
-        """Is it a member of the Raft group, as far as its disk knows?"""
+        """True if the node is a member of the Raft group, according to its disk."""
         return self.identity is not None and self.identity.role is NodeRole.MANAGER and self.identity.raft_id != 0
 
     @property
     def in_swarm(self) -> bool:
-        """Does its engine take itself for part of a swarm, though it may be joining still, or its node have ended?"""
+        """True if the engine considers itself part of a swarm, even if it is still joining or has stopped."""
         return self.identity is not None or self._join is not None
 
     @property
     def is_joining(self) -> bool:
-        """Will its engine go on with `docker swarm join` if it starts again?"""
+        """True if a `docker swarm join` is unfinished, so that the engine resumes it after a restart."""
         return self._join is not None
 
     @property
     def is_in(self) -> bool:
-        """Has it joined: its agent is registered, and a manager serves the control API?"""
+        """True if the agent is registered and, on a manager, the control API is running."""
         agent = self.host.drivers.get("agent")
         if self.identity is None or agent is None or not isinstance(agent.machine, Agent) or not agent.machine.manager:
             return False
@@ -187,31 +191,31 @@ class SwarmNode:
 
     @property
     def has_manager(self) -> bool:
-        """Does its manager run?"""
+        """True if the manager's Raft member is running."""
         return "raft" in self.host.drivers
 
     @property
     def has_log(self) -> bool:
-        """Is there a write-ahead log on its disk? (etcd wal `Exist`)"""
+        """True if the disk has a write-ahead log (etcd wal `Exist`)."""
         return bool(self.host.disk.peek("raft"))
 
     @property
     def lock(self) -> Lock:
-        found: Lock = self.host.disk.peek("node").get("kek", Lock())
-        return found
+        kek: Lock = self.host.disk.peek("node").get("kek", Lock())
+        return kek
 
     @property
     def is_locked(self) -> bool:
-        """Does its manager wait for somebody who knows the unlock key?"""
+        """True if the manager is waiting for the unlock key."""
         return self.error is not None and self.error.text == LOCKED
 
     @property
     def has_given_up(self) -> bool:
-        """Has its node ended with an error, and will its engine not start it again?"""
+        """True if the node stopped with an error and the engine will not restart it."""
         return self.error is not None and not self.host.drivers.keys() & {"node", "noderunner"}
 
     def unlock(self, key: str, cause: int) -> None:
-        """`docker swarm unlock` with what was typed (daemon/cluster/swarm.go `UnlockSwarm`). Raises `EngineError`."""
+        """Run `docker swarm unlock` (daemon/cluster/swarm.go `UnlockSwarm`). Raise `EngineError` if it fails."""
         if not self.is_locked:
             raise EngineError("swarm is not locked", "FailedPrecondition")
         if not UNLOCK_KEY.fullmatch(key):
@@ -226,21 +230,21 @@ class SwarmNode:
         return f"{self.host.name}/dek-{self._keys_made}"
 
     def keys(self) -> Keys:
-        """What its log is encrypted with; a node that has no key makes one (manager/deks.go `NewRaftDEKManager`)."""
-        found: Keys | None = self.host.disk.peek("node").get("raft-dek")
-        if found is None:
-            found = Keys(self.new_log_key())
-            self.host.disk.store("node", {"raft-dek": found})
-        return found
+        """Return the keys that encrypt the Raft log, creating one if needed (manager/deks.go `NewRaftDEKManager`)."""
+        keys: Keys | None = self.host.disk.peek("node").get("raft-dek")
+        if keys is None:
+            keys = Keys(self.new_log_key())
+            self.host.disk.store("node", {"raft-dek": keys})
+        return keys
 
     # -- leaving --
     @property
     def runs_manager(self) -> bool:
-        """Is there a manager, be it one that has not got into its group yet?"""
+        """True if a manager is listening, even if it has not joined the Raft group yet."""
         return self.host.proxy is not None
 
     def begin_anew(self, cause: int) -> None:
-        """`docker swarm init --force-new-cluster`: the node has ended in good order, and starts as the only manager."""
+        """Run `docker swarm init --force-new-cluster`: stop the node and restart it as the only manager."""
         for name in ("node", "noderunner", "agent"):
             self.host.halt(name, cause)
         self.engine.clear(cause)
@@ -250,7 +254,7 @@ class SwarmNode:
         self._start_again(cause)
 
     def begin_leaving(self, cause: int) -> None:
-        """The manager ends, and tells no one; the agent gives up all tasks, and waits for none of them to stop."""
+        """Stop the manager without notifying its peers, and make the agent drop its tasks without waiting."""
         supervisor = self.host.drivers.get("node")
         if supervisor is not None:
             supervisor.out.now, supervisor.out.cause = self.host.env.now, cause
@@ -260,7 +264,7 @@ class SwarmNode:
         self.host.wake("agent", LeaveSwarm(), cause)
 
     def end_leaving(self, cause: int) -> None:
-        """The engine kills what containers are left and clears the state directory. It runs on, in no swarm."""
+        """Kill the remaining containers and clear the state directory. The engine keeps running, outside any swarm."""
         for name in ("node", "noderunner", "agent", "gossip"):
             self.host.halt(name, cause)
         self.keyrings.forget(self.host.name)
@@ -271,19 +275,19 @@ class SwarmNode:
         self.chronicle.former.pop(self.host.name, None)
 
     def joined(self) -> None:
-        """The node is ready: an engine that starts again need not go on with `docker swarm join`.
+        """Record that the node is ready, so that a restarted engine does not resume `docker swarm join`.
 
-        The error of an earlier attempt is cleared (noderunner.go `handleReadyEvent`).
+        This also clears the error of an earlier attempt (noderunner.go `handleReadyEvent`).
         """
         self._join = self.error = None
 
     def forget(self) -> None:
-        """Its disk was wiped: nothing is left that would bring it back into the swarm by itself."""
+        """Forget an unfinished join after the disk was wiped, so that the node does not rejoin automatically."""
         self._join = None
 
     # -- starting --
     def boot(self, cause: int) -> None:
-        """The engine starts, and with it the node, from what the disk holds."""
+        """Start the engine and its node from the state on disk."""
         self._runner = NodeRunner()
         self.error = None
         self.unlocked_with = self.lock.key if self._formed else ""
@@ -293,8 +297,8 @@ class SwarmNode:
     def _start_node(self, cause: int) -> None:
         self.host.proxy = self.raft = self.manager = self.store = None
         self._socket_until = 0
-        known = self.host.disk.peek("node").get("identity") is not None
-        self.host.serves = known or self._join is not None
+        has_identity = self.host.disk.peek("node").get("identity") is not None
+        self.host.serves = has_identity or self._join is not None
         self.host.spawn("node", Supervisor(self, self._join), None, cause)
 
     def _start_again(self, cause: int) -> None:
@@ -302,9 +306,9 @@ class SwarmNode:
         self.host.network.disturb(self.host.name, cause)
 
     def ended(self, error: ApiError, ready: bool, out: Outbox) -> None:
-        """The node has ended, manager and agent; containers run on, unwatched. Its engine may start it again.
+        """Stop the manager and the agent, and schedule a restart if one is due. Containers keep running.
 
-        `ready`: was it ready before?
+        `ready` is whether the node was ready before it failed.
         """
         host = self.host
         self.error = error
@@ -319,7 +323,7 @@ class SwarmNode:
         out.halt("node")
 
     def boot_formed(self, identity: Identity, formed: Formed) -> None:
-        """Start as part of a cluster that is ready: nothing of how it came about is simulated."""
+        """Start as part of a pre-formed cluster, which is ready without simulating `init` and `join`."""
         self._formed = formed
         self._remember(identity)
         self.boot(0)
@@ -330,34 +334,34 @@ class SwarmNode:
 
     @property
     def new_id(self) -> str:
-        """The node ID that it asks for. Nodes of a later swarm must not be taken for those of an earlier one."""
+        """The node ID to request. It is different in each swarm, so that old and new nodes are not confused."""
         return self.host.name if self.swarm_number == 1 else f"{self.host.name}~s{self.swarm_number}"
 
     def init(self, cause: int) -> None:
-        """`docker swarm init`: a certificate of its own making, and a Raft group of one."""
+        """Run `docker swarm init`: issue a certificate from a new root CA, and start a one-member Raft group."""
         issuer = first_root(self.new_id).signer.name
         managers = (self.host.name,)
         valid = (self.wall_clock - BACKDATE, self.wall_clock + self.spec.node_cert_expiry)
         organisation = new_id(self.host.stream("swarm init"))
-        first = Identity(self.new_id, NodeRole.MANAGER, managers, raft_id=1, first=True, organisation=organisation)
-        self._remember(first._replace(issuer=issuer, root=issuer, valid=valid))
-        self.host.halt("node", cause)  # the engine's, if it has restarted outside any swarm
+        founder = Identity(self.new_id, NodeRole.MANAGER, managers, raft_id=1, first=True, organisation=organisation)
+        self._remember(founder._replace(issuer=issuer, root=issuer, valid=valid))
+        self.host.halt("node", cause)  # a supervisor runs if the engine was restarted outside a swarm
         self.boot(cause)
 
-    def join(self, order: Join, cause: int) -> None:
-        """`docker swarm join`."""
-        self._join = order
-        self.host.halt("node", cause)  # the engine's, if it runs and is in no swarm
+    def join(self, options: Join, cause: int) -> None:
+        """Run `docker swarm join`."""
+        self._join = options
+        self.host.halt("node", cause)  # a supervisor runs if the engine was restarted outside a swarm
         self.boot(cause)
 
     def _remember(self, identity: Identity) -> None:
         self.identity = identity
         self.host.disk.store("node", {"identity": identity})
 
-    # -- what the supervisor starts and stops --
+    # -- called by the supervisor --
     def start_gossip(self, identity: Identity, cause: int) -> None:
         if "gossip" in self.host.drivers:
-            return  # it is the engine's, and has outlived the node
+            return  # gossip belongs to the engine, and has outlived the node
         self.take_keys(self._formed.keys if self._formed else (), cause)
         if not self.peers:
             self.host.spawn("gossip", OwnEndpoints(self.host.name, ()), None, cause)
@@ -368,9 +372,9 @@ class SwarmNode:
         self.host.spawn("gossip", gossip, None, cause)
 
     def take_keys(self, keys: tuple[EncryptionKey, ...], cause: int) -> None:
-        """What gossip is encrypted with; it starts with the first keys, and joins the managers known by then.
+        """Set gossip's encryption keys. When the first keys arrive, gossip joins the managers known so far.
 
-        Those may have no keys yet themselves (moby libnetwork/controller.go `clusterAgentInit`).
+        Those managers may not have keys yet themselves (moby libnetwork/controller.go `clusterAgentInit`).
         """
         self.keyrings.take(self.host.name, ring_of(keys), cause)
         if keys and self._awaits_keys:
@@ -399,12 +403,12 @@ class SwarmNode:
 
     @property
     def registered(self) -> bool:
-        """Has its agent had a session?"""
+        """True if the agent has had a session."""
         agent = self.host.drivers.get("agent")
         return agent is not None and isinstance(agent.machine, Agent) and agent.machine.registered
 
     def listen(self, cause: int) -> None:
-        """The port is open before there is a Raft member behind it."""
+        """Open the manager's port, which happens before its Raft member exists."""
         self.host.proxy = "api"
         self.dial_peers(cause)
         if "api" not in self.host.drivers:
@@ -416,13 +420,13 @@ class SwarmNode:
             members = ((identity.raft_id, Member(node_id, host.name)),)
         storage = self._open_log()
         if self.forced:
-            self.forced = False  # once
+            self.forced = False  # later restarts are normal ones
             cause = self.on_new_cluster(cause)
         store = self.store = MemoryStore()
         store.observer = self.on_commit
         raft = self.raft = self._member(identity, members, store, storage, self._formed.raft if self._formed else None)
-        make = without(Manager, self.differences)
-        manager = self.manager = make(
+        manager_class = without(Manager, self.differences)
+        manager = self.manager = manager_class(
             host.name, node_id, store, self.spec, self._component, identity.organisation, tuple(self.own)
         )
         host.performers[Update] = performer(self._timely(raft.proposer.update), lambda effect: effect.change)
@@ -441,7 +445,7 @@ class SwarmNode:
         host.spawn("manager", manager, {}, cause)
 
     def _open_log(self) -> Storage:
-        """Read the disk, mend a torn end; raises `LogRefused`."""
+        """Read the Raft log from disk and repair a torn final write. Raise `LogRefused` if it is unusable."""
         if not self.has_log and self.host.disk.full:
             raise LogRefused(f"failed to create WAL: {DiskFull()}")
         storage, repair = Storage.open(self.host.disk.read("raft"), self.keys())
@@ -455,15 +459,15 @@ class SwarmNode:
         return storage
 
     def _timely(self, submit: Callable[..., None]) -> Callable[..., None]:
-        """Whoever writes wakes no clock of the Raft member, which may have slept through all that was quiet."""
+        """Wrap `submit` so that it first updates the Raft member's clock, which is stale after an idle period."""
         raft = self.raft
         assert raft is not None, "a proposer without a Raft member"
 
-        def at_this_moment(*args: Any) -> None:
+        def submit_now(*args: Any) -> None:
             raft.now = self.host.env.now
             submit(*args)
 
-        return at_this_moment
+        return submit_now
 
     def _member(
         self,
@@ -473,9 +477,8 @@ class SwarmNode:
         storage: Storage,
         formed: RawNode | None,
     ) -> RaftNode:
-        """This node's member of the Raft group."""
-        make = ClockedRaftNode if self.spec.raft.by_clock else RaftNode
-        return make(
+        raft_class = ClockedRaftNode if self.spec.raft.by_clock else RaftNode
+        return raft_class(
             self.host.name,
             identity.raft_id,
             members,
@@ -488,17 +491,17 @@ class SwarmNode:
             of_raft(self.differences),
         )
 
-    def stop_manager(self, out: Outbox, listens: bool = False) -> None:
-        """All of it ends, and its Raft data is wiped, with the key that it was encrypted with (`clearData`)."""
-        self.halt_manager(out, listens)
+    def stop_manager(self, out: Outbox, keep_listening: bool = False) -> None:
+        """Stop the manager, and delete its Raft data and the keys that encrypt the data (`clearData`)."""
+        self.halt_manager(out, keep_listening)
         self.host.disk.wipe("raft")
         self.host.disk.store("node", {"raft-dek": None, "kek": None})
 
-    def halt_manager(self, out: Outbox, listens: bool = False) -> None:
-        """All of it ends, and with its servers every connection to them; what its disk holds stays.
+    def halt_manager(self, out: Outbox, keep_listening: bool = False) -> None:
+        """Stop the manager and close all connections to it, but keep its data (manager/manager.go `Stop`).
 
-        manager/manager.go `Stop`. So agents that were connected here register elsewhere, and who waits for an answer
-        hears that none will come. If it `listens`, its servers stay open until `close_connections`.
+        Connected agents then register elsewhere, and pending calls fail. With `keep_listening`, the servers stay open
+        until `close_connections` is called.
         """
         if not self.runs_manager:
             return
@@ -507,7 +510,7 @@ class SwarmNode:
         for name in MANAGER_MACHINES:
             out.halt(name)
         self.raft = self.manager = self.store = None
-        if listens:
+        if keep_listening:
             self._proxy.raft = NotYet()
             self._socket_until = FOREVER
         else:
@@ -520,9 +523,9 @@ class SwarmNode:
         return proxy
 
     def close_connections(self, out: Outbox, limit: Micros = 0) -> None:
-        """Close the manager's servers. Requests that wait for a leader prolong its shutdown, by `limit` at most.
+        """Close the manager's servers. Requests that wait for a leader delay the shutdown by at most `limit`.
 
-        Until that is over the agent keeps trying the local socket, and backs off (node.go `runManager`).
+        Until the shutdown is over, the agent keeps trying the local socket, and backs off (node.go `runManager`).
         """
         waiting = list(self._proxy.waiting.values()) if limit else []
         self._socket_until = min(max((call.deadline for call in waiting), default=0), out.now + limit)
@@ -536,7 +539,7 @@ class SwarmNode:
                 driver.lost(self.host.name, out.cause)
 
     def _component(self, name: str) -> Machine | None:
-        """The leader-only machine of that name, made anew for each leadership; `NAME.2` is a second one beside it."""
+        """Create the named leader-only machine for a new leadership. `NAME.2` is a second instance of `NAME`."""
         assert self.store is not None
         assert self.raft is not None
         node, store, raft = self.host.name, self.store, self.raft
@@ -545,7 +548,7 @@ class SwarmNode:
         kind, _, nth = name.partition(".")
         if nth or kind in self.own:
             raft.watches[name] = WATCHES.get(kind, WATCHES["orchestrator"])
-        makers: dict[str, Callable[[], Machine]] = {
+        factories: dict[str, Callable[[], Machine]] = {
             "dispatcher": lambda: without(Dispatcher, differences)(node, store, raft.members, formed, AllDrivers()),
             "ca": lambda: Authority(
                 node, store, lambda external, root: self.external_cas.takes(node), lambda: self.wall_clock
@@ -556,26 +559,26 @@ class SwarmNode:
             "key_manager": lambda: KeyManager(node, store),
             "csi": lambda: CsiManager(node, store),
         }
-        if kind in makers:
-            return makers[kind]()
-        make = ORCHESTRATORS.get(kind) or self.own.get(kind)
-        return without(make, differences)(node, store) if make else None
+        if kind in factories:
+            return factories[kind]()
+        orchestrator = ORCHESTRATORS.get(kind) or self.own.get(kind)
+        return without(orchestrator, differences)(node, store) if orchestrator else None
 
 
 class RaftServer(SwarmNode):
-    """The body of a node that runs its Raft member and nothing else: no agent, no gossip, no manager.
+    """A node that runs only a Raft member, for experiments with Raft. It has no agent, gossip or manager.
 
-    For experiments with Raft itself. The member is the swarm's, with its driver, disk and network; its store is empty.
-    `group` is what a server is told of whose disk is empty.
+    The member, its disk and its network are the same as in a swarm, but its store is empty.
     """
 
+    #: The initial membership, used when the disk is empty.
     group: tuple[tuple[int, Member], ...] = ()
 
     def boot(self, cause: int) -> None:
         self._begin(None, cause)
 
     def boot_with(self, identity: Identity, group: tuple[tuple[int, Member], ...], core: RawNode | None) -> None:
-        """Start as part of a group that is ready, or (without a core) beside it."""
+        """Start as a member of a pre-formed group or, if `core` is None, as a server outside the group."""
         self.group = group
         self._remember(identity)
         self._begin(core, 0)

@@ -1,4 +1,4 @@
-"""What a node knows of itself: its identity, an order to join, what it was handed over with."""
+"""The data that a node starts from: its stored identity, a join request, or the state of a pre-formed cluster."""
 
 from __future__ import annotations
 
@@ -14,29 +14,29 @@ from ..raft.raft import RawNode
 
 
 class Identity(NamedTuple):
-    """What a node's disk says of it. `raft_id` 0: not a member of the Raft group (yet)."""
+    """A node's certificate and swarm membership, as stored on its disk."""
 
     node_id: str
     role: NodeRole
     managers: tuple[str, ...]
+    #: 0 while the node is not a member of the Raft group.
     raft_id: int = 0
-    first: bool = False  # it began the cluster
-    issuer: str = ""  # of its certificate: which root signed it
-    vouched_by: str = ""  # the root that cross-signed the issuer, if another was in force then
-    valid: tuple[Micros, Micros] = (0, 0)  # from when until when its certificate is
-    root: str = ""  # the root that it trusts
-    organisation: str = ""  # the id of the cluster
+    first: bool = False  # whether this node founded the cluster
+    issuer: str = ""  # the root CA that signed the node's certificate
+    vouched_by: str = ""  # the root that cross-signed the issuer, if the certificate was issued during a rotation
+    valid: tuple[Micros, Micros] = (0, 0)  # the start and end of the certificate's validity
+    root: str = ""  # the root CA that the node trusts
+    organisation: str = ""  # the cluster ID
 
     @property
     def credentials(self) -> Credentials | None:
-        """What it shows to others; None: it has no certificate (servers that run nothing but Raft need none)."""
+        """The credentials for TLS handshakes, or None without a certificate (Raft-only servers have none)."""
         if not self.valid[1]:
             return None
-        shown = (self.node_id, self.role, self.organisation, self.issuer, self.vouched_by, self.valid, self.root)
-        return Credentials(*shown)
+        fields = (self.node_id, self.role, self.organisation, self.issuer, self.vouched_by, self.valid, self.root)
+        return Credentials(*fields)
 
     def certified(self, certificate: Certificate) -> Identity:
-        """With another certificate."""
         return self._replace(
             role=certificate.role,
             issuer=certificate.issuer,
@@ -47,14 +47,15 @@ class Identity(NamedTuple):
 
 
 class Lock(NamedTuple):
-    """What a manager's own key is encrypted with (SwarmKit ca/keyreadwriter.go, the KEK). "": with nothing."""
+    """The key that encrypts a manager's own key on disk (the KEK of SwarmKit's ca/keyreadwriter.go)."""
 
+    #: Empty if autolock is off.
     key: str = ""
-    version: int = 0  # of the cluster object that had it
+    version: int = 0  # the version of the cluster object that the key came from
 
 
 class Join(NamedTuple):
-    """`docker swarm join --token TOKEN REMOTE`."""
+    """The arguments of `docker swarm join --token TOKEN REMOTE`."""
 
     token: str
     remote: str
@@ -63,14 +64,14 @@ class Join(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Formed:
-    """What a node of a cluster that is handed over formed already has."""
+    """The initial state of a node in a pre-formed cluster, which is ready at time 0 without simulating joins."""
 
     node: Node
     sessions: Mapping[str, tuple[str, str]]  # host -> (session id, the manager that its agent is connected to)
     leader: str
     raft: RawNode | None
-    on_ingress: tuple[str, ...]  # the nodes that have an address there
-    keys: tuple[EncryptionKey, ...]  # of gossip and the data plane
+    on_ingress: tuple[str, ...]  # the nodes that have an address on the ingress network
+    keys: tuple[EncryptionKey, ...]  # the encryption keys for gossip and the data plane
 
 
 __all__ = ["Formed", "Identity", "Join", "Lock"]

@@ -1,4 +1,4 @@
-"""What starts a Raft server again that could not write its log, as a swarm's node does with its manager."""
+"""Restarts a Raft-only server that failed to write its log, as a swarm node restarts its manager."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .supervisor import ROLE_CHANGE_LIMIT
 
 
 class Keeper(Machine):
-    """`start` tells whether the server runs."""
+    """A machine that keeps calling `start` after a failure, until `start` returns True because the server runs."""
 
     def __init__(self, start: Callable[[int], bool]) -> None:
         self.start = start

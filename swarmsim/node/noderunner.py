@@ -1,8 +1,8 @@
-"""What an engine does when its swarm node has ended: nothing, or it starts it again, ever more patiently.
+"""Decides whether and when the engine restarts its swarm node after the node has stopped with an error.
 
-moby daemon/cluster/noderunner.go `handleNodeExit`. A node that ends before it was ready once is not started again until
-somebody restarts the engine; one that was ready is, after 200 ms, 400 ms, up to 30 s. The delay doubles before each
-wait, and is not reset while the engine lives.
+Follows moby daemon/cluster/noderunner.go `handleNodeExit`. A node that was never ready stays down until the engine is
+restarted. Any other node is restarted after 200 ms, then 400 ms, and so on up to 30 s. The delay doubles before each
+wait, and is reset only when the engine restarts.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ MAX_DELAY: Micros = 30 * SECOND
 
 
 class NodeRunner:
-    """Of one engine's life."""
+    """The restart backoff. Each start of the engine creates a new instance."""
 
     def __init__(self) -> None:
         self._delay = DELAY
         self._was_ready = False
 
     def ended(self, ready: bool) -> Micros | None:
-        """A node has ended: after which delay it is started again; None, never."""
+        """Return the delay before the stopped node is restarted, or None if it is not restarted."""
         self._was_ready = self._was_ready or ready
         if not self._was_ready:
             return None
@@ -33,7 +33,7 @@ class NodeRunner:
 
 
 class Restart(Machine):
-    """Waits, then calls `start(cause)`. A crash of its host ends it, and so does `swarm leave`."""
+    """A machine that waits and then calls `start(cause)`. A host crash or `swarm leave` cancels it."""
 
     def __init__(self, delay: Micros, start: Callable[[int], None]) -> None:
         self.delay = delay

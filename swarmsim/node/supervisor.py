@@ -1,4 +1,8 @@
-"""The software of one node: certificate, agent, gossip and, while its role says so, a manager (node/node.go)."""
+"""Manages a node's lifecycle: joining, renewing its certificate, and starting and stopping its parts.
+
+Follows SwarmKit's node/node.go. Every node runs an agent and gossip. It runs a manager while its certificate has the
+manager role.
+"""
 
 from __future__ import annotations
 
@@ -48,32 +52,32 @@ FORCED_RENEWAL_PAUSE: Micros = 500 * MILLISECOND
 RENEWAL_BACKOFF: Micros = 5 * SECOND
 MAX_RENEWAL_BACKOFF: Micros = 3600 * SECOND
 RAFT_JOIN_LIMIT: Micros = 25 * SECOND
-#: How long a manager that was removed from Raft waits for its certificate as a worker (node.go).
+#: How long a manager that was removed from Raft waits for a worker certificate (node.go).
 ROLE_CHANGE_LIMIT: Micros = 16 * SECOND
-#: How long a manager that was removed from Raft still accepts requests: the shutdown took that long on engine 28.2.2.
+#: The range of time for which a manager removed from Raft still accepts requests, as measured on engine 28.2.2.
 SHUTDOWN: tuple[Micros, Micros] = (10 * MILLISECOND, 100 * MILLISECOND)
-#: How long its shutdown then waits for open requests (manager.go `stopTimeout`).
+#: How long the shutdown then waits for open requests (manager.go `stopTimeout`).
 STOP_LIMIT: Micros = 8 * SECOND
-#: How long Linux sends a packet again before it gives the connection up (tcp_retries2).
+#: How long Linux retransmits a packet before it drops the connection (tcp_retries2).
 TCP_LIMIT: Micros = 924 * SECOND
 
-#: No host runs in that mode here (node.go `ErrMandatoryFIPS`).
+#: No simulated host runs in FIPS mode (node.go `ErrMandatoryFIPS`).
 FIPS_REQUIRED = "node is not FIPS-enabled but cluster requires FIPS"
 NO_REMOTES = ApiError("Unavailable", "no remote hosts provided")
 
 
 class Supervisor(Machine):
-    """Of one node, at `<host>/node`. `join`: how it gets in, where its disk does not know it as a member."""
+    """The machine at `<host>/node`. It joins the swarm as `join` specifies, unless the disk has an identity."""
 
-    def __init__(self, body: SwarmNode, join: Join | None) -> None:
-        self.body = body
+    def __init__(self, swarm_node: SwarmNode, join: Join | None) -> None:
+        self.body = swarm_node
         self.join = join
         self.identity: Identity | None = None
         self._expected: NodeRole | None = None
-        self._renewals = 0  # epoch: a newer renewal ends an older one
-        self._manager_life = 0  # grows when a manager ends: who waited meanwhile goes on for another one
-        self._awaits_role = False  # its manager has ended, perhaps for good
-        self._owes_manager = False  # it is to be ready with a manager, which has not started yet
+        self._renewals = 0  # incremented by each renewal, which cancels the previous one
+        self._manager_life = 0  # incremented when the manager stops, which cancels handlers that wait on its behalf
+        self._awaits_role = False  # the manager has stopped, and the node may have been demoted
+        self._owes_manager = False  # the node is not ready until its manager has started
         self._ended = False
 
     # -- start --
@@ -87,7 +91,7 @@ class Supervisor(Machine):
         return None
 
     def _begin(self, identity: Identity, out: Outbox) -> None:
-        """From what the disk holds. With a certificate that is over, or a key that is locked, nothing runs."""
+        """Start from a stored identity, unless the manager is locked or the certificate is not valid now."""
         if self.body.lock.key not in ("", self.body.unlocked_with):
             self._end(EngineError(LOCKED), out)
             return
@@ -95,13 +99,13 @@ class Supervisor(Machine):
             if identity.valid[1]:
                 check_validity(*identity.valid, self.body.wall_clock, allow_expired=self.body.forced)
         except ApiError as error:
-            over = self.body.wall_clock > identity.valid[1]
-            self._end(EngineError(EXPIRED) if over else error, out)
+            expired = self.body.wall_clock > identity.valid[1]
+            self._end(EngineError(EXPIRED) if expired else error, out)
             return
         self._run(out)
 
     def _run(self, out: Outbox) -> None:
-        """Manager first, then gossip and the agent, as what is known so far says."""
+        """Start the manager if the node has that role, then gossip and the agent."""
         identity = self.identity
         assert identity is not None, "a node without identity runs nothing"
         self._expected = identity.role
@@ -110,7 +114,7 @@ class Supervisor(Machine):
             self._owes_manager = True
             self._start_manager(out)
             if self._ended:
-                return  # it could not, and all of the node has ended
+                return  # the manager could not start, so the whole node has stopped
         self.body.start_gossip(identity, out.cause)
         self.body.start_agent(identity, out.cause)
         self._await_renewal(out)
@@ -120,9 +124,9 @@ class Supervisor(Machine):
         self.body.identity = identity
         out.save({"identity": identity})
 
-    # -- joining: the certificate first --
+    # -- joining --
     def _enter(self, join: Join, out: Outbox) -> Generator[Any, Any, None]:
-        """Five tries, two seconds apart; after that the node gives up, as `docker swarm join` does."""
+        """Request a certificate and start the node. Like `docker swarm join`, try five times, 2 s apart."""
         error = NO_REMOTES
         try:
             token = parse_join_token(join.token)
@@ -145,8 +149,8 @@ class Supervisor(Machine):
                 continue
             try:
                 check_validity(certificate.not_before, certificate.not_after, self.body.wall_clock)
-            except ApiError as useless:  # another one would be no better
-                self._end(useless, out)
+            except ApiError as invalid:  # a retry would not help
+                self._end(invalid, out)
                 return
             identity = Identity(id, certificate.role, (join.remote,), root=root.name)
             self._keep(identity.certified(certificate), out)
@@ -156,29 +160,30 @@ class Supervisor(Machine):
         self._end(error, out)
 
     def _certificate(self, id: str, manager: str, out: Outbox) -> Generator[Any, Any, Certificate]:
-        """NodeCertificateStatus, until it is issued (ca/certificates.go `GetRemoteSignedCertificate`).
+        """Poll NodeCertificateStatus until the certificate is issued (ca/certificates.go `GetRemoteSignedCertificate`).
 
-        On the connection that took the request; on another one after an error, but not because an answer is late.
+        Polling starts at the manager that took the request. It switches managers after an error, but not after a
+        timeout.
         """
         backoff = STATUS_BACKOFF
-        lost = False  # the last connection
-        heard = out.now
+        disconnected = False  # whether the previous call lost its connection
+        last_contact = out.now
         while True:
             try:
                 certificate: Certificate = yield out.call(Address(manager, "ca"), CertificateStatus(id), CA_LIMIT)
                 if certificate.status in (IssuanceState.ISSUED, IssuanceState.ROTATE):
                     return certificate
-                lost, heard = False, out.now
+                disconnected, last_contact = False, out.now
             except ApiError as error:
-                if error.code == "NotFound" or (lost and error.code == "Unavailable"):
-                    raise  # nor can the other one be dialled
-                lost = error.code == "Unavailable"
-                if error.code != "DeadlineExceeded" or out.now - heard > TCP_LIMIT:
-                    manager, heard = self._other_than(manager, out), out.now
+                if error.code == "NotFound" or (disconnected and error.code == "Unavailable"):
+                    raise  # the node is unknown, or a second manager is unreachable too
+                disconnected = error.code == "Unavailable"
+                if error.code != "DeadlineExceeded" or out.now - last_contact > TCP_LIMIT:
+                    manager, last_contact = self._other_than(manager, out), out.now
             yield out.sleep(int(out.rng.random() * backoff))
             backoff = min(2 * backoff, MAX_STATUS_BACKOFF)
 
-    # -- what others tell --
+    # -- messages from the node's other machines --
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         if type(message) is RemovedFromRaft:
             self._removed(out)
@@ -194,50 +199,50 @@ class Supervisor(Machine):
             out.save({"raft-dek": Keys(message.key)})
         return None
 
-    def _encrypt(self, news: UnlockKeyNews, out: Outbox) -> None:
-        """Its key is encrypted with another one. What was open until now may have been read: that is written anew.
+    def _encrypt(self, message: UnlockKeyNews, out: Outbox) -> None:
+        """Re-encrypt the manager's key with a new unlock key (deks.go `MaybeUpdateKEK`, manager.go `updateKEK`).
 
-        SwarmKit manager/deks.go `MaybeUpdateKEK`, manager.go `updateKEK`.
+        When autolock is turned on, the log key and the certificate are replaced, because they were readable until now.
         """
         before = self.body.lock
-        if news.version < before.version or news.key == before.key:
+        if message.version < before.version or message.key == before.key:
             return
         if self.body.unlocked_with:
-            self.body.unlocked_with = news.key
-        out.save({"kek": Lock(news.key, news.version)})
-        if news.key and not before.key:
+            self.body.unlocked_with = message.key
+        out.save({"kek": Lock(message.key, message.version)})
+        if message.key and not before.key:
             out.start(self._rotate_log_key(out))
             out.start(self._renew(out, pause=0))
 
     def _rotate_log_key(self, out: Outbox) -> Generator[Any, Any, None]:
         keys = Keys(self.body.keys().current, self.body.new_log_key())
         out.save({"raft-dek": keys})
-        with suppress(ApiError):  # its manager ends: it goes on with that when it starts again
+        with suppress(ApiError):  # if the manager stops, it resumes the rotation when it restarts
             yield out.call(Address(out.address.node, "raft"), RotateLogKey(keys.pending), CA_LIMIT)
 
     def _agent_failed(self, failure: AgentFailed, out: Outbox) -> None:
-        """Its certificate is trusted by nobody: this node will never be part of the swarm (node.go `run`)."""
+        """Stop the node, because the swarm will never trust its certificate (node.go `run`)."""
         assert isinstance(failure.error, ApiError), f"an agent failed with {failure.error!r}"
         self._end(failure.error, out)
 
-    def _news(self, news: NodeNews, out: Outbox) -> None:
-        """The dispatcher's session messages: which role is desired, which managers there are (node.go)."""
+    def _news(self, message: NodeNews, out: Outbox) -> None:
+        """Apply the manager list, root CA and desired role from the dispatcher's session message (node.go)."""
         identity = self.identity
         assert identity is not None, "news before a certificate"
         self._perhaps_ready()
-        if news.managers and news.managers != identity.managers:
-            identity = identity._replace(managers=news.managers)
+        if message.managers and message.managers != identity.managers:
+            identity = identity._replace(managers=message.managers)
             self._keep(identity, out)
-        if news.root not in ("", identity.root) and news.root in (identity.issuer, identity.vouched_by):
-            identity = identity._replace(root=news.root)  # its own certificate holds against it: it is trusted
+        if message.root not in ("", identity.root) and message.root in (identity.issuer, identity.vouched_by):
+            identity = identity._replace(root=message.root)  # trusted, because it validates the node's own certificate
             self._keep(identity, out)
-        desired = news.node.spec.desired_role
+        desired = message.node.spec.desired_role
         changed = desired is not self._expected
         self._expected = desired
-        if changed or news.node.certificate.status is IssuanceState.ROTATE:
+        if changed or message.node.certificate.status is IssuanceState.ROTATE:
             out.start(self._renew(out))
 
-    # -- renewal in good time --
+    # -- renewal before the certificate expires --
     def _await_renewal(self, out: Outbox) -> None:
         assert self.identity is not None, "no renewal without a certificate"
         valid_from, valid_until = self.identity.valid
@@ -252,10 +257,11 @@ class Supervisor(Machine):
 
     # -- renewal, forced by a change of the desired role --
     def _renew(self, out: Outbox, pause: Micros = FORCED_RENEWAL_PAUSE) -> Generator[Any, Any, None]:
-        """Until the certificate has the role that is expected; after a failure, with backoff (ca/renewer.go).
+        """Renew the certificate until it has the expected role, backing off after each failure (ca/renewer.go).
 
-        The role manager writes a demoted node's role only at the node's next change, or after 5 s. If its session is
-        with another manager, nothing changes in time, and the first renewal returns a manager's certificate again.
+        The role manager writes a demoted node's role only at the node's next change, or after 5 s. If the node's
+        session is with another manager, nothing changes in time, so the first renewal returns a manager certificate
+        again.
         """
         self._renewals += 1
         epoch, failures = self._renewals, 0
@@ -271,11 +277,11 @@ class Supervisor(Machine):
                 self._certified(certificate, out)
                 return
             failures += 1
-            most = min(RENEWAL_BACKOFF + RENEWAL_BACKOFF * 2 ** (failures - 1), MAX_RENEWAL_BACKOFF)
-            yield out.sleep(int(out.rng.random() * most))
+            max_delay = min(RENEWAL_BACKOFF + RENEWAL_BACKOFF * 2 ** (failures - 1), MAX_RENEWAL_BACKOFF)
+            yield out.sleep(int(out.rng.random() * max_delay))
 
     def _renewed(self, out: Outbox) -> Generator[Any, Any, Certificate]:
-        """Up to five tries: by the local socket where a manager runs here, then at any manager that it knows."""
+        """Try up to five times to get a new certificate, first from the local manager if there is one."""
         identity = self.identity
         assert identity is not None, "a renewal without a certificate"
         error = NO_REMOTES
@@ -295,9 +301,9 @@ class Supervisor(Machine):
         raise error
 
     def _trust(self, certificate: Certificate, manager: str, out: Outbox) -> Generator[Any, Any, None]:
-        """Its root must vouch for it. A worker fetches the root in force if it does not; a manager does not.
+        """Check the certificate against the trusted root. If that fails, a worker fetches the current root.
 
-        SwarmKit ca/certificates.go `RequestAndSaveNewCertificates`, ca/config.go `updateRootCA`.
+        A manager does not (ca/certificates.go `RequestAndSaveNewCertificates`, ca/config.go `updateRootCA`).
         """
         identity = self.identity
         assert identity is not None, "a renewal without a certificate"
@@ -311,7 +317,7 @@ class Supervisor(Machine):
         raise EngineError(UNKNOWN)
 
     def _other_than(self, manager: str, out: Outbox) -> str:
-        """A connection failed: its manager loses weight, and the next one is drawn (connectionbroker/broker.go)."""
+        """Lower the weight of a manager that failed, and pick the next one to try (connectionbroker/broker.go)."""
         remotes = self.body.remotes
         if manager != out.address.node or not self.body.has_manager:
             remotes.observe(manager, -WEIGHT_OBSERVED)
@@ -337,11 +343,11 @@ class Supervisor(Machine):
 
     # -- the manager --
     def _start_manager(self, out: Outbox) -> None:
-        """raft.go `JoinAndStart`: from its log; else it joins; a node that knows of no manager begins a swarm.
+        """Start the manager from its log, by joining, or as a new swarm if it knows no other (raft.go `JoinAndStart`).
 
-        One that came by `docker swarm join` joins even if it has a log, so it knows the members in any case. One that
-        was promoted does not: if the power goes before an entry is on its disk, it comes back with an empty log, knows
-        nobody, and can never answer the leader. The second of two managers takes the quorum with it.
+        A node that is running `docker swarm join` joins even if it has a log, so it always learns the members. A
+        promoted node does not. If it loses power before an entry is on disk, it comes back with an empty log, knows no
+        members, and can never answer the leader. If it is the second of two managers, the quorum is lost.
         """
         identity = self.identity
         assert identity is not None, "a manager without a certificate"
@@ -374,9 +380,9 @@ class Supervisor(Machine):
             self.body.joined()
 
     def _join_raft(self, identity: Identity, out: Outbox) -> Generator[Any, Any, None]:
-        """It listens, so that the leader can dial back, and asks once to be let in (raft.go `joinCluster`)."""
+        """Listen, so that the leader can dial back, and ask once to join the Raft group (raft.go `joinCluster`)."""
         self.body.listen(out.cause)
-        life = self._manager_life
+        epoch = self._manager_life
         remote = self.body.remotes.pick(out.rng, but=out.address.node)
         request = JoinRequest(identity.node_id, out.address.node)
         error = NO_REMOTES
@@ -386,8 +392,8 @@ class Supervisor(Machine):
                 answer = yield out.call(Address(remote, "membership"), request, RAFT_JOIN_LIMIT)
         except ApiError as failure:
             error = failure
-        if life != self._manager_life:
-            return  # it was demoted meanwhile, and its manager has ended
+        if epoch != self._manager_life:
+            return  # the node was demoted in the meantime, and its manager has stopped
         if answer is None or remote is None:
             self._cannot_start(str(error), out)
             return
@@ -397,9 +403,9 @@ class Supervisor(Machine):
         self._keep(identity, out)
         self._run_manager(identity, answer.members, out)
 
-    def _cannot_start(self, why: str, out: Outbox) -> None:
-        """The manager's error is its node's: the agent ends with it (node.go `run`)."""
-        error = f"manager stopped: can't initialize raft node: {why}"
+    def _cannot_start(self, reason: str, out: Outbox) -> None:
+        """Stop the whole node, including the agent, because its manager cannot start (node.go `run`)."""
+        error = f"manager stopped: can't initialize raft node: {reason}"
         out.emit(ManagerStopped(out.address.node, error, with_node=True))
         self._ended_by(EngineError(error), out)
 
@@ -412,25 +418,26 @@ class Supervisor(Machine):
         self.body.ended(error, self.body.registered and not self._owes_manager, out)
 
     def _stop_manager(self, out: Outbox, listens: bool = False) -> None:
-        """With its Raft data; a node that is promoted again joins as a new member."""
+        """Stop the manager and delete its Raft data. If the node is promoted again, it joins as a new member."""
         assert self.identity is not None, "no manager without a certificate"
         self._manager_life += 1
         self.body.stop_manager(out, listens)
         self._keep(self.identity._replace(raft_id=0, first=False), out)
 
     def _manager_ended(self, removed: bool, out: Outbox) -> Generator[Any, Any, None]:
-        """It may have been demoted, and not know it yet: so it waits for a worker's certificate before it starts again.
+        """Restart a stopped manager, unless a worker certificate arrives first (node.go `superviseManager`).
 
-        node.go `superviseManager`. One that was `removed` from the group asks for the certificate, and waits once more,
-        for it would join under a new Raft id. A manager's certificate that comes meanwhile starts nothing.
+        The node may have been demoted without knowing it yet. If it was `removed` from the Raft group, it requests a
+        certificate and waits a second time, because it would otherwise join under a new Raft ID. A manager certificate
+        that arrives during the wait does not start the manager.
         """
         self._awaits_role = True
-        life = self._manager_life
+        epoch = self._manager_life
         yield out.sleep(ROLE_CHANGE_LIMIT)
-        if removed and life == self._manager_life:
+        if removed and epoch == self._manager_life:
             out.start(self._renew(out))
             yield out.sleep(ROLE_CHANGE_LIMIT)
-        if life == self._manager_life:
+        if epoch == self._manager_life:
             self._awaits_role = False
             self._start_manager(out)
 
@@ -441,17 +448,18 @@ class Supervisor(Machine):
             out.start(self._manager_ended(True, out))
 
     def _shut_down(self, out: Outbox) -> Generator[Any, Any, None]:
-        """Requests that still arrive wait in vain for a leader, and the shutdown waits for them (manager.go `Stop`).
+        """Close the connections after a short delay (manager.go `Stop`).
 
-        That mostly happens to a demoted leader, because all agents are registering again at that moment.
+        Requests that arrive until then wait for a leader that never comes, and prolong the shutdown. This mostly
+        affects a demoted leader, because all agents are registering again at that time.
         """
-        life = self._manager_life
+        epoch = self._manager_life
         yield out.sleep(out.rng.randint(*SHUTDOWN))
-        if life == self._manager_life:
+        if epoch == self._manager_life:
             self.body.close_connections(out, STOP_LIMIT)
 
     def _failed(self, failure: ManagerFailed, out: Outbox) -> None:
-        """Its Raft member ended while it ran: the manager stops, its node goes on (manager.go `Run`)."""
+        """Stop the manager because its Raft member failed. The rest of the node keeps running (manager.go `Run`)."""
         if not self.body.runs_manager:
             return
         out.emit(ManagerStopped(out.address.node, f"manager stopped: {failure.why}"))
