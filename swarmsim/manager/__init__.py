@@ -1,31 +1,34 @@
-"""A manager, and what its leader does for the cluster (SwarmKit manager/).
+"""The control plane that runs on a manager node. Follows SwarmKit's manager/.
 
-Every manager has a Raft member, a store, a proxy and the control API; the leader has the *components* besides, each a
-machine with a driver of its own. The parts:
+Every manager runs a Raft member, a store, a proxy and the control API. The leader also runs the *components*. Each of
+them is a machine (a state machine without I/O) with its own SimPy process.
 
-    raft_node/       turns the Raft core's Ready into persist, send, apply; what is on the disk: `storage`
-    proposer         the store's update lock: one transaction at a time through Raft
-    proxy            a follower passes requests on to the leader
-    controlapi/      what operators ask for, checked by `validation`
-    manager          starts the components on gaining leadership, stops them on losing it; their order: `component`
-    orchestrator/    which tasks there shall be
-    allocator/       addresses and ports
-    scheduler/       nodes for tasks
-    dispatcher/      sessions with the agents: assignments down, statuses and heartbeats up
-    csi              cluster volumes: what the storage drivers' controllers are asked to do
-    drivers          plugins that give secrets their values
-    resourceapi      containers that are no tasks join networks
-    watchapi         streams of what commits change, from now or an earlier version on
+    raft_node/       runs the Raft core: persists its log, sends its messages and applies its entries
+    raft_clock       a variant of `raft_node` with microsecond timeouts
+    membership       adds managers to the Raft group and removes them
+    proposer         sends the store's transactions through Raft, one at a time
+    proxy            forwards requests from a follower to the leader
+    controlapi/      serves operators' requests, which `validation` and `templates` check
+    resourceapi      attaches standalone containers to networks
+    watchapi         streams the store's changes to clients
+    manager          starts and stops the components when leadership changes, in the order given by `component`
+    orchestrator/    decides which tasks should exist
+    allocator/       assigns addresses and ports
+    scheduler/       assigns tasks to nodes
+    dispatcher/      sends assignments to agents, and receives their statuses and heartbeats
+    role_manager     promotes and demotes nodes
+    key_manager      rotates the network encryption keys
+    csi              creates and publishes cluster volumes
+    secret_drivers   gets the values of secrets from plugins
 
-A task goes through five stages, and each hands it on by what it writes to the store, never by a call:
+After the API has stored a service, its tasks pass through these stages, which communicate only through the store:
 
-    1. orchestrator  creates it                        NEW
-    2. allocator     gives it addresses                NEW -> PENDING
-    3. scheduler     gives it a node                   PENDING -> ASSIGNED
-    4. dispatcher    sends it to its node's agent
-    5. agent         runs it, and reports              ACCEPTED ... RUNNING, and how it ended
+    orchestrator  creates the task                  NEW
+    allocator     gives it addresses                NEW -> PENDING
+    scheduler     gives it a node                   PENDING -> ASSIGNED
+    dispatcher    sends it to that node's agent
+    agent         runs it and reports its state     ACCEPTED ... RUNNING, then a final state
 
-A component sees each commit as one `Committed` message, decides, and proposes; it keeps nothing that it could not
-rebuild from the store, because leadership may move at any moment. Read `component`, then `manager`, then the stage in
-question.
+A component receives each commit as a `Committed` message, and responds by proposing changes. It keeps no state that it
+cannot rebuild from the store, because leadership can move at any time. Read `component` first, then `manager`.
 """

@@ -1,15 +1,13 @@
-"""The leader-only components: what a manager starts when it gains leadership, and stops, in which order, when it loses
-it.
+"""Lists the leader-only components: the order in which they start and stop, and the objects that they watch.
 
-SwarmKit manager/manager.go `becomeLeader`, `becomeFollower`. Each is a machine with a driver (and so a SimPy process)
-of its own; those that watch the store get one `Committed` message for each commit.
+Follows SwarmKit's manager/manager.go `becomeLeader` and `becomeFollower`. Each component is a state machine with its
+own SimPy process. It receives one `Committed` message for each commit that changes an object it watches.
 """
 
 from __future__ import annotations
 
 from ..api.objects import Cluster, Network, Node, Service, Task, Volume
 
-#: In the order of their start.
 START_ORDER = (
     "key_manager",
     "dispatcher",
@@ -26,8 +24,8 @@ START_ORDER = (
     "csi",
 )
 
-#: In the order of their stop. The jobs orchestrator is missing: it runs on until the manager stops, its writes fail
-#: meanwhile, and a manager that leads again has two of them (a quirk of the original, github:moby/moby#53632).
+#: The jobs orchestrator is missing, as it is in SwarmKit (github:moby/moby#53632). It keeps running until the manager
+#: stops, although its writes fail. A manager that becomes the leader again therefore runs two of them.
 STOP_ORDER = (
     "dispatcher",
     "ca",
@@ -43,7 +41,7 @@ STOP_ORDER = (
     "csi",
 )
 
-#: Which kinds of objects each of them watches: a commit without any of these is not told.
+#: The types of objects that each component watches.
 WATCHES: dict[str, frozenset[type]] = {
     "dispatcher": frozenset({Task, Node, Cluster, Volume}),
     "ca": frozenset({Node, Cluster}),

@@ -1,21 +1,20 @@
-"""The CSI manager: makes what is written of cluster volumes come true, with the drivers' controllers.
+"""The CSI manager: calls the storage drivers' controllers to create, publish and delete cluster volumes.
 
-SwarmKit manager/csi/manager.go. The life of a volume, and who takes each step:
+Follows SwarmKit's manager/csi/manager.go. These are the states of a volume, and the components that set them:
 
-    created           a driver made it                             here, for a volume without info
-    PENDING_PUBLISH   a task was placed that uses it on a node     scheduler
-    PUBLISHED         the node can reach it                        here
-    PENDING_NODE_UNPUBLISH   no task there uses it any more        scheduler
-    PENDING_UNPUBLISH        the node let go of it                 dispatcher, as the node's agent reports
-    (gone)            the node cannot reach it any more            here
-    deleted           its user removed it, the driver destroyed it  here, for one that is marked
+    created                  the driver created the volume                     this file
+    PENDING_PUBLISH          a task that uses it was placed on a node          scheduler
+    PUBLISHED                the node has access to it                         this file
+    PENDING_NODE_UNPUBLISH   no task on the node uses it any longer            scheduler
+    PENDING_UNPUBLISH        the node's agent has released it                  dispatcher
+    (status removed)         the node no longer has access                     this file
+    deleted                  the user removed it and the driver destroyed it   this file
 
-Every change of a volume puts it in a queue, which is worked off one volume at a time; what fails is tried again, later
-each time. A new leader asks for all volumes. Drivers are told of nodes by the drivers' own ids for them, which each
-node reports.
+Each changed volume is queued, and a new leader queues all volumes. They are processed one at a time, and failures are
+retried with backoff. Calls to a driver identify a node by the driver's own ID for it, which the node reports.
 
-Two quirks, as in the original: the publish states are written as they were when the work on the volume began, so that
-a node which the scheduler added meanwhile is lost; and the text of a failure is written only along with a success.
+Two quirks of SwarmKit are kept. Publish statuses are written from the copy that was read when processing started, so a
+node that the scheduler added in the meantime is lost. An error message is stored only if another node succeeded.
 """
 
 from __future__ import annotations
@@ -43,7 +42,7 @@ class CsiManager(Machine):
         self.node = node
         self.store = store
         self.queue = VolumeWork(self._handle)
-        self._nodes: dict[str, dict[str, str]] = {}  # driver -> node -> the driver's id for it
+        self._nodes: dict[str, dict[str, str]] = {}  # driver -> swarm node ID -> the driver's ID for that node
 
     # -- stimuli --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -71,19 +70,19 @@ class CsiManager(Machine):
 
     def _follow(self, node: Node, gone: bool) -> None:
         if gone:
-            for known in self._nodes.values():
-                known.pop(node.id, None)
+            for csi_ids in self._nodes.values():
+                csi_ids.pop(node.id, None)
         else:
             self._learn(node)
 
     def _learn(self, node: Node) -> None:
-        """A driver that a node does not report any more keeps what it was told of it (`handleNode`)."""
-        for about in node.description.csi if node.description is not None else ():
-            self._nodes.setdefault(about.plugin, {})[node.id] = about.node_id
+        """Record the node's ID for each driver. IDs of drivers that it no longer reports are kept (`handleNode`)."""
+        for info in node.description.csi if node.description is not None else ():
+            self._nodes.setdefault(info.plugin, {})[node.id] = info.node_id
 
-    # -- one volume --
+    # -- processing one volume --
     def _handle(self, id: str, out: Outbox) -> Work:
-        """What there is to do for it now (`handleVolume`). Raises `CsiError`, maybe after a part of it was written."""
+        """Take the volume's next step (`handleVolume`). Raise `CsiError` on failure, possibly after a partial write."""
         volume: Volume | None = self.store.volumes.get(id)
         if volume is None:
             return
@@ -98,9 +97,9 @@ class CsiManager(Machine):
         info = yield out.execute(MakeVolume(_driver(volume), volume, self._secrets(volume)))
 
         def change(tx: Any) -> None:
-            now: Volume | None = tx.get(Volume, volume.id)
-            if now is not None:
-                tx.update(now.evolve(info=info))
+            current: Volume | None = tx.get(Volume, volume.id)
+            if current is not None:
+                tx.update(current.evolve(info=info))
 
         yield out.update(change)
 
@@ -114,7 +113,7 @@ class CsiManager(Machine):
         yield out.update(change)
 
     def _publish(self, volume: Volume, out: Outbox) -> Work:
-        """Each node's state once; those that went well are written together, then the others count as a failure."""
+        """Advance the volume's status on each node once. Store the successes together, then raise for any failure."""
         statuses: Statuses = []
         updated, failed = False, []
         for status in volume.publish_status:
@@ -134,7 +133,7 @@ class CsiManager(Machine):
     def _step(
         self, volume: Volume, status: VolumePublishStatus, out: Outbox
     ) -> Generator[Any, Any, VolumePublishStatus | None]:
-        """The state that the driver brings about, None for one that is over, the same where it is not our turn."""
+        """Return the status after calling the driver, None once unpublished, or `status` if no call is due."""
         if status.state is PublishState.PENDING_PUBLISH:
             node = self._csi_node(volume, status.node_id)
             context = yield out.execute(ControllerPublish(_driver(volume), volume, node, self._secrets(volume)))
@@ -146,15 +145,15 @@ class CsiManager(Machine):
         return status
 
     def _csi_node(self, volume: Volume, node_id: str) -> str:
-        known = self._nodes.get(_driver(volume), {}).get(node_id, "")
-        if not known:
+        csi_id = self._nodes.get(_driver(volume), {}).get(node_id, "")
+        if not csi_id:
             raise CsiError(UNKNOWN_NODE)
-        return known
+        return csi_id
 
     def _secrets(self, volume: Volume) -> Secrets:
-        """Those that exist (manager/csi/secret.go)."""
-        found = [(wanted.key, self.store.secrets.get(wanted.secret)) for wanted in volume.spec.secrets]
-        return tuple((key, secret.spec.data) for key, secret in found if isinstance(secret, Secret))
+        """Return the volume's secrets, skipping those that do not exist (manager/csi/secret.go)."""
+        secrets = [(ref.key, self.store.secrets.get(ref.secret)) for ref in volume.spec.secrets]
+        return tuple((key, secret.spec.data) for key, secret in secrets if isinstance(secret, Secret))
 
 
 def _driver(volume: Volume) -> str:

@@ -1,7 +1,7 @@
-"""Drivers of secrets: plugins on the leader's host that give the value of a secret when a task is about to use it.
+"""Secret drivers: plugins on the leader's host that supply a secret's value when a task is about to use it.
 
-SwarmKit manager/drivers/secrets.go. The dispatcher asks when it first tells a node of the secret. What a driver gives
-is checked like a secret that a user stores; `do_not_reuse` makes it the value for this task alone.
+Follows SwarmKit's manager/drivers/secrets.go. The dispatcher calls the driver when it first sends the secret to a node.
+The value is validated like any other secret. With `do_not_reuse`, the value applies to that one task only.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from .validation import MAX_SECRET_SIZE
 
 
 class SecretRequest(NamedTuple):
-    """What a driver is told of the secret and of the task that wants it (`SecretsProviderRequest`)."""
+    """A driver's input: the secret and the task that needs it (`SecretsProviderRequest`)."""
 
     secret_name: str
     secret_labels: Mapping[str, str]
@@ -36,11 +36,11 @@ class SecretValue(NamedTuple):
 
 
 class DriverError(Exception):
-    """There is no such plugin, or it failed."""
+    """The plugin does not exist, or it failed."""
 
 
 class SecretDrivers(Protocol):
-    """All plugins of the host. `get` raises `DriverError`."""
+    """The secret plugins of a host. `get` raises `DriverError` if it cannot supply a value."""
 
     def get(self, driver: str, request: SecretRequest) -> SecretValue: ...
 
@@ -53,7 +53,7 @@ class NoDrivers:
 
 
 class AllDrivers:
-    """What a simulated manager has: every plugin that a secret names, each with a value of its own for each task."""
+    """The plugins of a simulated manager: every driver exists, and returns a different value for each task."""
 
     def get(self, driver: str, request: SecretRequest) -> SecretValue:
         return SecretValue(f"{request.secret_name} for {request.task_id}".encode(), do_not_reuse=True)
@@ -63,7 +63,10 @@ NO_DRIVERS = NoDrivers()
 
 
 def value_of(secret: Secret, task: Task, drivers: SecretDrivers) -> SecretValue:
-    """Raises `DriverError`, also for a value that no secret may have (`validation.ValidateSecretPayload`)."""
+    """Get a value from the driver. Raise `DriverError` if that fails or the size is invalid.
+
+    The size limits are those of SwarmKit's `validation.ValidateSecretPayload`.
+    """
     assert secret.spec.driver is not None, f"secret {secret.id} has its value in the store"
     value = drivers.get(secret.spec.driver.name, _request(secret, task))
     if not 0 < len(value.data) < MAX_SECRET_SIZE:

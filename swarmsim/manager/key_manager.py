@@ -1,7 +1,7 @@
-"""The key manager: keys for gossip and for the encrypted data plane, three of each, the oldest replaced every 12 hours.
+"""The key manager: keeps three keys each for gossip and the data plane, and replaces the oldest every 12 hours.
 
-SwarmKit manager/keymanager/keymanager.go. The clock starts anew with each leader. Which key
-is which matters here, its bytes do not. Agents are told in their session messages.
+Follows SwarmKit's manager/keymanager/keymanager.go. The timer restarts with each new leader. Keys are only identifiers
+here, and nothing is really encrypted. Agents receive the keys in their session messages.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ MAX_LAMPORT_START = 65_535
 
 
 class KeyManager(Machine):
-    """`subsystems`: whose keys a new cluster gets; a cluster that has keys keeps those that it has."""
+    """A leader-only machine. It creates keys for `subsystems` if the cluster has no keys yet."""
 
     def __init__(self, node: str, store: MemoryStore, subsystems: tuple[str, ...] = SUBSYSTEMS) -> None:
         for subsystem in subsystems:
@@ -48,10 +48,10 @@ class KeyManager(Machine):
         out.set_timer("rotate", ROTATION)
         return self._write(rotated, out)
 
-    def _write(self, make: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def _write(self, transform: Any, out: Outbox) -> Generator[Any, Any, None]:
         def change(tx: Any) -> None:
             for cluster in tx.all(Cluster):
-                tx.update(make(cluster, out))
+                tx.update(transform(cluster, out))
 
         yield out.update(change)
 
@@ -60,7 +60,7 @@ class KeyManager(Machine):
 
 
 def first_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...] = SUBSYSTEMS) -> Cluster:
-    """Three keys for each subsystem, oldest first, from a random point of the Lamport clock."""
+    """Return the cluster with three keys per subsystem, oldest first, starting at a random Lamport time."""
     lamport = out.rng.randint(0, MAX_LAMPORT_START)
     keys = []
     for subsystem in subsystems:
@@ -71,11 +71,11 @@ def first_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...] = SUBS
 
 
 def rotated(cluster: Cluster, out: Outbox) -> Cluster:
-    """The oldest key of each subsystem goes, a new one comes."""
+    """Return the cluster with the oldest key of each subsystem replaced by a new one."""
     lamport, keys = cluster.lamport, []
     for subsystem in dict.fromkeys(key.subsystem for key in cluster.network_keys):
         lamport += 1
         kept = sorted((k for k in cluster.network_keys if k.subsystem == subsystem), key=lambda k: k.lamport)
-        kept = kept[-(KEYS_PER_SUBSYSTEM - 1) :]  # where one is missing, none goes
+        kept = kept[-(KEYS_PER_SUBSYSTEM - 1) :]  # if a key is missing, none is dropped
         keys += [*kept, EncryptionKey(subsystem, lamport, new_id(out.rng))]
     return cluster.evolve(network_keys=tuple(keys), lamport=lamport)

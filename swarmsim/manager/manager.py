@@ -1,8 +1,7 @@
-"""A manager: the leader's components begin and end with leadership.
+"""Starts the leader-only components when a manager gains leadership, and stops them when it loses leadership.
 
-SwarmKit manager/manager.go. On gaining leadership one transaction makes sure that the default
-cluster object, the own node and the predefined networks exist, then the components start; on losing it they are
-stopped one by one.
+Follows SwarmKit's manager/manager.go. Before a new leader starts the components, it commits one transaction that
+creates the default cluster object, its own node and the predefined networks, if they are missing.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from ..trace.events import LeadershipEnded, LeadershipGained
 from .component import START_ORDER, STOP_ORDER
 from .validation import PREDEFINED
 
-#: Makes the machine of that name for this manager, or None where there is none.
+#: Creates the component with the given name, or returns None if there is no such component.
 Factory = Callable[[str], Machine | None]
 
 
@@ -45,8 +44,9 @@ class Manager(Machine):
         self.store = store
         self.spec = spec
         self.make = make
-        self.organisation = organisation  # of its certificate: the id of a cluster that it begins
-        self.more = more  # components beside the swarm's own
+        # From the node's certificate; used as the cluster ID if this manager founds the swarm.
+        self.organisation = organisation
+        self.more = more  # the names of the user's additional components
         self.running: dict[str, None] = {}
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -63,7 +63,7 @@ class Manager(Machine):
 
     def start_components(self, out: Outbox) -> None:
         for name in (*START_ORDER, *self.more):
-            if name in self.running:  # one of an earlier leadership, that was not stopped: now there are two
+            if name in self.running:  # never stopped after an earlier leadership, so a second instance starts
                 name = self._beside(name)
             machine = self.make(name)
             if machine is not None:
@@ -71,7 +71,7 @@ class Manager(Machine):
                 out.spawn(name, machine, {})
 
     def _beside(self, name: str) -> str:
-        """`jobs_orchestrator.2`."""
+        """Return the name for another instance of a running component, such as `jobs_orchestrator.2`."""
         return f"{name}.{1 + sum(other.partition('.')[0] == name for other in self.running)}"
 
     def _become_follower(self, term: int, out: Outbox) -> None:
@@ -83,13 +83,13 @@ class Manager(Machine):
             out.halt(name)
 
     def stop(self, out: Outbox) -> None:
-        """The manager of this node ends altogether: also what outlives its leadership."""
+        """Stop all components when the manager shuts down, including those that outlive a leadership."""
         for name in list(self.running):
             out.halt(name)
         self.running.clear()
 
     def _bootstrap(self, tx: Any, out: Outbox) -> None:
-        """manager.go `becomeLeader`: what must exist; on every later leadership it does, and nothing changes."""
+        """Create the objects that must exist, if no earlier leader has done so (manager.go `becomeLeader`)."""
         if not tx.all(Cluster):
             cluster = new_cluster(self.spec, out, self.node_id)
             tx.create(cluster.evolve(id=self.organisation or cluster.id))
@@ -102,11 +102,11 @@ class Manager(Machine):
             try:
                 tx.create(network)
             except NameConflictError:
-                continue  # there since the first leadership
+                continue  # the first leader created it
 
 
 def _own_certificate(host: str, organisation: str) -> Certificate:
-    """The first manager signed it itself."""
+    """Return the certificate that the first manager issues to itself."""
     return Certificate(role=NodeRole.MANAGER, issuer=first_root(host).signer.name, organisation=organisation)
 
 
@@ -115,9 +115,9 @@ def predefined_spec(name: str) -> NetworkSpec:
 
 
 def new_cluster(spec: ClusterSpec, out: Outbox, host: str = "m1") -> Cluster:
-    """The default cluster object with fresh join tokens (`SWMTKN-1-<digest of the root CA>-<secret>`).
+    """Create the default cluster object with new join tokens (`SWMTKN-1-<digest of the root CA>-<secret>`).
 
-    With autolock there is an unlock key from the start. `host` began the swarm, so the root is its own.
+    With autolock, it also gets an unlock key. `host` is the founder of the swarm, whose root CA the cluster uses.
     """
     digest = (new_id(out.rng) + new_id(out.rng))[:50]
     worker, manager = (f"SWMTKN-1-{digest}-{new_id(out.rng)}" for _ in range(2))

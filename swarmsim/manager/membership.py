@@ -1,8 +1,8 @@
-"""Who belongs to the Raft group: joining, leaving, handing over the leadership.
+"""Tracks the members of the Raft group, and serves requests to join, to leave and to transfer leadership.
 
-SwarmKit manager/state/raft/raft.go `Join`, `Leave`, `removeMember`, `TransferLeadership`, and membership/cluster.go;
-Only the leader changes members, one change at a time. `raft_node` holds one `Membership`,
-asks it who is who, and hands it the requests of the service RaftMembership.
+Follows SwarmKit's manager/state/raft/raft.go (`Join`, `Leave`, `removeMember`, `TransferLeadership`) and
+membership/cluster.go. Only the leader changes the membership, one change at a time. Each `RaftNode` owns one
+`RaftMembership`, and passes it the requests of the gRPC service with that name.
 """
 
 from __future__ import annotations
@@ -31,21 +31,21 @@ NO_WAY = "received context error while waiting for new LB policy update: context
 
 
 class Member(NamedTuple):
-    """A manager as the group knows it: the context of the entry that added it."""
+    """A manager in the Raft group. It is stored as the context of the log entry that added the manager."""
 
     node_id: str
     host: str
 
 
 class Group(NamedTuple):
-    """What a snapshot holds of the membership, beside the configuration that the core keeps."""
+    """The membership data in a snapshot, in addition to the Raft core's own configuration."""
 
     members: tuple[tuple[int, Member], ...]
     removed: tuple[tuple[int, str], ...]
 
 
 class RaftMember(Protocol):
-    """What this file asks of `raft_node.RaftNode`."""
+    """The part of `raft_node.RaftNode` that this module uses."""
 
     node: str
     id: int
@@ -62,52 +62,52 @@ class RaftMember(Protocol):
 
 
 class Membership:
-    """The members by Raft id, and the ids that may never return."""
+    """The members by Raft ID, and the removed IDs, which may never be used again."""
 
     def __init__(self, raft: RaftMember, members: Iterable[tuple[int, Member]]) -> None:
         self.raft = raft
         self.members: dict[int, Member] = dict(members)
-        self.removed: dict[int, str] = {}  # and on which hosts they were
+        self.removed: dict[int, str] = {}  # Raft ID -> the host that the member was on
         self._requests: deque[tuple[Call, Any]] = deque()
         self._serving = False
-        self._awaited: tuple[int, Call, Callable[[], Any]] | None = None  # (id, who asked, what to answer)
+        self._awaited: tuple[int, Call, Callable[[], Any]] | None = None  # (Raft ID, call, response factory)
 
-    # -- who is who --
+    # -- queries --
     def host(self, id: int) -> str:
         member = self.members.get(id)
         return member.host if member is not None else ""
 
     def hosts(self) -> tuple[str, ...]:
-        """The hosts of all members in force."""
+        """Return the hosts of the current members."""
         return tuple(member.host for member in self.in_force())
 
     def in_force(self) -> tuple[Member, ...]:
-        """The members that the configuration in force has."""
+        """Return the members that are in the Raft core's current configuration."""
         return tuple(self.members[id] for id in self.raft.raw.progress if id in self.members)
 
     def node_ids(self) -> tuple[str, ...]:
         return tuple(member.node_id for member in self.in_force())
 
     def find(self, host: str) -> int:
-        """Of the members on one host the latest: one that lost its disk and joined anew is two, and answers as one."""
+        """Return the Raft ID of the newest member on a host. A host that lost its disk and rejoined has two IDs."""
         return next((id for id in reversed(self.members) if self.members[id].host == host), NONE)
 
     def can_remove(self, node_id: str) -> bool:
-        """raft.go `CanRemoveMember`: enough reachable members remain for a quorum.
+        """Return whether the remaining reachable members would form a quorum (raft.go `CanRemoveMember`).
 
-        By the node's id: one that left and joined anew is two members on one host, until the old one is removed.
+        This takes a node ID, because a host that left and rejoined has two members until the old one is removed.
         """
         ids = [id for id in self.raft.raw.progress if id in self.members]
-        left = [id for id in ids if self.members[id].node_id != node_id]
-        reachable = sum(1 for id in left if id == self.raft.id or self.raft.is_active(id))
+        remaining = [id for id in ids if self.members[id].node_id != node_id]
+        reachable = sum(1 for id in remaining if id == self.raft.id or self.raft.is_active(id))
         return reachable >= (len(ids) - 1) // 2 + 1
 
     def statuses(self) -> tuple[tuple[str, bool], ...]:
-        """Node id of each member, and whether this one can reach it (raft.go `GetMemberlist`)."""
+        """Return each member's node ID, and whether this manager can reach it (raft.go `GetMemberlist`)."""
         ids = [id for id in self.raft.raw.progress if id in self.members]
         return tuple((self.members[id].node_id, id == self.raft.id or self.raft.is_active(id)) for id in ids)
 
-    # -- snapshots, and entries that are applied --
+    # -- snapshots and applied entries --
     def save(self) -> Group:
         return Group(tuple(self.members.items()), tuple(self.removed.items()))
 
@@ -116,35 +116,35 @@ class Membership:
         self.removed = dict(group.removed)
 
     def apply(self, change: ConfChange | ConfChangeV2 | None) -> list[int]:
-        """A committed change is in force; returns who is a member no more. No change at all ends a joint one."""
+        """Apply a committed change, and return the IDs that it removes. None ends a joint configuration."""
         if not isinstance(change, ConfChange):
             return self._apply_joint(change)
-        gone = [change.node_id] if change.type is ConfChangeType.REMOVE_NODE else []
+        removed_ids = [change.node_id] if change.type is ConfChangeType.REMOVE_NODE else []
         if self.refusal(change):
-            return gone
-        if gone:
+            return removed_ids
+        if removed_ids:
             self.removed[change.node_id] = self.host(change.node_id)
             self.members.pop(change.node_id, None)
         else:
             assert isinstance(change.context, Member), f"not a member: {change.context!r}"
             self.members[change.node_id] = change.context
-        return gone
+        return removed_ids
 
     def _apply_joint(self, change: ConfChangeV2 | None) -> list[int]:
-        """Several at once, which SwarmKit never asks for: who goes is a member until C_new is alone in force.
+        """Apply a joint-consensus change, which SwarmKit never proposes. A member stays until only C_new is in use.
 
-        Servers of a Raft group by itself keep their ids, so who was dropped may be added again.
+        Servers in a Raft-only cluster keep their IDs, so a removed server may be added again.
         """
         if change is not None and isinstance(change.context, dict):
             self.members |= change.context
             self.removed = {id: host for id, host in self.removed.items() if id not in change.context}
-        gone = [id for id in self.members if id not in self.raft.raw.progress]
-        for id in gone:
+        removed_ids = [id for id in self.members if id not in self.raft.raw.progress]
+        for id in removed_ids:
             self.removed[id] = self.members.pop(id).host
-        return gone
+        return removed_ids
 
     def refusal(self, change: ConfChange) -> str:
-        """Why the change may not be made (membership/cluster.go `ValidateConfigurationChange`); empty: it may."""
+        """Return why the change is invalid, or "" (membership/cluster.go `ValidateConfigurationChange`)."""
         if change.node_id in self.removed:
             return "membership: node was removed during cluster lifetime"
         known = change.node_id in self.members
@@ -159,7 +159,7 @@ class Membership:
         return ""
 
     def applied(self, change: ConfChange | ConfChangeV2 | None, out: Outbox) -> None:
-        """Answer who waits for it."""
+        """Reply to the call that is waiting for this change, if there is one."""
         if self._awaited is None or not isinstance(change, ConfChange) or self._awaited[0] != change.node_id:
             return
         _, call, answer = self._awaited
@@ -167,14 +167,14 @@ class Membership:
         out.reply(call, answer())
 
     def lost_leadership(self, out: Outbox) -> None:
-        """Whoever waits for a change is told; it may commit all the same."""
+        """Fail the call that is waiting for a change, although the change may still commit."""
         if self._awaited is not None:
             out.fail(self._awaited[1], LeadershipLost())
             self._awaited = None
 
     # -- requests --
     def serve(self, call: Call, request: Any, out: Outbox) -> None:
-        """RaftMembership, one request after the other (raft.go `membershipLock`)."""
+        """Queue a membership request. Requests are served one at a time (raft.go `membershipLock`)."""
         self._requests.append((call, request))
         if not self._serving:
             out.start(self._serve(out))
@@ -203,12 +203,14 @@ class Membership:
             yield from self._leave(call, request, out)
 
     def _join(self, call: Call, request: JoinRequest, out: Outbox) -> Generator[Any, Any, None]:
-        """Dial back, then add the member; one that asks again gets its id again, and a new address is told to all."""
+        """Dial the node back, then add it. A known node gets its old ID, and its address is updated if necessary."""
         try:
             yield out.call(Address(request.addr, "api"), KeepAlive(), DIAL_BACK)
         except ApiError as error:
-            why = dial_error(error, request.addr) if error.code != "DeadlineExceeded" else ApiError(error.code, NO_WAY)
-            raise ApiError(error.code, f"{UNREACHABLE}: {why}") from None
+            reason = (
+                dial_error(error, request.addr) if error.code != "DeadlineExceeded" else ApiError(error.code, NO_WAY)
+            )
+            raise ApiError(error.code, f"{UNREACHABLE}: {reason}") from None
         member = Member(request.node_id, request.addr)
         id = next((id for id, m in self.members.items() if m.node_id == request.node_id), NONE)
         if id != NONE and self.members[id] == member:
@@ -220,7 +222,7 @@ class Membership:
         yield from self._change(call, change, lambda: JoinResponse(id, tuple(self.members.items())), out)
 
     def _free_id(self, out: Outbox) -> int:
-        """Random, and neither a member's nor ever a member's before."""
+        """Return a random Raft ID that has never been used."""
         while True:
             id = out.rng.getrandbits(63)
             if id != NONE and id not in self.members and id not in self.removed:
@@ -237,7 +239,7 @@ class Membership:
     def _change(
         self, call: Call, change: ConfChange, answer: Callable[[], Any], out: Outbox
     ) -> Generator[Any, Any, None]:
-        """Propose it, and hold the lock until it is applied or nobody waits for it any more."""
+        """Propose a change, and block later requests until it is applied or the call fails."""
         self._awaited = (change.node_id, call, answer)
         self.raft.propose_change(change, out)
         while self._awaited is not None:
@@ -247,7 +249,7 @@ class Membership:
             yield out.sleep(TRANSFER_POLL // 10)
 
     def _transfer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
-        """Hand over, and wait until somebody else leads (raft.go `TransferLeadership`)."""
+        """Transfer leadership, and wait until another member is the leader (raft.go `TransferLeadership`)."""
         raft = self.raft
         if not raft.is_leader:
             raise LeadershipLost
@@ -255,14 +257,14 @@ class Membership:
         if peer == NONE:
             raise ApiError("Unknown", "raft: no elected cluster leader")
         raft.transfer(peer, out)
-        limit = min(out.now + TRANSFER_LIMIT, call.deadline)
+        deadline = min(out.now + TRANSFER_LIMIT, call.deadline)
         while raft.raw.leader_id in (NONE, raft.id):
-            if out.now >= limit:
+            if out.now >= deadline:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
             yield out.sleep(TRANSFER_POLL)
 
     def pick_active(self, out: Outbox) -> int:
-        """An active peer; "longest active" is meant, but any is taken (transport.go `longestActive`)."""
+        """Return a random active peer. Despite its name, transport.go `longestActive` also picks an arbitrary one."""
         raft = self.raft
         peers = [id for id in raft.raw.progress if id != raft.id and raft.is_active(id)]
         return int(out.rng.choice(peers)) if peers else NONE

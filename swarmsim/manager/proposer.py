@@ -1,8 +1,8 @@
-"""The store's update lock and its way to Raft: one transaction at a time, in the order of asking.
+"""Proposes the store's transactions to Raft, one at a time and in the order in which they were submitted.
 
-A write holds the lock through its Raft round trip (SwarmKit manager/state/store/memory.go `Update`, `Batch`), so writes
-are strictly serial and a slow quorum blocks all writers. The lock is plain Python: a queue. Loss of leadership ends all
-that wait with `LeadershipLost`; what was proposed may commit all the same.
+A write holds the store's update lock until Raft commits it (SwarmKit manager/state/store/memory.go `Update`, `Batch`).
+Writes are therefore strictly serial, and a slow quorum blocks all writers. The lock is implemented as a queue. When
+leadership is lost, all waiting writes fail with `LeadershipLost`, although one that was proposed may still commit.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from ..store.transaction import Transaction
 
 #: memory.go `MaxChangesPerTransaction`.
 MAX_CHANGES_PER_TRANSACTION = 200
-#: memory.go `MaxTransactionBytes`: a proposal is no larger; a batch is cut at three quarters of it.
+#: The maximum size of a proposal (memory.go `MaxTransactionBytes`). A batch is split at three quarters of it.
 MAX_TRANSACTION_BYTES = 3 << 19
 BATCH_BYTES = MAX_TRANSACTION_BYTES * 3 // 4
 TOO_LARGE = "raft: raft message is too large and can't be sent"
-#: memory.go `WedgeTimeout`: a lock that is held for longer makes the leader hand over (raft.go `Run`).
+#: A leader that holds the lock for longer transfers leadership (memory.go `WedgeTimeout`, raft.go `Run`).
 WEDGE_TIMEOUT: Micros = 30 * SECOND
 
 Done = Callable[[Any, Exception | None, int], None]  # result, error, cause
@@ -32,7 +32,7 @@ Propose = Callable[[Proposal, int, Callable[[int], None]], None]  # proposal, ca
 
 
 class Job:
-    """One `Update` or `Batch` of one machine, waiting for the lock or holding it."""
+    """An `Update` (if `single`) or a `Batch` that is waiting for the lock or holding it."""
 
     __slots__ = ("cause", "changes", "component", "done", "position", "results", "single")
 
@@ -49,7 +49,7 @@ class Job:
 
 
 class Proposer:
-    """`propose` hands a proposal to Raft; `clock` gives the leader's time for created_at and updated_at."""
+    """The update lock. `propose` passes a proposal to Raft, and `clock` returns the time for object timestamps."""
 
     def __init__(self, store: MemoryStore, propose: Propose, clock: Callable[[], int]) -> None:
         self.store = store
@@ -61,20 +61,20 @@ class Proposer:
         self._held_since: Micros = 0
         self._handing_on = False
 
-    # -- asking for the lock --
+    # -- acquiring the lock --
     def update(self, machine: str, change: Callable[[Any], Any], cause: int, done: Done) -> None:
         self._submit(Job([change], True, component_of(machine), cause, done))
 
     def batch(self, machine: str, changes: list[Callable[[Any], Any]], cause: int, done: Done) -> None:
         self._submit(Job(changes, False, component_of(machine), cause, done))
 
-    def _submit(self, job: Job) -> None:
-        self._queue.append(job)
+    def _submit(self, write: Job) -> None:
+        self._queue.append(write)
         if self._holder is None:
             self._next()
 
     def _next(self) -> None:
-        """Hand the lock to whoever has waited longest. A loop, for many in a row may have nothing to propose."""
+        """Give the lock to the oldest write. This loops because many writes in a row may have nothing to propose."""
         if self._handing_on:
             return
         self._handing_on = True
@@ -88,55 +88,54 @@ class Proposer:
 
     @property
     def held(self) -> bool:
-        """Does a transaction hold the lock?"""
         return self._holder is not None
 
     def wedged(self, now: Micros) -> bool:
-        """Has one transaction held the lock for more than 30 s? (memory.go `Wedged`)"""
+        """Return whether one transaction has held the lock for more than 30 s (memory.go `Wedged`)."""
         return self._holder is not None and now - self._held_since > WEDGE_TIMEOUT
 
-    # -- holding it --
-    def _run(self, job: Job) -> None:
-        """Run changes until a proposal must be made, or the job is done."""
-        tx = Transaction(self.store, self.clock(), job.cause)
-        while job.position < len(job.changes) and not _is_full(tx):
-            change = job.changes[job.position]
-            job.position += 1
+    # -- holding the lock --
+    def _run(self, write: Job) -> None:
+        """Run the write's changes until the transaction is full or none are left, then propose the transaction."""
+        tx = Transaction(self.store, self.clock(), write.cause)
+        while write.position < len(write.changes) and not _is_full(tx):
+            change = write.changes[write.position]
+            write.position += 1
             try:
                 result = change(tx)
             except ApiError as error:
-                if job.single:
-                    return self._finish(job, None, error, job.cause)
+                if write.single:
+                    return self._finish(write, None, error, write.cause)
                 result = error
-            job.results.append(result if job.single or isinstance(result, Exception) else None)
+            write.results.append(result if write.single or isinstance(result, Exception) else None)
         if not tx.actions:
-            return self._finish(job, job.results[0] if job.single else job.results, None, job.cause)
+            return self._finish(write, write.results[0] if write.single else write.results, None, write.cause)
         if not self.leading:
-            return self._finish(job, None, LeadershipLost(), job.cause)
+            return self._finish(write, None, LeadershipLost(), write.cause)
         if tx.size > MAX_TRANSACTION_BYTES:
-            return self._finish(job, None, ApiError("Unknown", TOO_LARGE), job.cause)
+            return self._finish(write, None, ApiError("Unknown", TOO_LARGE), write.cause)
         try:
-            # The core may have stepped down without having said so yet.
-            self.propose(Proposal(tuple(tx.actions), job.component, job.single), job.cause, self._committed)
+            # This can fail, because the Raft core may have stepped down without reporting it yet.
+            self.propose(Proposal(tuple(tx.actions), write.component, write.single), write.cause, self._committed)
         except ApiError as error:
-            self._finish(job, None, error, job.cause)
+            self._finish(write, None, error, write.cause)
         return None
 
     def _committed(self, cause: int) -> None:
-        """The holder's proposal is committed and applied to the store."""
-        job = self._holder
-        assert job is not None, "a commit without a proposal that waits"
-        if job.position < len(job.changes):
-            # A batch gives the lock back between its transactions, so that other writers interleave.
-            self._queue.append(job)
+        """Continue or finish the lock holder's write, whose proposal has been applied to the store."""
+        write = self._holder
+        assert write is not None, "a commit without a proposal that waits"
+        if write.position < len(write.changes):
+            # A batch releases the lock between its transactions, so that other writers can interleave.
+            self._queue.append(write)
             self._holder = None
             self._next()
         else:
-            self._finish(job, job.results[0] if job.single else job.results, None, cause)
+            self._finish(write, write.results[0] if write.single else write.results, None, cause)
 
-    def _finish(self, job: Job, result: Any, error: Exception | None, cause: int) -> None:
+    def _finish(self, write: Job, result: Any, error: Exception | None, cause: int) -> None:
         self._holder = None
-        job.done(result, error, cause)
+        write.done(result, error, cause)
         self._next()
 
     # -- leadership --
@@ -144,13 +143,13 @@ class Proposer:
         self.leading = True
 
     def lost(self) -> None:
-        """Cancel every waiting proposal, before anything else is applied (raft.go, leadership loss)."""
+        """Fail every waiting write. As in raft.go, this must happen before any further entry is applied."""
         self.leading = False
         waiting = ([self._holder] if self._holder else []) + list(self._queue)
         self._queue.clear()
         self._holder = None
-        for job in waiting:
-            job.done(None, LeadershipLost(), job.cause)
+        for write in waiting:
+            write.done(None, LeadershipLost(), write.cause)
 
 
 def _is_full(tx: Transaction) -> bool:
@@ -158,5 +157,5 @@ def _is_full(tx: Transaction) -> bool:
 
 
 def component_of(machine: str) -> Component:
-    """Of `jobs_orchestrator.2`, a second one beside the first, too."""
+    """Return the component for a machine name, ignoring an instance suffix as in `jobs_orchestrator.2`."""
     return COMPONENT_OF.get(machine.partition(".")[0], Component.ORCHESTRATOR)

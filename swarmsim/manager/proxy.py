@@ -1,8 +1,8 @@
-"""The proxy: every manager serves every API, a follower by passing the request on to the leader.
+"""Forwards API requests from a follower to the leader, so that every manager can serve every API.
 
-SwarmKit protobuf/plugin/raftproxy and manager/state/raft/raft.go `LeaderConn`. At most one hop; a call that a broken
-connection ended is tried once more (streams are not); without a leader for more than ten ticks the refusal is
-immediate. It also carries what the leader's dispatcher pushes to agents that are connected here.
+Follows SwarmKit's protobuf/plugin/raftproxy and manager/state/raft/raft.go `LeaderConn`. A request is forwarded at most
+once. A call whose connection breaks is retried once, unless it opens a stream. After more than ten ticks without a
+leader, requests fail immediately. The proxy also relays the dispatcher's messages to the agents connected here.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ POLL: Micros = SECOND
 RETRY_POLL: Micros = SECOND // 2
 LOST_QUORUM_TICKS = 10
 
-#: Requests that open a stream: the client must try again by itself.
+#: Requests that open a stream. The proxy leaves retrying them to the client.
 STREAMS = (SessionRequest, AssignmentsRequest)
 
 #: gRPC service -> the machine that serves it on the leader.
@@ -30,19 +30,19 @@ SERVED_BY = {"control": "controlapi", "dispatcher": "dispatcher", "ca": "ca", "m
 
 
 class Leadership(Protocol):
-    """What the proxy asks of the manager's Raft node."""
+    """The part of the manager's Raft node that the proxy uses."""
 
     ticks_without_leader: int
 
     def leader_host(self) -> str:
-        """The leader as this member knows it ("" if it knows none, or cannot reach it)."""
+        """Return the leader's host, or "" if the leader is unknown or unreachable."""
 
     @property
     def is_leader(self) -> bool: ...
 
 
 class NotYet:
-    """A manager that is joining or shutting down: it listens, and knows of no leader."""
+    """A stand-in for the Raft node while a manager is joining or shutting down. It never has a leader."""
 
     ticks_without_leader = 0
     is_leader = False
@@ -55,11 +55,11 @@ class Proxy(Machine):
     def __init__(self, node: str, raft: Leadership) -> None:
         self.node = node
         self.raft = raft
-        self._relays: dict[str, str] = {}  # agent's host -> leader that its session goes to
-        self.waiting: dict[tuple[Address, int], Call] = {}  # for a leader
+        self._relays: dict[str, str] = {}  # agent's host -> the leader to which its session is forwarded
+        self.waiting: dict[tuple[Address, int], Call] = {}  # the calls that are waiting for a leader
 
     def take_over(self, sessions: Mapping[str, tuple[str, str]], leader: str) -> None:
-        """A cluster that is handed over formed: which agents are connected here."""
+        """Start relaying the sessions of a pre-formed cluster whose agents are connected to this manager."""
         if leader != self.node:
             self._relays = {host: leader for host, (_, manager) in sessions.items() if manager == self.node}
 
@@ -73,7 +73,7 @@ class Proxy(Machine):
         return None
 
     def _astray(self, call: Call) -> ApiError:
-        """Another manager takes this one for the leader. It is one whose components have not begun, or it is not."""
+        """Return the error for a forwarded call, when this manager is not the leader or is still starting as one."""
         if self.raft.leader_host() == self.node:
             return ApiError("Aborted", f"{call.service} is stopped")
         return ApiError("ResourceExhausted", f"more than one redirect to leader from: {call.src.node}")
@@ -97,7 +97,7 @@ class Proxy(Machine):
         return (yield from self._ask(leader, call, out))
 
     def _healthy_leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
-        """After a broken connection: every 500 ms, until a leader says that its Raft member serves."""
+        """Poll every 500 ms after a broken connection, until a leader's Raft member passes a health check."""
         while True:
             yield out.sleep(RETRY_POLL)
             leader = yield from self._leader(call, out)
@@ -115,25 +115,25 @@ class Proxy(Machine):
         if leader == self.node and served_by == call.service:
             raise ApiError("Aborted", f"{served_by} is stopped")
         request = Forwarded(call.request, call.src.node, call.certificate)
-        left = max(call.deadline - out.now, 1)
-        answer = yield out.call(Address(leader, served_by), request, left)
+        timeout = max(call.deadline - out.now, 1)
+        answer = yield out.call(Address(leader, served_by), request, timeout)
         if type(call.request) is SessionRequest:
             self._relays[call.src.node] = leader
         return answer
 
     def _leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
-        """Wait for a leader, up to the caller's deadline; fail at once when there has been none for long."""
+        """Wait for a leader until the call's deadline. Fail immediately if the quorum is considered lost."""
         while True:
             leader = self.raft.leader_host()
             if leader:
                 return leader
             if self.raft.ticks_without_leader > LOST_QUORUM_TICKS:
                 raise ApiError("Unknown", NO_LEADER)
-            last = out.now + POLL > call.deadline
+            is_last_poll = out.now + POLL > call.deadline
             self.waiting[call.src, call.id] = call
-            yield out.sleep(max(call.deadline - out.now, 0) if last else POLL)
+            yield out.sleep(max(call.deadline - out.now, 0) if is_last_poll else POLL)
             self.waiting.pop((call.src, call.id), None)
-            if last:
+            if is_last_poll:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -142,7 +142,7 @@ class Proxy(Machine):
         return None
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
-        """The leader's process died: the streams that went to it end."""
+        """End the sessions that were forwarded to a leader whose connection was reset."""
         for agent in [a for a, leader in self._relays.items() if leader == node]:
             del self._relays[agent]
             out.send(Address(agent, "agent"), SessionEnded("", "connection reset"), REPLY)

@@ -1,11 +1,11 @@
-"""A Raft member whose timeouts are measured by the clock instead of in ticks (a scenario's `raft: {tick: clock}`).
+"""A Raft member with microsecond timeouts instead of coarse ticks (a scenario's `raft: {tick: clock}`).
 
-SwarmKit's member lives by a ticker of one second, and so does `raft_node`. What the papers measured has timeouts like
-150 to 155 ms and timers to the microsecond (LogCabin: `startElectionAt`). The core knows ticks only, so here a tick is
-a microsecond; but a core that idles only counts, and what is only counted can be counted afterwards. So the driver
-sleeps until the tick that does something (a timeout, a heartbeat, a look at the quorum), and before anything else
-happens it adds the ticks that have passed. That is exact: no tick is lost, not even to a write that keeps the member
-from acting; what falls due then is done when the disk is.
+SwarmKit, like `raft_node`, ticks once a second. The experiments in the Raft papers use timeouts such as 150 to 155 ms
+and microsecond timers (LogCabin's `startElectionAt`). The Raft core counts only ticks, so here a tick is a microsecond.
+Most ticks only increment a counter. This class therefore sleeps until the next *active* tick (an election timeout, a
+heartbeat or a quorum check), and adds the elapsed ticks before the core handles anything else.
+
+The result is exact, and no tick is lost. A tick that falls due during a disk write runs when the write completes.
 """
 
 from __future__ import annotations
@@ -18,16 +18,17 @@ from ..raft.raft import RawNode
 from ..raft.state import LEADER
 from .raft_node import RaftNode
 
-#: raft.go waits so many ticks without a leader before it says that the quorum is lost: one election timeout.
+#: raft.go declares the quorum lost after this many ticks without a leader, which is one election timeout.
 ELECTION_TICKS = 10
 
 
 class ClockedRaftNode(RaftNode):
-    """`_counted`: up to when the core has counted. While it dozes, `_wake` counts."""
+    """A `RaftNode` that counts ticks lazily. While heartbeats are skipped, `_wake` does the counting instead."""
 
+    #: The time up to which ticks have been added to the core.
     _counted: Micros = 0
-    _led_at: Micros = 0  # when it last knew a leader
-    _armed: Micros = -1  # when the timer rings, as far as known
+    _led_at: Micros = 0  # when this member last had a leader
+    _armed: Micros = -1  # when the tick timer fires, or -1 if unknown
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         self._counted = out.now
@@ -46,25 +47,28 @@ class ClockedRaftNode(RaftNode):
         return None
 
     def election_deadline(self, next_tick: Micros | None) -> Micros | None:
-        """The timer rings only for ticks that do something, so the next tick follows from what was counted."""
+        """Return the election deadline. `next_tick` is ignored, because the timer fires only for active ticks."""
         return super().election_deadline(self._counted + self.tick)
 
     # -- counting --
     def _idle(self) -> int:
-        """How many ticks the core would only count, from where it stands."""
+        """Return the number of ticks before the next active tick."""
         raw = self.raw
         if raw.role is LEADER:
             config = raw.config
-            beat, look = config.heartbeat_tick - raw.heartbeat_elapsed, config.election_tick - raw.election_elapsed
-            return max(min(beat, look) - 1, 0)
+            until_heartbeat, until_check = (
+                config.heartbeat_tick - raw.heartbeat_elapsed,
+                config.election_tick - raw.election_elapsed,
+            )
+            return max(min(until_heartbeat, until_check) - 1, 0)
         return max(raw.randomized_election_timeout - raw.election_elapsed - 1, 0)
 
     def _due(self) -> Micros:
-        """When the next tick comes that does something, if nothing happens before."""
+        """Return the time of the next active tick, assuming that nothing happens before it."""
         return self._counted + (self._idle() + 1) * self.tick
 
     def _count(self, now: Micros) -> None:
-        """Add the ticks that have passed, but none that does something: that one is taken, here or late."""
+        """Add the elapsed idle ticks to the core's counters. An active tick is left for `_tick` to run."""
         if self._dozing_since is not None:
             return
         ticks = min((now - self._counted) // self.tick, self._idle())
@@ -83,7 +87,7 @@ class ClockedRaftNode(RaftNode):
             self._count(out.now)
             super()._tick(out)
 
-    # -- what reads or sets the core's counters counts first --
+    # -- overrides that count the elapsed ticks before the core's counters are used --
     def _step(self, rpc: Any, out: Outbox) -> None:
         self._count(out.now)
         super()._step(rpc, out)
@@ -102,7 +106,7 @@ class ClockedRaftNode(RaftNode):
         self._arm(out)
 
     def _arm(self, out: Outbox) -> None:
-        """See to it that the timer rings when the next tick does something. One that rings too early does nothing."""
+        """Make sure that the timer fires by the next active tick. Firing too early is harmless."""
         if self._dozing_since is not None or not (self.raw.promotable() or self.raw.role is LEADER):
             return
         due = max(self._due(), out.now)
@@ -110,7 +114,7 @@ class ClockedRaftNode(RaftNode):
             self._armed = due
             out.set_timer("tick", due - out.now)
 
-    # -- sleep: `_wake` counts what passed since `_last_tick` --
+    # -- skipping heartbeats: `_wake` counts the ticks since `_last_tick` --
     def _doze(self, out: Outbox) -> None:
         self._count(out.now)
         self._last_tick = out.now

@@ -1,9 +1,9 @@
-"""The resource API: a node's own container, that is no task of the swarm, joins an attachable network.
+"""The resource API, which attaches a standalone container (one that is not a task) to an attachable network.
 
-SwarmKit manager/resourceapi/allocator.go. The attachment is a task that is bound to
-the caller's node from the start, so that the allocator gives it addresses, the scheduler confirms it, and the node is
-told of them like of any task. A service of its own in the original, served here beside the control API; other than
-there, a node that is no manager may ask.
+Follows SwarmKit's manager/resourceapi/allocator.go. The attachment is stored as a task that is bound to the caller's
+node from the start. Like any task, it is then allocated, confirmed by the scheduler, and sent to the node. SwarmKit has
+a separate gRPC service for this, but here the control API's machine serves it. Unlike the control API, it accepts calls
+from workers.
 """
 
 from __future__ import annotations
@@ -32,13 +32,13 @@ class ResourceAllocator:
         }
 
     def attach(self, request: AttachNetwork, out: Outbox) -> Serving:
-        """Answered with the attachment's id, which is its task's."""
-        wanted = request.network
-        network: Network | None = self.store.networks.get(wanted) or self.store.by_name(Network, wanted)
+        """Create an attachment task and return its ID, which is also the attachment's ID."""
+        reference = request.network
+        network: Network | None = self.store.networks.get(reference) or self.store.by_name(Network, reference)
         if network is None:
-            raise ApiError("NotFound", f"network {wanted} not found")
+            raise ApiError("NotFound", f"network {reference} not found")
         if not network.spec.attachable:
-            raise ApiError("PermissionDenied", f"network {wanted} not manually attachable")
+            raise ApiError("PermissionDenied", f"network {reference} not manually attachable")
         id, network_id = new_id(out.rng), network.id
 
         def change(tx: Any) -> str:

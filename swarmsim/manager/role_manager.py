@@ -1,8 +1,8 @@
-"""The role manager: makes a node's role, and the Raft group, follow the role that is desired.
+"""The role manager: promotes and demotes nodes until their roles and the Raft group match the desired roles.
 
-SwarmKit manager/role_manager.go. Promotion: the role is written at once, and the node joins
-the group by itself. Demotion: first out of the group, if that loses no quorum; the role follows on the next event or
-tick that finds it out. A leader that is demoted hands over, and its successor removes it.
+Follows SwarmKit's manager/role_manager.go. To promote a node, it writes the role, and the node then joins the Raft
+group on its own. To demote a node, it first removes the node from the group, provided that a quorum remains. It writes
+the role at a later event or retry. A demoted leader transfers leadership, and the next leader removes it.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ REMOVAL_LIMIT: Micros = 5 * SECOND
 
 
 class RoleManager(Machine):
-    """`members()` gives the Raft group as it is; `can_remove(node_id)` says whether a quorum survives that.
+    """A leader-only machine that reconciles each node when it changes, and retries unfinished work every 5 s.
 
-    An event makes it look at that node alone; what is left over is tried again every 5 s.
+    `members()` returns the current Raft members. `can_remove(node_id)` returns whether a quorum would remain.
     """
 
     def __init__(
@@ -40,8 +40,8 @@ class RoleManager(Machine):
         self.store = store
         self.members = members
         self.can_remove = can_remove
-        self._pending: dict[str, int] = {}  # node id -> cause: its role is not what is desired
-        self._removing: dict[str, int] = {}  # node id -> cause: a member whose node object is gone
+        self._pending: dict[str, int] = {}  # node ID -> causing event, for nodes that lack their desired role
+        self._removing: dict[str, int] = {}  # node ID -> causing event, for members whose node was deleted
         self._queue: list[tuple[str, int]] = []
         self._ticking = False
 
@@ -54,7 +54,7 @@ class RoleManager(Machine):
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert type(message) is Committed, f"a role manager got {message!r}"
-        gone = []
+        deleted = []
         for change in message.changes:
             if type(change.new) is not Node:
                 continue
@@ -62,19 +62,19 @@ class RoleManager(Machine):
             if change.kind is REMOVE:
                 self._pending.pop(change.new.id, None)
                 self._removing[change.new.id] = cause
-                gone.append(change.new.id)
+                deleted.append(change.new.id)
             else:
                 self._queue.append((change.new.id, cause))
-        return self._work(gone, out) if self._queue or gone else None
+        return self._work(deleted, out) if self._queue or deleted else None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         self._ticking = False
         self._queue += self._pending.items()
         return self._work(list(self._removing), out)
 
-    def _work(self, gone: list[str], out: Outbox) -> Generator[Any, Any, None]:
-        """Members whose nodes are gone leave the group; then the roles of the nodes in the queue."""
-        for id in gone:
+    def _work(self, deleted: list[str], out: Outbox) -> Generator[Any, Any, None]:
+        """Remove the deleted nodes from the Raft group, then reconcile the roles of the queued nodes."""
+        for id in deleted:
             out.cause = self._removing[id]
             if (yield from self._out_of_the_group(id, out)):
                 del self._removing[id]
@@ -83,7 +83,7 @@ class RoleManager(Machine):
             out.cause = cause
             yield from self._reconcile(id, cause, out)
         if (self._pending or self._removing) and not self._ticking:
-            self._ticking = True  # a ticker: what happens meanwhile does not put it off
+            self._ticking = True  # like a Go ticker, the timer is not postponed by later events
             out.set_timer("retry", RETRY)
 
     def _reconcile(self, id: str, cause: int, out: Outbox) -> Generator[Any, Any, None]:
@@ -93,7 +93,7 @@ class RoleManager(Machine):
             return
         self._pending.setdefault(id, cause)
         if node.spec.desired_role is NodeRole.WORKER and any(m.node_id == id for m in self.members()):
-            # The role is written on a later event or tick, that finds it out of the group.
+            # The role is written at a later event or retry, once the node has left the group.
             yield from self._out_of_the_group(id, out)
             return
         try:
@@ -101,11 +101,14 @@ class RoleManager(Machine):
         except LeadershipLost:
             raise
         except ApiError:
-            return  # tried again with the next tick
+            return  # the timer retries it
         self._pending.pop(id, None)
 
     def _out_of_the_group(self, id: str, out: Outbox) -> Generator[Any, Any, bool]:
-        """Is it out? (It was never in, or it could be removed.) One limit for the hand-over and the removal."""
+        """Try to remove a node from the Raft group, and return whether it is now outside the group.
+
+        The leadership transfer and the removal share one timeout.
+        """
         member = next((m for m in self.members() if m.node_id == id), None)
         if member is None:
             return True
@@ -116,7 +119,7 @@ class RoleManager(Machine):
         if member.host == self.node:
             try:
                 yield out.call(raft, TransferLeadership(), REMOVAL_LIMIT)
-                return False  # the new leader's role manager removes this one
+                return False  # the next leader's role manager removes this node
             except ApiError:
                 if out.now >= deadline:
                     return False

@@ -1,7 +1,8 @@
-"""Go templates in container specs, as far as the control API must refuse them (SwarmKit template/{expand,context}.go).
+"""Finds invalid Go templates in container specs, so that the control API can reject them.
 
-`{{.Node.Hostname}}` in a hostname, an environment value or a mount is filled in by the agent. Here only names are
-looked at: an action that is one plain path or one bare word is understood, everything else is let pass.
+Follows SwarmKit's template/{expand,context}.go. The agent expands a template like `{{.Node.Hostname}}` in a hostname,
+an environment value or a mount. This module checks only actions that are a plain field path or a single word, and
+accepts all others.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ import re
 
 from ..api.specs import ContainerSpec
 
-#: What a template may name; None: whatever follows (labels).
+#: The fields that a template may use. None would allow any field, as for labels.
 _CONTEXT: dict[str, tuple[str, ...] | None] = {
     "Service": ("ID", "Name", "Labels"),
     "Node": ("ID", "Hostname", "Platform"),
@@ -19,16 +20,16 @@ _CONTEXT: dict[str, tuple[str, ...] | None] = {
 _ACTION = re.compile(r"\{\{-?\s*(.*?)\s*-?\}\}", re.DOTALL)
 _PATH = re.compile(r"(?:\.[A-Za-z_]\w*)+", re.ASCII)
 _WORD = re.compile(r"[A-Za-z_]\w*", re.ASCII)
-#: Words that are no functions, or functions without arguments.
+#: Keywords, and functions without arguments.
 _KNOWN = frozenset({"break", "continue", "else", "end", "false", "nil", "print", "println", "true"})
 
 
 class TemplateError(ValueError):
-    """The message is Go's."""
+    """An invalid template, with the same message as in Go."""
 
 
 def check_templates(container: ContainerSpec) -> None:
-    """Raises `TemplateError` for the first text that cannot be expanded, in the order of expand.go."""
+    """Raise `TemplateError` for the first value that cannot be expanded, in the order of expand.go."""
     for entry in container.env:
         _check("env", entry.partition("=")[2])
     for mount in container.mounts:
@@ -37,14 +38,14 @@ def check_templates(container: ContainerSpec) -> None:
     _check("hostname", container.hostname)
 
 
-def _check(what: str, text: str) -> None:
+def _check(field: str, text: str) -> None:
     if "{{" not in text:
         return
     problem = _unclosed(text)
     for action in _ACTION.finditer(text):
         problem = problem or _wrong(action.group(1), action.start(1))
     if problem:
-        raise TemplateError(f"expanding {what} failed: template: expansion:{problem}")
+        raise TemplateError(f"expanding {field} failed: template: expansion:{problem}")
 
 
 def _unclosed(text: str) -> str:
@@ -58,10 +59,10 @@ def _wrong(action: str, column: int) -> str:
     if not _PATH.fullmatch(action):
         return ""
     first, *rest = action[1:].split(".")
-    known = _CONTEXT.get(first, ())
-    where = f'1:{column}: executing "expansion" at <{action}>: '
+    fields = _CONTEXT.get(first, ())
+    prefix = f'1:{column}: executing "expansion" at <{action}>: '
     if first not in _CONTEXT:
-        return f"{where}can't evaluate field {first} in type template.Context"
-    if rest and known is not None and rest[0] not in known:
-        return f"{where}can't evaluate field {rest[0]} in {first}"
+        return f"{prefix}can't evaluate field {first} in type template.Context"
+    if rest and fields is not None and rest[0] not in fields:
+        return f"{prefix}can't evaluate field {rest[0]} in {first}"
     return ""

@@ -1,6 +1,6 @@
-"""What a spec may say: SwarmKit's rules with its texts (manager/controlapi/service.go, secret.go, common.go).
+"""Validates specs with SwarmKit's rules and error messages (manager/controlapi/service.go, secret.go, common.go).
 
-Every refusal is an `ApiError` as gRPC carries it.
+Each `check_` function raises an `ApiError` with the gRPC status code that SwarmKit returns.
 """
 
 from __future__ import annotations
@@ -34,14 +34,14 @@ from ..api.specs import (
 from ..errors import ApiError
 from .templates import TemplateError, check_templates
 
-# The original's `^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9]+)*$`, in a form that cannot take exponential time.
+# SwarmKit's `^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9]+)*$`, rewritten so that it cannot take exponential time.
 _DNS_NAME = re.compile(r"[a-zA-Z0-9]+(?:[-_]+[A-Za-z0-9]+)*")
-# distribution/reference: [domain[:port]/]path[:tag][@digest]; enough of it to tell a reference from a slip.
+# [domain[:port]/]path[:tag][@digest]: enough of distribution/reference's grammar to catch typos.
 _PATH = r"[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*"
 _DOMAIN = r"(?:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?)(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?)*(?::[0-9]+)?"
 _TAG, _DIGEST = r"\w[\w.-]{0,127}", r"[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,}"
 _IMAGE = re.compile(rf"(?:{_DOMAIN}/)?{_PATH}(?:/{_PATH})*(?::{_TAG})?(?:@{_DIGEST})?", re.ASCII)
-_IDENTIFIER = re.compile(r"[a-f0-9]{64}")  # an image's id is no reference
+_IDENTIFIER = re.compile(r"[a-f0-9]{64}")  # an image ID, which is not a valid reference
 MIN_NANO_CPUS = 1_000_000
 MAX_SECRET_SIZE = 500 * 1024  # bytes (api/validation/secrets.go)
 MIN_MEMORY = 4 << 20
@@ -51,11 +51,11 @@ _FILE_NAME = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?", re.ASCII)
 
 
 class Rules(NamedTuple):
-    """What differs between secrets and configs."""
+    """The validation rules that differ between secrets and configs."""
 
     kind: type
     word: str
-    too_big: int  # bytes
+    too_big: int  # in bytes; the data must be smaller than this
 
 
 SECRETS = Rules(Secret, "secret", MAX_SECRET_SIZE)
@@ -97,7 +97,7 @@ def check_file_spec(rules: Rules, spec: SecretSpec | ConfigSpec) -> None:
 
 
 def check_service_spec(spec: ServiceSpec | None) -> None:
-    """service.go `validateServiceSpec`, in its order."""
+    """Validate a service spec, in the same order as service.go `validateServiceSpec`."""
     if spec is None:
         raise invalid("invalid argument")
     check_name(spec.name)
@@ -129,9 +129,9 @@ def check_task_spec(task: TaskSpec | None) -> None:
 
 
 def check_runtime(task: TaskSpec) -> None:
-    """What runs is a container, or something that a runtime by that name understands (`validateTaskSpec`).
+    """Check that the task runs either a container or a named generic runtime (`validateTaskSpec`).
 
-    The names that are refused are those of the runtimes that are not generic; an attachment is no service.
+    The names of the built-in runtimes are reserved, and a service cannot run a network attachment.
     """
     runtime = task.runtime
     if runtime is None:
@@ -151,11 +151,11 @@ def check_runtime(task: TaskSpec) -> None:
         raise invalid("Generic runtime has an empty payload")
 
 
-def check_resources(r: Resources) -> None:
-    if r.nano_cpus and r.nano_cpus < MIN_NANO_CPUS:
-        raise invalid(f"invalid cpu value {r.nano_cpus / 1e9:g}: Must be at least {MIN_NANO_CPUS / 1e9:g}")
-    if r.memory_bytes and r.memory_bytes < MIN_MEMORY:
-        raise invalid(f"invalid memory value {r.memory_bytes}: Must be at least 4MiB")
+def check_resources(resources: Resources) -> None:
+    if resources.nano_cpus and resources.nano_cpus < MIN_NANO_CPUS:
+        raise invalid(f"invalid cpu value {resources.nano_cpus / 1e9:g}: Must be at least {MIN_NANO_CPUS / 1e9:g}")
+    if resources.memory_bytes and resources.memory_bytes < MIN_MEMORY:
+        raise invalid(f"invalid memory value {resources.memory_bytes}: Must be at least 4MiB")
 
 
 def check_container(container: ContainerSpec) -> None:
@@ -177,31 +177,31 @@ def check_container(container: ContainerSpec) -> None:
 
 
 def check_health(health: HealthConfig) -> None:
-    named = (
+    durations = (
         ("Interval", health.interval),
         ("Timeout", health.timeout),
         ("StartPeriod", health.start_period),
         ("StartInterval", health.start_interval),
     )
-    for name, value in named:
+    for name, value in durations:
         if value and value < 1_000:
             raise invalid(f"ContainerSpec: {name} in HealthConfig cannot be less than 1ms")
     if health.retries < 0:
         raise invalid("ContainerSpec: Retries in HealthConfig cannot be negative")
 
 
-def check_references_shape(references: tuple[FileReference, ...], word: str) -> None:
-    """Well-formed, and no two with the same target file."""
+def check_references_shape(references: tuple[FileReference, ...], noun: str) -> None:
+    """Check that the references are well formed, and that no two have the same target file."""
     targets: dict[str, str] = {}
     for reference in references:
         if not reference.name:
-            raise invalid(f"malformed {word} reference")
+            raise invalid(f"malformed {noun} reference")
         if not reference.target:
-            raise invalid(f"malformed file {word} reference, invalid target file name provided")
+            raise invalid(f"malformed file {noun} reference, invalid target file name provided")
         other = targets.get(reference.target)
         if other is not None:
             raise invalid(
-                f"{word} references '{other}' and '{reference.name}' have a conflicting target: '{reference.target}'"
+                f"{noun} references '{other}' and '{reference.name}' have a conflicting target: '{reference.target}'"
             )
         targets[reference.target] = reference.name
 
@@ -252,42 +252,45 @@ def needs_ingress(spec: ServiceSpec) -> bool:
 
 
 def check_port_conflicts(spec: ServiceSpec, service_id: str, services: Iterable[Service]) -> None:
-    """service.go `checkPortConflicts`: host against host is the scheduler's business."""
+    """Reject ports that another service publishes (service.go `checkPortConflicts`).
+
+    Two host-mode ports do not conflict here, because the scheduler keeps their tasks on different nodes.
+    """
     ports = spec.endpoint.ports if spec.endpoint else ()
-    wanted = {(p.published_port, p.protocol): p.publish_mode for p in ports if p.published_port}
-    if not wanted:
+    requested = {(p.published_port, p.protocol): p.publish_mode for p in ports if p.published_port}
+    if not requested:
         return
     for service in by_id(services):
         if service.id == service_id:
             continue
-        taken = [*(service.spec.endpoint.ports if service.spec.endpoint else ())]
-        taken += service.endpoint.ports if service.endpoint else ()
-        for port in taken:
-            mode = wanted.get((port.published_port, port.protocol))
+        ports_in_use = [*(service.spec.endpoint.ports if service.spec.endpoint else ())]
+        ports_in_use += service.endpoint.ports if service.endpoint else ()
+        for port in ports_in_use:
+            mode = requested.get((port.published_port, port.protocol))
             if mode is None or (mode is PublishMode.HOST and port.publish_mode is PublishMode.HOST):
                 continue
-            how = "an ingress port" if port.publish_mode is PublishMode.INGRESS else "a host-published port"
+            usage = "an ingress port" if port.publish_mode is PublishMode.INGRESS else "a host-published port"
             raise invalid(
-                f"port '{port.published_port}' is already in use by service '{service.name}' ({service.id}) as {how}"
+                f"port '{port.published_port}' is already in use by service '{service.name}' ({service.id}) as {usage}"
             )
 
 
 def check_references(spec: ServiceSpec, tx: Any) -> None:
-    """Referenced secrets and configs exist, under that name and, where the reference says one, that id.
+    """Check that each referenced secret and config exists with that name and, if one is given, that ID.
 
-    Asked inside the transaction (service.go `checkSecretExistence`, `checkConfigExistence`).
+    This runs inside the transaction (service.go `checkSecretExistence`, `checkConfigExistence`).
     """
     container = spec.task.container
-    for kind, word, references in ((Secret, "secret", container.secrets), (Config, "config", container.configs)):
+    for kind, noun, references in ((Secret, "secret", container.secrets), (Config, "config", container.configs)):
         missing = [r.name for r in references if not _exists(tx, kind, r)]
         if missing:
-            raise invalid(f"{word}{'s' if len(missing) > 1 else ''} not found: {', '.join(missing)}")
+            raise invalid(f"{noun}{'s' if len(missing) > 1 else ''} not found: {', '.join(missing)}")
 
 
 def _exists(tx: Any, kind: type, reference: FileReference) -> bool:
-    """Names are compared letter by letter here, as Docker's client compares them, though the index ignores case."""
-    found = tx.get(kind, reference.id) if reference.id else tx.by_name(kind, reference.name)
-    return found is not None and found.name == reference.name
+    """Return whether the object exists. Like Docker's client, and unlike the store's index, names match by case."""
+    obj = tx.get(kind, reference.id) if reference.id else tx.by_name(kind, reference.name)
+    return obj is not None and obj.name == reference.name
 
 
 def check_update(old: ServiceSpec, new: ServiceSpec) -> None:

@@ -1,8 +1,9 @@
-"""The watch API: a client's stream of what commits change in this manager's store, from now or an earlier version on.
+"""The watch API, which streams the changes to this manager's store, starting now or at an earlier version.
 
-SwarmKit manager/watchapi. Local to each manager, leader or not. First comes an empty message, then one for each commit
-that changed something of what was asked for. The client may go on later from the version of the last message that had
-one: only messages of single transactions on the leader have (`store.watch`), and of those that are read from the log.
+Follows SwarmKit's manager/watchapi. Every manager serves it locally, whether or not it is the leader. A stream starts
+with an empty message, followed by one message for each commit with matching changes. A client can resume from the last
+version that it received. A message has a version only if it comes from a single transaction on the leader
+(`store.watch`), or was read from the log.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ class Stream:
 
 
 class WatchApi(Machine):
-    """`version()` is the Raft index that is committed; `changes_between` reads the log."""
+    """The watch server. `version()` returns the committed Raft index, and `changes_between` reads the log."""
 
     def __init__(self, store: MemoryStore, version: Callable[[], int], changes_between: ChangesBetween) -> None:
         self.store = store
@@ -88,7 +89,7 @@ class WatchApi(Machine):
         self._streams.remove(stream)
 
     def _send(self, stream: Stream, out: Outbox) -> None:
-        """One message for each commit that has anything to say."""
+        """Send one message for each commit that has matching changes."""
         events: list[WatchEvent] = []
         for event in stream.watch.take():
             if isinstance(event, Change):

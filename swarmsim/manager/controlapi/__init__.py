@@ -1,11 +1,11 @@
-"""Stage one: what an operator asks is checked and written, or refused in the real words (SwarmKit manager/controlapi).
+"""The control API: validates operators' requests and writes them to the store (SwarmKit manager/controlapi).
 
-`server` is the machine; each kind of object has a file with its requests, and `listing` has the questions about all of
-them. What a service spec may say is in `manager.validation`. Every manager has this machine; followers pass requests on
-to the leader (`manager.proxy`).
+This is the first of the five stages that turn a service into running tasks. Errors have SwarmKit's exact text. Read
+`server` first: it routes each request to the file for that kind of object, or to `listing`. `lookup` resolves names and
+IDs, and `manager.validation` checks specs. Every manager runs this API, and `manager.proxy` forwards requests from
+followers to the leader.
 
-Leaves out: extensions and resources; certificates and external CAs in a cluster's spec; log and event
-streams.
+Not modeled: extensions and resources, and the log and event streams.
 """
 
 from .server import ControlApi

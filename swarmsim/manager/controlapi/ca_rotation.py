@@ -1,8 +1,8 @@
-"""Which root of trust a cluster is asked to have (SwarmKit manager/controlapi/ca_rotation.go).
+"""Decides which root CA a cluster has after a spec update (SwarmKit manager/controlapi/ca_rotation.go).
 
-A spec may name the root it wants, with or without its key, or ask for any new one by another `force_rotate`. What comes
-out is the cluster's root as it shall be: the same, the same with another key, or with a rotation under way, which
-`ca.rotation` then carries through. Without its key a root can sign only by an external CA, which must be there.
+A spec can name a root certificate, with or without its key, or request a generated one by changing `force_rotate`. The
+result is the current root, the current root with a different key, or a root with a rotation in progress, which
+`ca.rotation` then carries out. A root without its key can sign only through an external CA, which must be reachable.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ MIN_ROOT_EXPIRATION: Micros = YEAR
 
 
 class CaConfig:
-    """One spec's wishes against one cluster; `generated` is a root to take if any new one will do."""
+    """The CA settings of a new spec, applied to a cluster. `generated` is the root to use for a forced rotation."""
 
     def __init__(
         self, cluster: Cluster, spec: ClusterSpec, generated: RootCertificate, reachable: Reachable, now: Micros
@@ -31,27 +31,27 @@ class CaConfig:
         self.now = now
 
     def wanted_root(self) -> RootCa:
-        """`validateCAConfig`. Raises `ApiError`."""
+        """Return the cluster's new root, or raise `ApiError` if the settings are invalid (`validateCAConfig`)."""
         spec, root = self.spec, self.root
-        wanted, key = spec.signing_ca_cert, spec.signing_ca_key
-        if key and wanted is None:
+        certificate, key = spec.signing_ca_cert, spec.signing_ca_key
+        if key and certificate is None:
             raise invalid_argument("if a signing CA key is provided, the signing CA cert must also be provided")
         signers: list[ExternalCa] = []
         if not root.ca_key:
-            if wanted == root.ca_cert and key:
-                self._check_certificate(wanted, key)
+            if certificate == root.ca_cert and key:
+                self._check_certificate(certificate, key)
                 return self._with_key(key)
             signers = self._external(root.ca_cert, "current")
-        if wanted is None:
+        if certificate is None:
             return self._without_wish(signers)
-        self._check_certificate(wanted, key)
+        self._check_certificate(certificate, key)
         if not key:
-            self._external(wanted, "desired")
-        if wanted == root.ca_cert:
+            self._external(certificate, "desired")
+        if certificate == root.ca_cert:
             return self._with_key(key)
-        if root.rotation is not None and wanted == root.rotation.ca_cert:
+        if root.rotation is not None and certificate == root.rotation.ca_cert:
             return root.evolve(rotation=root.rotation.evolve(ca_key=key), last_forced_rotation=spec.force_rotate)
-        return self._rotate_to(wanted, key, signers)
+        return self._rotate_to(certificate, key, signers)
 
     def _without_wish(self, signers: list[ExternalCa]) -> RootCa:
         root, rotation = self.root, self.root.rotation
@@ -62,13 +62,13 @@ class CaConfig:
         return root
 
     def _with_key(self, key: str) -> RootCa:
-        """The same root with another key, or none: any certificate of it stays valid, so there is nothing to rotate."""
+        """Return the current root with a new key, or none. Its certificates stay valid, so no rotation is needed."""
         return self.root.evolve(ca_key=key, rotation=None, last_forced_rotation=self.spec.force_rotate)
 
-    def _rotate_to(self, wanted: RootCertificate, key: str, signers: list[ExternalCa]) -> RootCa:
-        """`newRootRotationObject`; a rotation that is under way is replaced."""
+    def _rotate_to(self, certificate: RootCertificate, key: str, signers: list[ExternalCa]) -> RootCa:
+        """Start a rotation to `certificate`, replacing any rotation in progress (`newRootRotationObject`)."""
         root = self.root
-        if wanted.key == root.ca_cert.key:
+        if certificate.key == root.ca_cert.key:
             raise invalid_argument("Cannot update to a cert with an identical key")
         if not root.ca_key and not key:
             text = "rotating from one external CA to a different external CA is not supported"
@@ -78,26 +78,30 @@ class CaConfig:
                 "must provide an external CA for the current external root CA to generate a cross-signed certificate"
             )
         cross_signed = RootCertificate(
-            wanted.name, wanted.key, wanted.not_after, wanted.not_before, signed_by=root.ca_cert.name
+            certificate.name,
+            certificate.key,
+            certificate.not_after,
+            certificate.not_before,
+            signed_by=root.ca_cert.name,
         )
-        rotation = RootRotation(wanted, key, cross_signed)
+        rotation = RootRotation(certificate, key, cross_signed)
         return root.evolve(rotation=rotation, last_forced_rotation=self.spec.force_rotate)
 
-    # -- what is looked at --
-    def _check_certificate(self, wanted: RootCertificate, key: str) -> None:
-        if not wanted.not_before <= self.now <= wanted.not_after:
+    # -- validation --
+    def _check_certificate(self, certificate: RootCertificate, key: str) -> None:
+        if not certificate.not_before <= self.now <= certificate.not_after:
             raise invalid_argument(OUT_OF_DATE)
-        if key and key != wanted.key:
+        if key and key != certificate.key:
             raise invalid_argument("certificate key mismatch")
-        if wanted.count != 1:
+        if certificate.count != 1:
             raise invalid_argument("the desired CA certificate cannot contain multiple certificates")
-        if wanted.not_after < self.now + MIN_ROOT_EXPIRATION:
+        if certificate.not_after < self.now + MIN_ROOT_EXPIRATION:
             raise invalid_argument("CA certificate expires too soon")
 
-    def _external(self, root: RootCertificate, which: str) -> list[ExternalCa]:
-        """The external CAs for that root, one of which must answer (`validateHasAtLeastOneExternalCA`)."""
-        theirs = [e for e in self.spec.external_cas if (e.certificate or self.root.ca_cert) == root]
-        if any(e.protocol == "cfssl" and self.reachable(e, root) for e in theirs):
-            return theirs
-        text = f"there must be at least one valid, reachable external CA corresponding to the {which} CA certificate"
+    def _external(self, root: RootCertificate, label: str) -> list[ExternalCa]:
+        """Return the root's external CAs, of which one must be reachable (`validateHasAtLeastOneExternalCA`)."""
+        external_cas = [e for e in self.spec.external_cas if (e.certificate or self.root.ca_cert) == root]
+        if any(e.protocol == "cfssl" and self.reachable(e, root) for e in external_cas):
+            return external_cas
+        text = f"there must be at least one valid, reachable external CA corresponding to the {label} CA certificate"
         raise ApiError("InvalidArgument", text)

@@ -1,6 +1,6 @@
-"""The cluster "default" (SwarmKit manager/controlapi/cluster.go): settings, join tokens, the unlock key.
+"""Serves updates of the cluster object: its settings, join tokens and unlock key.
 
-Which root of trust it has, and shall have, is in `ca_rotation`.
+Follows SwarmKit's manager/controlapi/cluster.go. Changes to the root CA are decided in `ca_rotation`.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from .lookup import Serves, invalid_argument
 
 HOUR: Micros = 3_600 * SECOND
 MIN_CERT_EXPIRY: Micros = HOUR
-#: How long a removed node's entry outlives its certificate (`expiredCertGrace`).
+#: How long a removed node stays blacklisted after its certificate expires (`expiredCertGrace`).
 EXPIRED_CERT_GRACE: Micros = 7 * 24 * HOUR
 
 
 class Clusters:
-    """`reachable` says whether an external CA answers."""
+    """The handler for cluster updates. `reachable` returns whether an external CA responds."""
 
     def __init__(self, store: MemoryStore, reachable: Reachable = nobody) -> None:
         self.store = store
@@ -39,23 +39,23 @@ class Clusters:
         if version is None or spec is None:
             raise invalid_argument()
         check_cluster_spec(spec)
-        *fresh, name = (new_id(out.rng) for _ in range(4))
+        *secrets, name = (new_id(out.rng) for _ in range(4))
         generated = RootCertificate(f"root-{name}", f"key-{name}", out.now + ROOT_LIFE, out.now)
 
         def change(tx: Any) -> Cluster:
-            known = next(iter(tx.all(Cluster)), None)
-            if known is None:
+            existing = next(iter(tx.all(Cluster)), None)
+            if existing is None:
                 raise ApiError("NotFound", "cluster default not found")
-            cluster: Cluster = without_expired(known, tx.now)
+            cluster: Cluster = without_expired(existing, tx.now)
             root = CaConfig(cluster, spec, generated, self.reachable, tx.now).wanted_root()
             worker, manager = cluster.join_token_worker, cluster.join_token_manager
             written: Cluster = tx.update(
                 cluster.evolve(
                     spec=spec,
                     root=root,
-                    join_token_worker=_rotated(worker, fresh[0]) if request.rotate_worker_token else worker,
-                    join_token_manager=_rotated(manager, fresh[1]) if request.rotate_manager_token else manager,
-                    unlock_key=_unlock_key(cluster, spec, request.rotate_unlock_key, fresh[2]),
+                    join_token_worker=_rotated(worker, secrets[0]) if request.rotate_worker_token else worker,
+                    join_token_manager=_rotated(manager, secrets[1]) if request.rotate_manager_token else manager,
+                    unlock_key=_unlock_key(cluster, spec, request.rotate_unlock_key, secrets[2]),
                     version=version,
                 )
             )
@@ -74,21 +74,21 @@ def check_cluster_spec(spec: ClusterSpec) -> None:
 
 
 def _rotated(token: str, secret: str) -> str:
-    """The digest of the root stays; later joins need the new secret."""
+    """Return the join token with a new secret and the same root CA digest."""
     return f"{token.rpartition('-')[0]}-{secret}"
 
 
-def _unlock_key(cluster: Cluster, spec: ClusterSpec, rotate: bool, fresh: str) -> str:
-    """Made when autolock is switched on or the flag asks for another one; dropped when it is off."""
+def _unlock_key(cluster: Cluster, spec: ClusterSpec, rotate: bool, new_key: str) -> str:
+    """Return a new unlock key if autolock was just enabled or `rotate` is set, and "" if autolock is off."""
     if not spec.autolock:
         return ""
-    return fresh if rotate or not cluster.unlock_key else cluster.unlock_key
+    return new_key if rotate or not cluster.unlock_key else cluster.unlock_key
 
 
 def redacted(cluster: Cluster) -> Cluster:
-    """As it leaves the manager: without keys.
+    """Return the cluster as clients see it, without any keys.
 
-    Nor with the certificate that the spec asked for: who sent that back without its key would ask for an external CA.
+    The spec's signing certificate is removed too. Sending it back without its key would request an external CA.
     """
     spec = replace(cluster.spec, signing_ca_cert=None, signing_ca_key="")
     rotation = cluster.root.rotation
@@ -97,9 +97,9 @@ def redacted(cluster: Cluster) -> Cluster:
 
 
 def without_expired(cluster: Cluster, now: Micros) -> Cluster:
-    """Without removed nodes whose certificates expired more than a week ago (`expireBlacklistedCerts`).
+    """Drop blacklisted nodes whose certificates expired more than a week ago (`expireBlacklistedCerts`).
 
-    An entry without an expiry stays for good.
+    An entry without an expiry time is kept forever.
     """
-    kept = tuple((id, at) for id, at in cluster.blacklisted if not at or at + EXPIRED_CERT_GRACE >= now)
+    kept = tuple((id, expiry) for id, expiry in cluster.blacklisted if not expiry or expiry + EXPIRED_CERT_GRACE >= now)
     return cluster.evolve(blacklisted=kept)

@@ -1,4 +1,7 @@
-"""Secrets and configs (SwarmKit manager/controlapi/secret.go, config.go): the same rules, other words and limits."""
+"""Serves the control API's requests for secrets and configs, which differ only in messages and size limits.
+
+Follows SwarmKit's manager/controlapi/secret.go and config.go.
+"""
 
 from __future__ import annotations
 
@@ -47,14 +50,14 @@ class Files:
 
         return (yield out.update(change))
 
-    def _update(self, rules: Rules, wanted: str, version: int | None, spec: Spec | None, out: Outbox) -> Serving:
-        """Anything but the labels is for ever; data that is left out stays what it is."""
-        if not wanted or version is None or spec is None:
+    def _update(self, rules: Rules, target: str, version: int | None, spec: Spec | None, out: Outbox) -> Serving:
+        """Update the labels, which are the only mutable field. The request may omit the data."""
+        if not target or version is None or spec is None:
             raise invalid_argument()
-        known = find(self.store, rules.kind, wanted)
+        existing = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> Any:
-            current = still(tx, rules.kind, known.id, wanted)
+            current = still(tx, rules.kind, existing.id, target)
             if spec.name != current.name or (spec.data and spec.data != current.spec.data):
                 raise invalid_argument("only updates to Labels are allowed")
             written = current.evolve(spec=replace(current.spec, labels=spec.labels), version=version)
@@ -62,21 +65,21 @@ class Files:
 
         return (yield out.update(change))
 
-    def _remove(self, rules: Rules, wanted: str, out: Outbox) -> Serving:
-        if not wanted:
+    def _remove(self, rules: Rules, target: str, out: Outbox) -> Serving:
+        if not target:
             raise invalid_argument(f"{rules.word} ID must be provided")
-        known = find(self.store, rules.kind, wanted)
+        existing = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> None:
-            still(tx, rules.kind, known.id, wanted)
-            _check_unused(rules, known.name, tx)
-            tx.delete(rules.kind, known.id)
+            still(tx, rules.kind, existing.id, target)
+            _check_unused(rules, existing.name, tx)
+            tx.delete(rules.kind, existing.id)
 
         return (yield out.update(change))
 
 
 def without_data(file: Any) -> Any:
-    """As it leaves the manager: a secret without its data, a config whole (secret.go)."""
+    """Return the object as clients see it: a secret without its data, or a config unchanged (secret.go)."""
     return file.evolve(spec=replace(file.spec, data=b"")) if isinstance(file, Secret) else file
 
 

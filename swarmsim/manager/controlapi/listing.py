@@ -1,6 +1,6 @@
-"""Looking: lists of objects with their filters, and single ones (SwarmKit manager/controlapi, `ListX` and `GetX`).
+"""Serves read-only requests: filtered lists and single objects (SwarmKit manager/controlapi `ListX`, `GetX`).
 
-Answered from this manager's store. What is secret stays here.
+The answers come from this manager's store, with secret data and keys removed.
 """
 
 from __future__ import annotations
@@ -41,22 +41,22 @@ class Listing:
             m.GetCluster: lambda r, out: self._get(Cluster, r.cluster),
         }
 
-    def _get(self, kind: type, wanted: str) -> Any:
-        return shown(find(self.store, kind, wanted))
+    def _get(self, kind: type, reference: str) -> Any:
+        return shown(find(self.store, kind, reference))
 
     def list(self, request: m.ListObjects, out: Outbox) -> tuple[Any, ...]:
-        """In the order of the store's index of ids."""
+        """Return the matching objects, sorted by ID as in the store's index."""
         table = self.store.tables[KINDS[request.kind]]
         return tuple(shown(table[id]) for id in sorted(table) if all(_answers(request, table[id])))
 
 
 def shown(obj: Any) -> Any:
-    """As it leaves the manager."""
+    """Return the object without its keys or secret data."""
     return redacted(obj) if isinstance(obj, Cluster) else without_data(obj)
 
 
 def _answers(request: m.ListObjects, obj: Any) -> Iterator[bool]:
-    """What each filter says; one that is empty lets everything pass (common.go `filterContains` and its like)."""
+    """Yield whether the object passes each filter. An empty filter matches everything (common.go `filterContains`)."""
     name = known_as(obj)
     yield not request.names or name in request.names
     yield _begins(name, request.name_prefixes)
@@ -76,8 +76,8 @@ def _begins(text: str, prefixes: tuple[str, ...]) -> bool:
     return not prefixes or any(text.startswith(prefix) for prefix in prefixes)
 
 
-def _has_labels(labels: Labels, wanted: tuple[tuple[str, str], ...]) -> bool:
-    return all(key in labels and value in ("", labels[key]) for key, value in wanted)
+def _has_labels(labels: Labels, required: tuple[tuple[str, str], ...]) -> bool:
+    return all(key in labels and value in ("", labels[key]) for key, value in required)
 
 
 _LABELS: dict[type, Callable[[Any], Labels]] = {
@@ -88,6 +88,6 @@ _LABELS: dict[type, Callable[[Any], Labels]] = {
 
 
 def _labels(obj: Any) -> Labels:
-    where = _LABELS.get(type(obj))
-    labels: Labels = where(obj) if where else obj.spec.labels
+    get_labels = _LABELS.get(type(obj))
+    labels: Labels = get_labels(obj) if get_labels else obj.spec.labels
     return labels

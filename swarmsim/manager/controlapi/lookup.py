@@ -1,7 +1,8 @@
-"""How an engine finds the object that a client names: by id, else by name, else by the beginning of an id.
+"""Finds the object that a client refers to: by ID, then by name, then by ID prefix.
 
-moby daemon/cluster/helpers.go; the control API itself knows ids only. So what is not found here is the engine's
-refusal (`EngineError`), and what went away until the transaction is SwarmKit's (`still`).
+In Docker, the engine does this (moby daemon/cluster/helpers.go), because the control API accepts only IDs. A failed
+lookup therefore raises `EngineError`. If the object disappears between the lookup and the transaction, the error comes
+from SwarmKit instead (`refetch`).
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from ...errors import ApiError, EngineError
 from ...machine import Outbox
 from ...store.memory_store import NAMED, MemoryStore
 
-#: Request -> who serves it: a plain answer, or a generator that waits for the commit.
+#: The handler for each request type. It returns a response, or a generator that waits for a commit.
 Serves = dict[type, Callable[[Any, Outbox], Any]]
 
 WORDS: dict[type, str] = {
@@ -33,46 +34,46 @@ def invalid_argument(text: str = "invalid argument") -> ApiError:
     return ApiError("InvalidArgument", text)
 
 
-def not_found(kind: type, wanted: str) -> ApiError:
-    return ApiError("NotFound", f"{WORDS[kind]} {wanted} not found")
+def not_found(kind: type, reference: str) -> ApiError:
+    return ApiError("NotFound", f"{WORDS[kind]} {reference} not found")
 
 
-def find(store: MemoryStore, kind: type, wanted: str) -> Any:
-    """Raises `ApiError` where there is none, or more than one.
+def find(store: MemoryStore, kind: type, reference: str) -> Any:
+    """Return the object with this ID, name or ID prefix. Raise `ApiError` unless exactly one object matches.
 
-    Letter by letter: the index ignores case, but the API's filter of names looks at what it found once more.
+    Names are case-sensitive: the store's index ignores case, but the API filters its results again.
     """
-    if not wanted:
+    if not reference:
         raise invalid_argument()
     table = store.tables[kind]
-    found = table.get(wanted)
-    if found is not None:
-        return found
-    matches = _named(store, kind, wanted) or [obj for id, obj in table.items() if id.startswith(wanted)]
+    match = table.get(reference)
+    if match is not None:
+        return match
+    matches = _named(store, kind, reference) or [obj for id, obj in table.items() if id.startswith(reference)]
     if not matches:
-        raise EngineError(not_found(kind, wanted).text, "NotFound")
+        raise EngineError(not_found(kind, reference).text, "NotFound")
     if len(matches) > 1:
-        text = f"{WORDS[kind]} {wanted} is ambiguous ({len(matches)} matches found)"
+        text = f"{WORDS[kind]} {reference} is ambiguous ({len(matches)} matches found)"
         raise EngineError(text, "InvalidArgument")
     return matches[0]
 
 
-def still(tx: Any, kind: type, id: str, wanted: str) -> Any:
-    """What was found, as the transaction has it; raises `ApiError` where it went away meanwhile."""
-    found = tx.get(kind, id)
-    if found is None:
-        raise not_found(kind, wanted)
-    return found
+def still(tx: Any, kind: type, id: str, reference: str) -> Any:
+    """Read an object again inside a transaction. Raise `ApiError` if it was deleted in the meantime."""
+    match = tx.get(kind, id)
+    if match is None:
+        raise not_found(kind, reference)
+    return match
 
 
-def _named(store: MemoryStore, kind: type, wanted: str) -> list[Any]:
+def _named(store: MemoryStore, kind: type, reference: str) -> list[Any]:
     if kind in NAMED:
-        found = store.by_name(kind, wanted)
-        return [] if found is None or found.name != wanted else [found]
-    return [obj for obj in store.tables[kind].values() if known_as(obj) == wanted]
+        match = store.by_name(kind, reference)
+        return [] if match is None or match.name != reference else [match]
+    return [obj for obj in store.tables[kind].values() if known_as(obj) == reference]
 
 
 def known_as(obj: Any) -> str:
-    """What the index of names has: for a node its hostname."""
+    """Return the name under which an object is indexed. For a node, that is its hostname."""
     name: str = obj.hostname if isinstance(obj, Node) else obj.name
     return name

@@ -1,4 +1,4 @@
-"""Networks (SwarmKit manager/controlapi/network.go)."""
+"""Serves the control API's requests for networks. Follows SwarmKit's manager/controlapi/network.go."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from ...store.memory_store import MemoryStore
 from ..validation import PREDEFINED, check_name, needs_ingress
 from .lookup import Serves, find, invalid_argument, still
 
-#: libnetwork/cnmallocator drivers_network_linux.go; the empty name is the default's.
+#: The built-in drivers (libnetwork/cnmallocator drivers_network_linux.go). An empty name selects overlay.
 DRIVERS = ("", "bridge", "host", "ipvlan", "macvlan", "overlay")
 
-#: libnetwork/ipams, that every engine has; none: the default one.
+#: The built-in IPAM drivers (libnetwork/ipams). An empty name selects the default driver.
 IPAM_DRIVERS = ("", "default", "null")
 
 Serving = Generator[Any, Any, Any]
@@ -47,21 +47,21 @@ class Networks:
         return (yield out.update(change))
 
     def _plugins(self) -> tuple[tuple[str, str], ...]:
-        known = next((n.description for n in self.store.nodes.values() if n.hostname == self.node), None)
-        return known.plugins if known is not None else ()
+        description = next((n.description for n in self.store.nodes.values() if n.hostname == self.node), None)
+        return description.plugins if description is not None else ()
 
     def remove(self, request: m.RemoveNetwork, out: Outbox) -> Serving:
-        known: Network = find(self.store, Network, request.network_id)
-        if known.predefined:
-            raise _in_use(f"network {known.id} ({known.name}) is a swarm predefined network and cannot be removed")
+        network: Network = find(self.store, Network, request.network_id)
+        if network.predefined:
+            raise _in_use(f"network {network.id} ({network.name}) is a swarm predefined network and cannot be removed")
 
         def change(tx: Any) -> None:
-            still(tx, Network, known.id, request.network_id)
-            if known.spec.ingress:
+            still(tx, Network, network.id, request.network_id)
+            if network.spec.ingress:
                 _check_ingress_unused(tx)
             else:
-                _check_unused(known, tx)
-            tx.delete(Network, known.id)
+                _check_unused(network, tx)
+            tx.delete(Network, network.id)
 
         return (yield out.update(change))
 
@@ -77,7 +77,7 @@ def _check_ingress_unused(tx: Any) -> None:
 
 
 def _check_unused(network: Network, tx: Any) -> None:
-    """By a service, or by a task that runs and shall run, also one whose service is gone."""
+    """Raise if a service or a live task uses the network, even a task whose service was removed."""
     for service in by_id(tx.all(Service)):
         if any(a.target in (network.id, network.name) for a in service.spec.task.networks):
             raise _in_use(f"network {network.id} is in use by service {service.id}")
@@ -93,9 +93,9 @@ def _refers_to(network: Network, task: Task) -> bool:
 
 
 def check_network_spec(spec: NetworkSpec | None, plugins: Container[tuple[str, str]] = ()) -> None:
-    """network.go `validateNetworkSpec`; `plugins` are those of this manager's engine.
+    """Validate a network spec (network.go `validateNetworkSpec`).
 
-    A driver is a built-in one of libnetwork/cnmallocator, or one of theirs (`ValidateNetworkDriver`); none: overlay.
+    The driver must be built in or among `plugins`, the plugins of this manager's engine (`ValidateNetworkDriver`).
     """
     if spec is None:
         raise invalid_argument()
@@ -114,17 +114,17 @@ def check_network_spec(spec: NetworkSpec | None, plugins: Container[tuple[str, s
 
 
 def check_ipam(config: IpamConfig | None) -> None:
-    """A subnet, and perhaps a range and a gateway within it (`validateIPAMConfiguration`)."""
+    """Check that the subnet is valid and contains the optional range and gateway (`validateIPAMConfiguration`)."""
     if config is None:
         raise invalid_argument("ipam configuration: cannot be empty")
     subnet = _cidr(config.subnet)
     if subnet is None:
         raise invalid_argument(f"ipam configuration: invalid subnet {config.subnet}")
     if config.range:
-        inner = _cidr(config.range)
-        if inner is None:
+        ip_range = _cidr(config.range)
+        if ip_range is None:
             raise invalid_argument(f"ipam configuration: invalid range {config.range}")
-        if inner.ip not in subnet.network:
+        if ip_range.ip not in subnet.network:
             text = f"ipam configuration: subnet {config.subnet} does not contain range {config.range}"
             raise invalid_argument(text)
     if config.gateway:
@@ -138,7 +138,7 @@ def check_ipam(config: IpamConfig | None) -> None:
 
 
 def _cidr(text: str) -> ipaddress.IPv4Interface | ipaddress.IPv6Interface | None:
-    """As Go's net.ParseCIDR: an address, a slash, a number of bits. None if it is not."""
+    """Parse `address/bits` like Go's net.ParseCIDR. Return None if the text is invalid."""
     if not text.partition("/")[2].isdecimal():
         return None
     try:

@@ -1,4 +1,4 @@
-"""Nodes (SwarmKit manager/controlapi/node.go): availability and role, and their removal."""
+"""Serves the control API's requests to update and remove nodes. Follows SwarmKit's manager/controlapi/node.go."""
 
 from __future__ import annotations
 
@@ -21,9 +21,10 @@ Reachability = tuple[tuple[str, bool], ...]
 
 
 class Nodes:
-    """`members()` gives the node ids of all Raft members; `can_remove(id)` says whether a quorum survives it.
+    """The handlers for node requests.
 
-    `reachable()`: each member's node id, and whether this manager, which leads, can reach it.
+    `members()` returns the node IDs of the Raft members. `can_remove(id)` returns whether a quorum would remain without
+    that node. `reachable()` returns each member's node ID and whether this manager, the leader, can reach it.
     """
 
     def __init__(
@@ -44,17 +45,17 @@ class Nodes:
         }
 
     def get(self, request: m.GetNode, out: Outbox) -> Node:
-        found: Node = find(self.store, Node, request.node)
-        return found
+        node: Node = find(self.store, Node, request.node)
+        return node
 
     def update(self, request: m.UpdateNode, out: Outbox) -> Serving:
         spec, version = request.spec, request.version
         if not request.node_id or version is None or spec is None:
             raise invalid_argument()
-        known: Node = find(self.store, Node, request.node_id)
+        existing: Node = find(self.store, Node, request.node_id)
 
         def change(tx: Any) -> Node:
-            node: Node = still(tx, Node, known.id, request.node_id)
+            node: Node = still(tx, Node, existing.id, request.node_id)
             if node.spec.desired_role is NodeRole.MANAGER and spec.desired_role is NodeRole.WORKER:
                 self._check_demotion(node, tx)
             written: Node = tx.update(node.evolve(spec=spec, version=version))
@@ -73,11 +74,11 @@ class Nodes:
             raise ApiError("FailedPrecondition", text)
 
     def remove(self, request: m.RemoveNode, out: Outbox) -> Serving:
-        """Its certificate is refused from now on, its tasks are orphaned, the object goes: one transaction."""
-        known: Node = find(self.store, Node, request.node_id)
+        """Blacklist the node's certificate, orphan its tasks and delete the node, all in one transaction."""
+        existing: Node = find(self.store, Node, request.node_id)
 
         def change(tx: Any) -> None:
-            node: Node = still(tx, Node, known.id, request.node_id)
+            node: Node = still(tx, Node, existing.id, request.node_id)
             self._check_removal(node, request.force)
             _blacklist(node, tx)
             _orphan_tasks(node, tx)

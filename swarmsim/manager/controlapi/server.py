@@ -1,4 +1,4 @@
-"""The control API's machine: one handler for each request, so that one that waits does not hold up another."""
+"""Routes control API requests. Each request runs in its own handler, so that a slow one does not block others."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from .volumes import Volumes
 
 
 class ControlApi(Machine):
-    """What the Raft member knows: `members()`, `can_remove(id)` and `reachable()`, as `Nodes` has them."""
+    """The control API's state machine. The three callbacks query the Raft group; see `NodesApi`."""
 
     def __init__(
         self,
@@ -35,7 +35,7 @@ class ControlApi(Machine):
     ) -> None:
         self.node = node
         self.store = store
-        rooms = (
+        apis = (
             Services(store),
             Nodes(store, members, can_remove, reachable),
             Tasks(store),
@@ -47,11 +47,11 @@ class ControlApi(Machine):
             Listing(store),
         )
         self._serve: Serves = {}
-        for room in rooms:
-            self._serve |= room.serve
+        for api in apis:
+            self._serve |= api.serve
 
     def read(self, request: Any) -> Any:
-        """Answer a request that writes nothing, without leaving a trace. Raises `ApiError`."""
+        """Answer a read-only request without recording any event. Raise `ApiError` if it fails."""
         result = self._serve[type(request)](request, None)  # type: ignore[arg-type]
         assert not isinstance(result, Generator), f"{request!r} is not a read"
         return result
@@ -62,15 +62,15 @@ class ControlApi(Machine):
 
     def _answer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
         request = call.request.request if type(call.request) is m.Forwarded else call.request
-        serve = self._serve.get(type(request))
+        handler = self._serve.get(type(request))
         try:
-            if serve is None:
+            if handler is None:
                 raise ApiError("Unimplemented", f"unknown method {type(request).__name__}")
-            result = serve(request, out)
+            result = handler(request, out)
             if isinstance(result, Generator):
                 result = yield from result
         except LeadershipLost as error:
-            # A plain error here; only calls between Raft members give it a code of its own (raft.go `Join`, `Leave`).
+            # Only calls between Raft members give this error its own status code (raft.go `Join`, `Leave`).
             out.fail(call, ApiError("Unknown", error.text))
             return
         except ApiError as error:

@@ -1,4 +1,4 @@
-"""Services (SwarmKit manager/controlapi/service.go)."""
+"""Serves the control API's requests for services. Follows SwarmKit's manager/controlapi/service.go."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class Services:
         return (yield out.update(change))
 
     def _check_networks(self, spec: ServiceSpec) -> None:
-        """Ingress comes with published ports; networks that nobody knows are let pass here."""
+        """Reject explicit use of the ingress network, which published ports imply. Unknown networks pass this check."""
         for attachment in spec.task.networks:
             network = self.store.by_name(Network, attachment.target) or self.store.get(Network, attachment.target)
             if network is not None and network.spec.ingress:
@@ -91,7 +91,7 @@ class Services:
         return (yield out.update(change))
 
     def remove(self, request: m.RemoveService, out: Outbox) -> Serving:
-        """The object goes at once; its tasks are cleaned up by the orchestrators."""
+        """Delete the service immediately. The orchestrators clean up its tasks later."""
         service = find(self.store, Service, request.service_id)
 
         def change(tx: Any) -> None:
@@ -101,14 +101,14 @@ class Services:
         return (yield out.update(change))
 
     def get(self, request: m.GetService, out: Outbox) -> Service:
-        found: Service = find(self.store, Service, request.service)
-        return found
+        service: Service = find(self.store, Service, request.service)
+        return service
 
     def statuses(self, request: m.ListServiceStatuses, out: Outbox) -> tuple[m.ServiceStatus, ...]:
         return tuple(self._status(id) for id in request.services)
 
     def _status(self, id: str) -> m.ServiceStatus:
-        """For an unknown or deleted service nothing is desired, but what is left of it may run."""
+        """Count a service's tasks. An unknown or deleted service has no desired tasks, but may have running ones."""
         service = self.store.services.get(id)
         tasks = self.store.tasks_of_service(id)
         if service is not None and service.job_iteration is not None:
@@ -133,7 +133,7 @@ def _desired(service: Service, tasks: list[Task]) -> int:
 
 
 def updated(current: Service, spec: ServiceSpec, version: int) -> Service:
-    """The old spec becomes the previous one, the update status is cleared; the caller's version names the new spec."""
+    """Return the service with a new spec at the caller's `version`, keeping the old spec for a rollback."""
     return current.evolve(
         previous_spec=current.spec,
         previous_spec_version=current.spec_version,
@@ -144,7 +144,7 @@ def updated(current: Service, spec: ServiceSpec, version: int) -> Service:
 
 
 def rolled_back(current: Service, now: int) -> Service:
-    """Current and previous spec are swapped."""
+    """Return the service with its current and previous specs swapped."""
     if current.previous_spec is None:
         raise ApiError("FailedPrecondition", f"service {current.id} does not have a previous spec")
     return current.evolve(
@@ -157,7 +157,7 @@ def rolled_back(current: Service, now: int) -> Service:
 
 
 def _run_again(service: Service, now: int) -> Service:
-    """Any update of a job begins another iteration."""
+    """Start a new iteration if the service is a job, because any update runs a job again."""
     if service.job_iteration is None:
         return service
     return service.evolve(job_iteration=service.job_iteration + 1, job_last_execution=now)

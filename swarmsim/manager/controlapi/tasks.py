@@ -1,4 +1,4 @@
-"""Tasks (SwarmKit manager/controlapi/task.go)."""
+"""Serves the control API's requests for tasks. Follows SwarmKit's manager/controlapi/task.go."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ class Tasks:
         self.serve: Serves = {m.GetTask: self.get, m.RemoveTask: self.remove}
 
     def get(self, request: m.GetTask, out: Outbox) -> Task:
-        found: Task = find(self.store, Task, request.task_id)
-        return found
+        task: Task = find(self.store, Task, request.task_id)
+        return task
 
     def remove(self, request: m.RemoveTask, out: Outbox) -> Generator[Any, Any, Any]:
         task: Task = find(self.store, Task, request.task_id)

@@ -1,7 +1,7 @@
-"""Cluster (CSI) volumes (SwarmKit manager/controlapi/volume.go).
+"""Serves the control API's requests for cluster (CSI) volumes. Follows SwarmKit's manager/controlapi/volume.go.
 
-To create one is to write it down: the driver makes it later (`manager.csi`), and only then can a task use it. To remove
-one is to mark it: the driver deletes it first. `force` deletes the object at once, whatever the driver still has.
+Creating a volume only stores it. Tasks can use it after the driver has created it (`manager.csi`). Removing a volume
+only marks it, so that the driver can delete it first. With `force`, the object is deleted without calling the driver.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from .lookup import Serves, find, invalid_argument, still
 
 Serving = Generator[Any, Any, Any]
 
-#: What may not change, by field, with the API's own words; in the order in which it is looked at.
+#: The fields that cannot be updated and their names in error messages, in the order in which they are checked.
 IMMUTABLE = {
     "name": "Name",
     "group": "Group",
@@ -50,8 +50,8 @@ class Volumes:
         def change(tx: Any) -> Volume:
             missing = [s.secret for s in spec.secrets if tx.get(Secret, s.secret) is None]
             if missing:
-                word = "secret" if len(missing) == 1 else "secrets"
-                raise invalid_argument(f"{word} not found: {', '.join(missing)}")
+                noun = "secret" if len(missing) == 1 else "secrets"
+                raise invalid_argument(f"{noun} not found: {', '.join(missing)}")
             created: Volume = tx.create(Volume(id, spec))
             return created
 
@@ -61,13 +61,13 @@ class Volumes:
         spec, version = request.spec, request.version
         if not request.volume_id or version is None or spec is None:
             raise invalid_argument()
-        known: Volume = find(self.store, Volume, request.volume_id)
+        existing: Volume = find(self.store, Volume, request.volume_id)
 
         def change(tx: Any) -> Volume:
-            volume: Volume = still(tx, Volume, known.id, request.volume_id)
-            for name, word in IMMUTABLE.items():
+            volume: Volume = still(tx, Volume, existing.id, request.volume_id)
+            for name, api_name in IMMUTABLE.items():
                 if getattr(spec, name) != getattr(volume.spec, name):
-                    raise invalid_argument(f"{word} cannot be updated")
+                    raise invalid_argument(f"{api_name} cannot be updated")
             new = replace(volume.spec, labels=spec.labels, availability=spec.availability)
             written: Volume = tx.update(volume.evolve(spec=new, version=version))
             return written
@@ -75,10 +75,10 @@ class Volumes:
         return (yield out.update(change))
 
     def remove(self, request: m.RemoveVolume, out: Outbox) -> Serving:
-        known: Volume = find(self.store, Volume, request.volume_id)
+        existing: Volume = find(self.store, Volume, request.volume_id)
 
         def change(tx: Any) -> None:
-            volume: Volume = still(tx, Volume, known.id, request.volume_id)
+            volume: Volume = still(tx, Volume, existing.id, request.volume_id)
             if request.force:
                 tx.delete(Volume, volume.id)
             elif volume.publish_status:
@@ -89,12 +89,12 @@ class Volumes:
         return (yield out.update(change))
 
     def get(self, request: m.GetVolume, out: Outbox) -> Volume:
-        found: Volume = find(self.store, Volume, request.volume)
-        return found
+        volume: Volume = find(self.store, Volume, request.volume)
+        return volume
 
 
 def check_volume_spec(spec: VolumeSpec | None) -> VolumeSpec:
-    """volume.go `CreateVolume`, in its order: only that something is said, not what."""
+    """Check that the required fields are set, in the same order as volume.go `CreateVolume`."""
     if spec is None:
         raise invalid_argument("spec must not be nil")
     if spec.driver is None:

@@ -1,4 +1,8 @@
-"""Stage five: sessions, heartbeats, assignments, reports (SwarmKit manager/dispatcher). Read `dispatcher` first."""
+"""The dispatcher, the last of the leader's five stages: sends tasks to agents and stores their reports.
+
+Follows SwarmKit's manager/dispatcher. Read `dispatcher` first, which manages sessions and heartbeats. `assignments`
+tracks what each node must be sent, `writes` has the changes to the store, and `limits` has the timing constants.
+"""
 
 from .dispatcher import Dispatcher
 

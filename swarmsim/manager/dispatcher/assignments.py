@@ -1,9 +1,10 @@
-"""What a node shall run: the assignments stream of one session (SwarmKit manager/dispatcher/assignments.go).
+"""Tracks the tasks, secrets, configs and volumes that one node must be sent on its assignments stream.
 
-First everything (COMPLETE), then what changed (INCREMENTAL). Secrets and configs travel with the tasks that use
-them, before them, and go when the last of those is over. A secret is sent again with each new task that mounts it, a
-config only with the first. Changes of a secret or config are never pushed. A cluster volume comes once it is published
-on the node, with its secrets, and goes when the node must let go of it; its secrets stay until it has.
+Follows SwarmKit's manager/dispatcher/assignments.go. The first message is COMPLETE, and later ones are INCREMENTAL.
+Secrets and configs are a task's *dependencies*. They are sent ahead of the task, and removed when the last task that
+uses them ends. A secret is sent again with each new task, but a config only with the first. Updates to either are never
+sent. A cluster volume is sent with its secrets once it is published on the node. It is removed when the node must
+release it, and its secrets stay until the node has done so.
 """
 
 from __future__ import annotations
@@ -24,44 +25,44 @@ Dependency = tuple[type, str]  # (Secret or Config, id)
 
 
 class AssignmentSet:
-    """The tasks, dependencies and volumes that a node was told of, and what it has not been told yet."""
+    """The assignments of one node, and the changes to them that have not been sent yet."""
 
     def __init__(self, store: MemoryStore, node_id: str = "", drivers: SecretDrivers = NO_DRIVERS) -> None:
         self._store = store
         self._node_id = node_id
         self._drivers = drivers
         self._tasks: dict[str, Task] = {}
-        self._needs: dict[str, list[Dependency]] = {}  # task -> what it uses, as found when it came
+        self._needs: dict[str, list[Dependency]] = {}  # task ID -> its dependencies when it was added
         self._users: dict[Dependency, dict[str, None]] = {}  # dependency -> tasks (and volumes) that use it
-        self._given: dict[Dependency, Secret] = {}  # what drivers gave, until it is sent
-        self._volumes: dict[str, PublishState] = {}  # the volumes that the node was told of
-        self._volume_news: dict[str, tuple[VolumeAssignment, bool]] = {}  # True: send, False: remove
+        self._given: dict[Dependency, Secret] = {}  # values from secret drivers, until they are sent
+        self._volumes: dict[str, PublishState] = {}  # the volumes that were sent to the node
+        self._volume_news: dict[str, tuple[VolumeAssignment, bool]] = {}  # True to send, False to remove
         self._sequence = 0
-        self._results_in = ""  # the first message applies to nothing
-        self._changed: dict[str, tuple[Task | None, int]] = {}  # None: removed
-        self._new: dict[Dependency, bool] = {}  # True: send, False: remove
-        self.modifications = 0  # events since the last message, however little there is to tell
+        self._results_in = ""  # the previous message's ID, which is empty before the first message
+        self._changed: dict[str, tuple[Task | None, int]] = {}  # (task or None if removed, causing event)
+        self._new: dict[Dependency, bool] = {}  # True to send, False to remove
+        self.modifications = 0  # the number of changes since the last message, even if they cancel out
 
     def add_or_update(self, task: Task, cause: int) -> bool:
-        """A task of this node was written; returns whether the node must be told of something."""
-        told = self._add_or_update(task, cause)
-        self.modifications += told
-        return told
+        """Record that a task on this node was written, and return whether the node must be notified."""
+        modified = self._add_or_update(task, cause)
+        self.modifications += modified
+        return modified
 
     def _add_or_update(self, task: Task, cause: int) -> bool:
         if task.status.state < ASSIGNED:
             return False
-        known = self._tasks.get(task.id)
+        previous = self._tasks.get(task.id)
         self._tasks[task.id] = task
-        if known is not None and task.status.state > ASSIGNED and _equal_stable(known, task):
+        if previous is not None and task.status.state > ASSIGNED and _equal_stable(previous, task):
             return self._release(task) if task.status.state > RUNNING else False
-        if known is None and task.status.state <= RUNNING:
+        if previous is None and task.status.state <= RUNNING:
             self._use(task)
         self._changed[task.id] = (task, cause)
         return True
 
     def remove(self, task: Task, cause: int) -> bool:
-        """A task of this node was deleted."""
+        """Record that a task on this node was deleted, and return whether the node must be notified."""
         if self._tasks.pop(task.id, None) is None:
             return False
         self._release(task)
@@ -71,34 +72,34 @@ class AssignmentSet:
         return True
 
     def _dependencies(self, task: Task) -> list[Dependency]:
-        """By id, whether they exist or not; a name that nobody has leads to none."""
+        """Return the task's secrets and configs. An unknown ID is included, but an unknown name is skipped."""
         spec = task.spec.container
-        wanted: list[Dependency] = []
+        dependencies: list[Dependency] = []
         for kind, references in ((Secret, spec.secrets), (Config, spec.configs)):
             for reference in references:
-                named: Any = None if reference.id else self._store.by_name(kind, reference.name)
-                if reference.id or named is not None:
-                    wanted.append((kind, reference.id or named.id))
-        return wanted
+                obj: Any = None if reference.id else self._store.by_name(kind, reference.name)
+                if reference.id or obj is not None:
+                    dependencies.append((kind, reference.id or obj.id))
+        return dependencies
 
     def _use(self, task: Task) -> None:
-        """What is missing is not sent, but its users are counted all the same (`addTaskDependencies`)."""
-        needs: list[Dependency] = []
+        """Register the task as a user of each dependency, and send those that exist (`addTaskDependencies`)."""
+        keys: list[Dependency] = []
         for key in self._dependencies(task):
             secret: Secret | None = self._store.secrets.get(key[1]) if key[0] is Secret else None
-            needs.append(key)
+            keys.append(key)
             if secret is None:
                 self._use_one(key, task.id)
                 continue
             self._users.setdefault(key, {})[task.id] = None
-            own = key if secret.spec.driver is None else self._ask_driver(secret, task)
-            if own is not None:
-                self._new[own] = True
-                if own != key:
-                    self._users[own] = {task.id: None}
-                    needs.append(own)
-        if needs:
-            self._needs[task.id] = needs
+            key_to_send = key if secret.spec.driver is None else self._ask_driver(secret, task)
+            if key_to_send is not None:
+                self._new[key_to_send] = True
+                if key_to_send != key:
+                    self._users[key_to_send] = {task.id: None}
+                    keys.append(key_to_send)
+        if keys:
+            self._needs[task.id] = keys
 
     def _use_one(self, key: Dependency, user: str) -> None:
         users = self._users.setdefault(key, {})
@@ -107,9 +108,9 @@ class AssignmentSet:
         users[user] = None
 
     def _ask_driver(self, secret: Secret, task: Task) -> Dependency | None:
-        """The driver gives a value for each new task (`assignSecret`); None where it fails.
+        """Get the secret's value for a task from its driver (`assignSecret`). Return its key, or None on failure.
 
-        A value that must not be used again gets an id of its own, with the task's behind the secret's.
+        A value that must not be reused gets its own ID, `<secret ID>.<task ID>`.
         """
         try:
             value = value_of(secret, task, self._drivers)
@@ -121,7 +122,7 @@ class AssignmentSet:
         return Secret, id
 
     def _release(self, task: Task) -> bool:
-        """Each dependency without another user is removed, also one that was never sent (`releaseTaskDependencies`)."""
+        """Remove each dependency that has no other user, even if it was never sent (`releaseTaskDependencies`)."""
         keys = self._needs.get(task.id) or self._dependencies(task)
         return sum([self._release_one(key, task.id) for key in keys]) > 0
 
@@ -136,19 +137,19 @@ class AssignmentSet:
 
     # -- cluster volumes --
     def update_volume(self, volume: Volume) -> bool:
-        """A volume was written; returns whether the node must be told of something (`addOrUpdateVolume`)."""
-        told = self._update_volume(volume)
-        self.modifications += told
-        return told
+        """Record that a volume was written, and return whether the node must be notified (`addOrUpdateVolume`)."""
+        modified = self._update_volume(volume)
+        self.modifications += modified
+        return modified
 
     def _update_volume(self, volume: Volume) -> bool:
         status = next((s for s in volume.publish_status if s.node_id == self._node_id), None)
-        known = self._volumes.get(volume.id)
-        if status is None or status.state < PublishState.PUBLISHED or status.state is known:
+        previous = self._volumes.get(volume.id)
+        if status is None or status.state < PublishState.PUBLISHED or status.state is previous:
             return False
-        secrets: list[Dependency] = [(Secret, wanted.secret) for wanted in volume.spec.secrets]
-        if status.state is PublishState.PENDING_UNPUBLISH:  # the node has let go of it
-            if known is None:
+        secrets: list[Dependency] = [(Secret, ref.secret) for ref in volume.spec.secrets]
+        if status.state is PublishState.PENDING_UNPUBLISH:  # the node has released the volume
+            if previous is None:
                 return False
             del self._volumes[volume.id]
             return sum([self._release_one(key, volume.id) for key in secrets]) > 0
@@ -160,16 +161,16 @@ class AssignmentSet:
         return True
 
     def message(self, complete: bool) -> AssignmentsMessage:
-        """Everything that was gathered, as the next message of the stream."""
+        """Return the next message of the stream, with all pending changes, and clear them."""
         applies_to, self._sequence = self._results_in, self._sequence + 1
         self._results_in = str(self._sequence)
         self.modifications = 0
         changed, self._changed = self._changed, {}
         new, self._new = self._new, {}
         tables: Any = self._store.tables
-        given, self._given = self._given, {}
+        driver_secrets, self._given = self._given, {}
         volumes, self._volume_news = self._volume_news, {}
-        sent = [given.get(key) or tables[key[0]].get(key[1]) for key, add in new.items() if add]
+        sent = [driver_secrets.get(key) or tables[key[0]].get(key[1]) for key, add in new.items() if add]
         return AssignmentsMessage(
             complete,
             applies_to,
@@ -186,7 +187,7 @@ class AssignmentSet:
 
 
 def _assignment(volume: Volume, status: VolumePublishStatus) -> VolumeAssignment:
-    """What the node must know: also what the driver's controller said for this node."""
+    """Return a volume's assignment, including the publish context that the driver returned for this node."""
     assert volume.info is not None, f"volume {volume.id} is published before it is made"
     assert volume.spec.driver is not None, f"volume {volume.id} has no driver"
     return VolumeAssignment(
@@ -195,12 +196,12 @@ def _assignment(volume: Volume, status: VolumePublishStatus) -> VolumeAssignment
         volume.spec.driver.name,
         volume.info,
         status.context,
-        tuple((wanted.key, wanted.secret) for wanted in volume.spec.secrets),
+        tuple((ref.key, ref.secret) for ref in volume.spec.secrets),
     )
 
 
 def _equal_stable(a: Task, b: Task) -> bool:
-    """Equal but for status and meta data (api/equality `TasksEqualStable`)."""
+    """Return whether two tasks are equal apart from status and metadata (api/equality `TasksEqualStable`)."""
     return (
         a.desired_state == b.desired_state
         and (a.spec is b.spec or a.spec == b.spec)

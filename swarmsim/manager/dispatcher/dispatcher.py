@@ -1,12 +1,13 @@
-"""The dispatcher: stage five. Sessions of agents, their heartbeats, their assignments, their reports.
+"""The dispatcher: manages agents' sessions and heartbeats, sends them assignments, and stores their reports.
 
-SwarmKit manager/dispatcher/dispatcher.go and nodes.go. Runs on the leader only. It alone decides that a node is DOWN: a
-heartbeat that is missed for three periods. Reports are gathered for 100 ms and written in one batch, the last of a task
-wins, so quick intermediate states can be missing in the store. A node that is removed keeps its streams until its next
-heartbeat is refused, so within these seconds it is still told what becomes of its tasks.
+Follows SwarmKit's manager/dispatcher/dispatcher.go and nodes.go, and runs only on the leader. It is the only component
+that marks a node DOWN, which it does after three periods without a heartbeat. Reports are collected for 100 ms and
+written in one batch. The last report of a task wins, so brief states may never reach the store. A removed node keeps
+its streams, and so still receives task updates, until its next heartbeat is rejected.
 
-Leaves out: log streams. A status-only change of a node object is not pushed to its agent, which would ignore it. See
-`assignments` for what a node is sent, `writes` for what is stored, `heartbeat` for the numbers.
+To save time, the simulation skips a session's heartbeats while no fault could affect them.
+
+Not modeled: log streams. A change to only a node's status is not sent to its agent, which would ignore it.
 """
 
 from __future__ import annotations
@@ -64,27 +65,26 @@ NO_PULSE = Pulse(0, 0)
 
 @dataclass(slots=True)
 class Session:
-    """The dispatcher's entry for a node. `id` empty: UNKNOWN since the leader changed, not registered yet.
-
-    `host` empty: it never registered, so nobody knows where it is.
-    """
+    """The dispatcher's record of one node."""
 
     node_id: str
+    #: Empty if the node has never registered.
     host: str
+    #: Empty while the node is UNKNOWN, because it has not registered with this leader.
     id: str = ""
-    via: str = ""  # the manager that proxies for the agent; empty: connected here
-    pulse: Pulse = NO_PULSE  # the last heartbeat, and the period that was drawn then
+    via: str = ""  # the manager that proxies for the agent, or empty if the agent is connected here
+    pulse: Pulse = NO_PULSE  # the time of the last heartbeat, and the period chosen then
     grace: Micros = 0
-    dozing: bool = False  # healthy heartbeats are skipped: no timer runs
+    dozing: bool = False  # heartbeats are being skipped, so no timer is running
     limit: RateLimit = field(default_factory=RateLimit)
     assignments: AssignmentSet | None = None
-    stream: int = 0  # the agent's latest: what arrives late of an earlier one, which it gave up, is told nobody
+    stream: int = 0  # the number of the agent's latest stream; late requests for earlier streams are rejected
 
 
 class Dispatcher(Machine):
-    """`members()` gives the hosts of all Raft members.
+    """The leader's side of all agent sessions. `members()` returns the hosts of the Raft members.
 
-    `formed`: of a cluster that is handed over, node id -> (session id, the manager that its agent is connected to).
+    In a pre-formed cluster, `formed` maps each node ID to its session ID and the manager that it is connected to.
     """
 
     def __init__(
@@ -102,18 +102,18 @@ class Dispatcher(Machine):
         self.drivers = drivers
         self.sessions: dict[str, Session] = {}
         self.down: dict[str, None] = {}
-        self._ending: dict[str, Session] = {}  # DOWN nodes' streams, each of which ends with its next event
+        self._ending: dict[str, Session] = {}  # streams of DOWN nodes; each ends at its next message
         self._statuses: dict[str, tuple[TaskStatus, int]] = {}
         self._nodes: dict[str, NodeUpdate] = {}
-        self._unpublished: dict[str, dict[str, None]] = {}  # volume -> the nodes that let go of it
+        self._unpublished: dict[str, dict[str, None]] = {}  # volume ID -> the nodes that have released it
         self._registering: list[tuple[Call, SessionRequest, str, int]] = []
-        self._in_batch: list[tuple[Call, SessionRequest, str, int]] = []  # those whose batch is being committed
+        self._in_batch: list[tuple[Call, SessionRequest, str, int]] = []  # registrations that are being committed
         self._flushing = False
         self._disturbed_at: Micros = -1
         self._phase: Micros = 0
         self._period: Micros = 5_000_000
 
-    # -- start: a new leader knows no session --
+    # -- start: a new leader has no sessions --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         self._phase = int(out.rng.random() * BATCH_INTERVAL)
         cluster = self.store.cluster
@@ -125,7 +125,7 @@ class Dispatcher(Machine):
         return self._mark_unknown(out)
 
     def _take_over(self, out: Outbox) -> None:
-        """A cluster that is handed over formed: every agent is connected, heartbeats in drawn phases."""
+        """Create the sessions of a pre-formed cluster, with a random heartbeat phase for each."""
         assert self.formed is not None
         for node in self.store.nodes.values():
             id, manager = self.formed[node.id]
@@ -139,7 +139,10 @@ class Dispatcher(Machine):
                 self._await_beat(session, out)
 
     def _mark_unknown(self, out: Outbox) -> Generator[Any, Any, None]:
-        """dispatcher.go `markNodesUnknown`: nodes already DOWN stay so, with a fresh 24 h timer."""
+        """Mark nodes UNKNOWN (dispatcher.go `markNodesUnknown`).
+
+        DOWN nodes stay DOWN, and their 24 h timer restarts.
+        """
         nodes = list(self.store.nodes.values())
         yield out.batch([unknown_change(node.id) for node in nodes if node.status.state != NodeState.DOWN])
         for node in nodes:
@@ -184,7 +187,7 @@ class Dispatcher(Machine):
         return session
 
     def _session(self, call: Call, request: SessionRequest, via: str, host: str, out: Outbox) -> None:
-        """Go on with a live session, or register: answered when the batch with READY is committed."""
+        """Queue a request to open or resume a session. It is answered after the node's READY state is committed."""
         session = self.sessions.get(request.node_id)
         if session is None or not session.id or session.id != request.session_id:
             if session is not None and not session.limit.allows(out.now):
@@ -197,13 +200,13 @@ class Dispatcher(Machine):
         self._await_batch(out)
 
     def _registered(self, call: Call, request: SessionRequest, via: str, out: Outbox) -> None:
-        """The batch is committed: the session exists from now on, or goes on with the timer that it has."""
+        """Answer a session request after its batch is committed. A resumed session keeps its heartbeat timer."""
         node: Node | None = self.store.get(Node, request.node_id)
         if node is None:
             return out.fail(call, ApiError("NotFound", "node not found"))
-        later = self._nodes.get(node.id)
-        if NodeState.DOWN in (node.status.state, later.state if later is not None else None):
-            # Its old session expired while this request waited: the node is DOWN, and must ask again to be READY.
+        pending = self._nodes.get(node.id)
+        if NodeState.DOWN in (node.status.state, pending.state if pending is not None else None):
+            # The old session expired while this request waited. The node is DOWN, and must register again.
             return out.fail(call, ApiError("InvalidArgument", "session invalid"))
         self.down.pop(node.id, None)
         out.cancel_timer(("orphan", node.id))
@@ -212,8 +215,9 @@ class Dispatcher(Machine):
         if session is None:
             session = self.sessions[node.id] = Session(node.id, host)
         if not session.id or session.id != request.session_id:
-            # An agent that goes on with the session that is replaced here must find out, by its next heartbeat:
-            # 1. it asks.  2. it gives up, asks again, registers, skips its heartbeats.  3. the first request arrives.
+            # An agent that still uses the replaced session must send a real heartbeat to find out. This happens when:
+            # 1. The agent sends a request.  2. It times out, registers again and skips heartbeats.  3. Request 1
+            # arrives.
             self._rouse(session, out)
             session.id = new_id(out.rng)
             session.host = host
@@ -234,38 +238,38 @@ class Dispatcher(Machine):
 
     def _heartbeat(self, request: HeartbeatRequest, out: Outbox) -> Pulse:
         session = self._known(request.node_id, request.session_id)
-        dozing = request.dozing and request.at > self._disturbed_at and out.quiet(session.host, *self.members())
-        return self._beat(session, out, dozing)
+        skipping = request.dozing and request.at > self._disturbed_at and out.quiet(session.host, *self.members())
+        return self._beat(session, out, skipping)
 
-    def _beat(self, session: Session, out: Outbox, dozing: bool = False) -> Pulse:
-        session.pulse = Pulse(out.now, draw_period(self._period, out.rng), self._period, dozing)
-        session.dozing = dozing
-        if dozing:
+    def _beat(self, session: Session, out: Outbox, skipping: bool = False) -> Pulse:
+        session.pulse = Pulse(out.now, draw_period(self._period, out.rng), self._period, skipping)
+        session.dozing = skipping
+        if skipping:
             out.cancel_timer(("node", session.node_id))
         else:
             self._await_beat(session, out)
         return session.pulse
 
     def grace(self, period: Micros) -> Micros:
-        """nodes.go `AddOrUpdate`: so long may a heartbeat be awaited that is due after `period`."""
+        """Return how long to wait for a heartbeat that is due after `period` (nodes.go `AddOrUpdate`)."""
         return period * GRACE_MULTIPLIER
 
     def unknown_period(self, period: Micros) -> Micros:
-        """nodes.go `AddUnknown`: a node that has not registered with a new leader yet counts as if its period were."""
+        """Return the longer period for a node that has not yet registered with a new leader (nodes.go `AddUnknown`)."""
         return period * UNKNOWN_MULTIPLIER
 
     def _await_beat(self, session: Session, out: Outbox) -> None:
-        """The node is DOWN when nothing is heard within the grace after its last heartbeat."""
+        """Set the timer that marks the node DOWN at the end of the grace period after its last heartbeat."""
         session.grace = self.grace(session.pulse.period)
-        left = max(session.pulse.at + session.grace - out.now, 0)
-        out.set_timer(("node", session.node_id), left, awaits=session.host or None)
+        remaining = max(session.pulse.at + session.grace - out.now, 0)
+        out.set_timer(("node", session.node_id), remaining, awaits=session.host or None)
 
     def _disturbed(self, node: str, out: Outbox) -> None:
-        """Heartbeats may fail from now on: find out when the last were, and await the next."""
+        """Stop skipping heartbeats for the sessions that a fault on `node` may affect. "" means any node."""
         members = self.members()
-        everybody = not node or node in members
+        affects_all = not node or node in members
         for session in self.sessions.values():
-            if session.dozing and (everybody or session.host == node) and not out.quiet(session.host, *members):
+            if session.dozing and (affects_all or session.host == node) and not out.quiet(session.host, *members):
                 self._wake(session, out)
 
     def _wake(self, session: Session, out: Outbox) -> None:
@@ -274,7 +278,7 @@ class Dispatcher(Machine):
         self._await_beat(session, out)
 
     def _rouse(self, session: Session, out: Outbox) -> None:
-        """The answer to its next heartbeat will be another than the agent expects: it must be sent."""
+        """Make the agent send its next heartbeat, because the response will not be the one that it assumes."""
         if session.dozing:
             self._wake(session, out)
             self._push(session, Rouse(session.id), out)
@@ -311,7 +315,7 @@ class Dispatcher(Machine):
             session.assignments.update_volume(volume)
         return self._told(session, complete=True, out=out)
 
-    # -- batches of reports: a 100 ms ticker that costs nothing while there is nothing --
+    # -- batching reports: a 100 ms ticker that runs only while there is something to write --
     def _await_batch(self, out: Outbox) -> None:
         if self._flushing:
             return
@@ -328,7 +332,7 @@ class Dispatcher(Machine):
         self._in_batch, self._registering = self._registering, []
         changes = [status_change(id, status, cause, self.node) for id, (status, cause) in statuses.items()]
         changes += [node_change(id, update) for id, update in nodes.items()]
-        changes += [unpublished_change(id, tuple(of)) for id, of in unpublished.items()]
+        changes += [unpublished_change(id, tuple(node_ids)) for id, node_ids in unpublished.items()]
         yield out.batch(changes)
         self._flushing = False
         self._phase = out.now % BATCH_INTERVAL  # the ticker is reset after each batch
@@ -346,27 +350,27 @@ class Dispatcher(Machine):
             if not self._flushing:
                 out.start(self._flush(out))
             return None
-        what, node_id = name
-        if what == "node":
+        kind, node_id = name
+        if kind == "node":
             self._expired(self.sessions.pop(node_id), out)
-        elif what == "assign":
+        elif kind == "assign":
             session = self.sessions.get(node_id)
             if session is not None and session.assignments is not None and session.assignments.modifications:
                 self._push(session, self._told(session, complete=False, out=out), out)
-        elif what == "orphan":
+        elif kind == "orphan":
             out.start(self._orphan(node_id, out))
         return None
 
     def _expired(self, session: Session, out: Outbox) -> None:
-        """No heartbeat within the grace: the node is DOWN, its session invalid (dispatcher.go `markNodeNotReady`)."""
+        """Mark the node DOWN and invalidate its session (dispatcher.go `markNodeNotReady`)."""
         if session.id:
             self._ending[session.node_id] = session
         if self.store.get(Node, session.node_id) is None:
-            return  # it was removed meanwhile
+            return  # the node was removed in the meantime
         out.emit(HeartbeatExpired(session.host or session.node_id, out.now - session.pulse.at, session.grace))
         message = HEARTBEAT_FAILURE if session.id else UNKNOWN_FAILURE
-        waiting = self._nodes.get(session.node_id)  # a registration's, whose description is kept
-        description = waiting.description if waiting is not None else None
+        pending = self._nodes.get(session.node_id)  # keep the description from a pending registration
+        description = pending.description if pending is not None else None
         self._nodes[session.node_id] = NodeUpdate(NodeState.DOWN, message, out.cause, description)
         self._await_orphaning(session.node_id, session.host, out)
         self._await_batch(out)
@@ -376,11 +380,11 @@ class Dispatcher(Machine):
         out.set_timer(("orphan", node_id), ORPHAN_AFTER, awaits=host or None)
 
     def _orphan(self, node_id: str, out: Outbox) -> Generator[Any, Any, None]:
-        """After 24 h DOWN nobody will report these tasks any more (dispatcher.go `moveTasksToOrphaned`)."""
+        """Mark the tasks of a node that has been DOWN for 24 h as orphaned (dispatcher.go `moveTasksToOrphaned`)."""
         self.down.pop(node_id, None)
         yield out.batch([orphaned_change(task.id) for task in self.store.tasks_on_node(node_id)])
 
-    # -- what commits mean for sessions --
+    # -- reacting to commits --
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         if type(message) is Committed:
             cause = out.cause
@@ -401,7 +405,7 @@ class Dispatcher(Machine):
             self._task_changed(change, out)
         elif kind is Node and change.kind is REMOVE:
             session = self.sessions.get(change.new.id)
-            if session is not None:  # it ends with its next heartbeat, which is refused
+            if session is not None:  # the session ends when its next heartbeat is rejected
                 self._rouse(session, out)
         elif kind is Node and change.kind is UPDATE:
             self._node_changed(change, out)
@@ -414,8 +418,8 @@ class Dispatcher(Machine):
         session = self.sessions.get(change.new.node_id)
         if session is None or session.assignments is None:
             return
-        act = session.assignments.remove if change.kind is REMOVE else session.assignments.add_or_update
-        if act(change.new, out.cause):
+        apply = session.assignments.remove if change.kind is REMOVE else session.assignments.add_or_update
+        if apply(change.new, out.cause):
             self._await_assignment(session, session.assignments, out)
 
     def _volume_changed(self, volume: Volume, out: Outbox) -> None:
@@ -434,26 +438,26 @@ class Dispatcher(Machine):
         if session is None or not session.id:
             self._end_stream(new.id, out)
             return
-        same = (
+        unchanged = (
             old.spec == new.spec
             and old.role == new.role
             and old.certificate == new.certificate
             and old.attachments == new.attachments
         )
-        if not same:
+        if not unchanged:
             self._push(session, self._session_message(session, new), out)
 
     def _cluster_changed(self, change: Change, out: Outbox) -> None:
         old, new = change.old, change.new
         if new.spec.heartbeat_period > 0 and new.spec.heartbeat_period != self._period:
-            self._period = new.spec.heartbeat_period  # from each session's next heartbeat on
+            self._period = new.spec.heartbeat_period  # takes effect at each session's next heartbeat
             for session in self.sessions.values():
                 self._rouse(session, out)
         if old.network_keys != new.network_keys or old.ca_digest != new.ca_digest:
             self._push_to_all(out)
 
     def _end_stream(self, node_id: str, out: Outbox) -> None:
-        """The stream of a node that was marked DOWN has something to say: its session is found to be gone."""
+        """End the stream of a node that was marked DOWN. The stream notices this only when it has a message to send."""
         session = self._ending.pop(node_id, None)
         if session is not None:
             self._push(session, SessionEnded(session.id, NOT_REGISTERED), out)
@@ -476,14 +480,14 @@ class Dispatcher(Machine):
         return message
 
     def _push(self, session: Session, message: Any, out: Outbox) -> None:
-        """Down the agent's stream, through the manager that it is connected to."""
+        """Send a message on the agent's stream, through the manager that the agent is connected to."""
         if session.via:
             out.send(Address(session.via, "api"), ToAgent(session.host, message), REPLY)
         else:
             out.send(Address(session.host, "agent"), message, REPLY)
 
     def on_stop(self, out: Outbox) -> None:
-        """Leadership is gone: each stream ends with Aborted, after a last message; nobody waits for a batch."""
+        """Fail the pending registrations, and end each stream after one last message, because leadership was lost."""
         for call, *_ in (*self._in_batch, *self._registering):
             out.fail(call, ApiError("Aborted", "dispatcher is stopped"))
         self._push_to_all(out)

@@ -1,4 +1,4 @@
-"""Grace, registration limit and batching of the dispatcher (SwarmKit manager/dispatcher/nodes.go, dispatcher.go)."""
+"""The dispatcher's timing constants and registration limit (SwarmKit manager/dispatcher/nodes.go, dispatcher.go)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ORPHAN_AFTER: Micros = 24 * 3_600_000_000
 
 
 class RateLimit:
-    """Registrations of one node: at most 3 in 8 s once the dispatcher has an entry for it (nodes.go)."""
+    """A limit of 3 registrations in 8 s for a node that the dispatcher already tracks (nodes.go)."""
 
     __slots__ = ("attempts", "registered_at")
 

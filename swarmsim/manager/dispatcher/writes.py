@@ -1,4 +1,7 @@
-"""What the dispatcher writes to the store: changes for its batches (SwarmKit manager/dispatcher/dispatcher.go)."""
+"""The store changes that the dispatcher commits in batches (SwarmKit manager/dispatcher/dispatcher.go).
+
+Each function returns a callback that makes the change in a transaction.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ MOVED_TO_UNKNOWN = 'Node moved to "unknown" state due to leadership change in cl
 
 @dataclass(slots=True)
 class NodeUpdate:
-    """A node's state (and what it says of itself) to be written with the next batch."""
+    """A node's new state, and optionally its description and address, to be written with the next batch."""
 
     state: NodeState
     message: str
@@ -37,7 +40,7 @@ def node_change(id: str, update: NodeUpdate) -> Change:
 
 
 def unknown_change(node_id: str) -> Change:
-    """`markNodesUnknown`: a new leader knows of no session; a node that is DOWN stays so."""
+    """Mark a node UNKNOWN after a change of leader, unless it is DOWN (`markNodesUnknown`)."""
 
     def change(tx: Any) -> None:
         node: Node | None = tx.get(Node, node_id)
@@ -49,15 +52,15 @@ def unknown_change(node_id: str) -> Change:
 
 
 def status_change(task_id: str, status: TaskStatus, cause: int, leader: str) -> Change:
-    """A report: an equal status, or one that goes back, is ignored."""
+    """Store a task's reported status, unless it is unchanged or has an earlier state than the stored one."""
 
     def change(tx: Any) -> None:
         task: Task | None = tx.get(Task, task_id)
         if task is None or status.state < task.status.state:
             return
-        known = task.status
-        repeated = status.state == known.state
-        if repeated and status.evolve(applied_at=known.applied_at, applied_by=known.applied_by) == known:
+        stored = task.status
+        repeated = status.state == stored.state
+        if repeated and status.evolve(applied_at=stored.applied_at, applied_by=stored.applied_by) == stored:
             return
         applied = status.evolve(applied_by=leader, applied_at=tx.now)
         tx.update(task.evolve(status=applied), cause=cause)
@@ -66,22 +69,22 @@ def status_change(task_id: str, status: TaskStatus, cause: int, leader: str) -> 
 
 
 def unpublished_change(volume_id: str, nodes: tuple[str, ...]) -> Change:
-    """These nodes have let go of the volume: the rest is the driver's controller's business (`processUpdates`)."""
+    """Record that nodes have released a volume, so that the CSI manager can unpublish it (`processUpdates`)."""
 
     def change(tx: Any) -> None:
         volume: Volume | None = tx.get(Volume, volume_id)
         if volume is not None:
-            left = [
+            statuses = [
                 s.evolve(state=PublishState.PENDING_UNPUBLISH) if s.node_id in nodes else s
                 for s in volume.publish_status
             ]
-            tx.update(volume.evolve(publish_status=tuple(left)))
+            tx.update(volume.evolve(publish_status=tuple(statuses)))
 
     return change
 
 
 def orphaned_change(task_id: str) -> Change:
-    """`moveTasksToOrphaned`: nothing of the status but the state changes; tasks in other states are rewritten as is."""
+    """Set an active task's state to ORPHANED. Any other task is rewritten unchanged (`moveTasksToOrphaned`)."""
 
     def change(tx: Any) -> None:
         task: Task | None = tx.get(Task, task_id)

@@ -1,27 +1,27 @@
-"""A manager's Raft member: the core (`raft`) made durable, connected, and of use to a store.
+"""A manager's Raft member: connects the Raft core (`raft`) to the disk, the network and the store.
 
-SwarmKit manager/state/raft/raft.go; reference: the Ready loop and its order. Each file adds one room to the class
-`RaftNode`, the later ones to the earlier:
+Follows SwarmKit's manager/state/raft/raft.go, including the order of its Ready loop. Read `ready` first. The class
+`RaftNode` is built in layers, each of which subclasses the previous one:
 
-    storage      what is on the disk: write-ahead log, snapshots, keys; what a start makes of damage
-    state        what a member is made of, and what others ask of it; the core from what the disk holds
-    ticks        the ticker, and healthy ticks that are skipped
-    facts        changes of role, term and leader, told to the trace
-    applying     committed entries and snapshots into the store and the group; snapshots made
-    experiments  what experiments ask of the member itself (`only: raft`)
-    ready        the loop: persist, send, apply, advance; leadership gained and lost
-    node         RaftNode: what arrives: messages, calls, timers, proposals
-    formation    a group that is handed over formed
+    state         the fields and queries, and how the core is restored from disk
+    ticks         the ticker, and the skipping of heartbeats while the cluster is healthy
+    role_events   records changes of role, term and leader in the trace
+    applying      applies committed entries and snapshots, and creates snapshots
+    experiments   serves the requests of Raft-only scenarios (`only: raft`)
+    ready         the main loop (persist, send, apply, advance), and changes of leadership
+    node          `RaftNode`, which handles messages, calls, timers and proposals
 
-Who belongs to the group, joining and leaving are in `manager.membership`, timeouts by the clock in
-`manager.raft_clock`. Leaves out: chunked snapshots, automatic address changes.
+`storage` is the write-ahead log, `formation` builds a pre-formed group, and `force_new_cluster` reduces a group to one
+member. See also `manager.membership` and `manager.raft_clock`. Not modeled: chunked snapshots and automatic address
+changes. The differences from SwarmKit are:
 
-Departures (2026-11-26): a peer that has been silent for 2 s is not reported as unreachable unless its connection was
-reset: the core notices by itself, a refusal later. A datagram, which SwarmKit does not send, is answered by nobody: a
-snapshot sent as one counts as lost after 2 s. A snapshot is made anew where the log has a joint configuration.
-While leadership is being transferred SwarmKit refuses every write; here those of components wait for the outcome.
-A peer is active while it is heard and can be sent to. SwarmKit asks only for the latter, which differs where a firewall
-blocks port 2377 in one direction.
+- A peer that is silent for 2 s is reported as unreachable only if its connection was reset. Otherwise the core finds
+  out later, from a rejection.
+- SwarmKit sends no datagrams. Here a snapshot sent as a datagram is not acknowledged, and counts as lost after 2 s.
+- A snapshot is rebuilt before it is sent if the log has a joint configuration.
+- During a leadership transfer, SwarmKit rejects all writes. Here the components' writes wait for the outcome.
+- A peer is active if messages can be sent to it and also arrive from it. SwarmKit requires only the former, which
+  matters when a firewall blocks port 2377 in one direction.
 """
 
 from .formation import FIRST_TERM, form

@@ -1,7 +1,8 @@
-"""A log whose member goes on alone: what `docker swarm init --force-new-cluster` makes of it.
+"""Rewrites a Raft log so that only one member remains, for `docker swarm init --force-new-cluster`.
 
-SwarmKit manager/state/raft/storage.go `loadAndStart`, `createConfigChangeEnts`. What was not committed is dropped; then
-every other member is removed, by entries that nobody is asked about. All that the log says of the swarm stays.
+Follows SwarmKit's manager/state/raft/storage.go `loadAndStart` and `createConfigChangeEnts`. Uncommitted entries are
+dropped. Entries that remove every other member are then appended, and marked as committed without a vote. The swarm's
+data is kept.
 """
 
 from __future__ import annotations
@@ -12,24 +13,24 @@ from .storage import Recovered, Storage, Writes
 
 
 def left_alone(storage: Storage, id: int) -> Writes:
-    """Change what `storage` has recovered, and write it."""
-    found = storage.recovered
-    commit = found.hard_state.commit_index
-    kept = [entry for entry in found.entries if entry.index <= commit]
-    last = kept[-1].index if kept else found.snapshot.index if found.snapshot is not None else 0
-    term = found.hard_state.current_term
-    leaving = [
+    """Make member `id` the only one in the state that `storage` recovered, and return the disk writes."""
+    recovered = storage.recovered
+    commit = recovered.hard_state.commit_index
+    kept = [entry for entry in recovered.entries if entry.index <= commit]
+    last = kept[-1].index if kept else recovered.snapshot.index if recovered.snapshot is not None else 0
+    term = recovered.hard_state.current_term
+    removals = [
         Entry(term, last + i, EntryType.CONF_CHANGE, ConfChange(ConfChangeType.REMOVE_NODE, other), 64)
-        for i, other in enumerate(_others(found, kept, id), 1)
+        for i, other in enumerate(_others(recovered, kept, id), 1)
     ]
-    state = found.hard_state._replace(commit_index=last + len(leaving))
-    storage.recovered = found._replace(entries=[*kept, *leaving], hard_state=state)
-    return storage.save(None, leaving, state, 0)
+    state = recovered.hard_state._replace(commit_index=last + len(removals))
+    storage.recovered = recovered._replace(entries=[*kept, *removals], hard_state=state)
+    return storage.save(None, removals, state, 0)
 
 
-def _others(found: Recovered, entries: list[Entry], id: int) -> list[int]:
-    """The other members, by the snapshot and the entries after it."""
-    members = dict.fromkeys(found.snapshot.conf_state.voters if found.snapshot is not None else ())
+def _others(recovered: Recovered, entries: list[Entry], id: int) -> list[int]:
+    """Return the IDs of the other members, according to the snapshot and the entries after it."""
+    members = dict.fromkeys(recovered.snapshot.conf_state.voters if recovered.snapshot is not None else ())
     for entry in entries:
         change = entry.data
         if isinstance(change, ConfChange):

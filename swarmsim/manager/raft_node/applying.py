@@ -1,6 +1,6 @@
-"""What is committed becomes the store's and the group's; what was applied becomes a snapshot.
+"""The layer of `RaftNode` that applies committed entries to the store and the membership, and takes snapshots.
 
-raft.go `processCommitted`, `processEntry`, `doSnapshot`.
+Follows SwarmKit's raft.go `processCommitted`, `processEntry` and `doSnapshot`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from .storage import Keys
 
 
 class Applying(Facts):
-    # -- applying --
     def _install(self, snapshot: Snapshot, out: Outbox) -> None:
         changes = self._take_over(snapshot)
         out.emit(SnapshotInstalled(self.node, snapshot.index, snapshot.term))
@@ -29,7 +28,7 @@ class Applying(Facts):
         self._tell_watchers(out)
 
     def _take_over(self, snapshot: Snapshot) -> list[Change]:
-        """The store and the group become what the snapshot holds."""
+        """Replace the store and the membership with the snapshot's contents, and return the changes to the store."""
         content, group = snapshot.data
         self.group.restore(group)
         self._belongs = self.id in self.group.members
@@ -53,7 +52,7 @@ class Applying(Facts):
         out.cause = cause
 
     def _tell_unlock_key(self, cluster: Cluster, out: Outbox) -> None:
-        """Each manager heeds it by itself, when it hears of it (manager.go `watchForClusterChanges`)."""
+        """Pass a changed unlock key to the node. Every manager does this (manager.go `watchForClusterChanges`)."""
         self._unlock_key = cluster.unlock_key
         out.tell("node", UnlockKeyNews(cluster.unlock_key, cluster.version))
 
@@ -70,7 +69,7 @@ class Applying(Facts):
             self._publish(entry.index, changes, out)
 
     def _publish(self, index: int, changes: list[Change], out: Outbox) -> None:
-        """One message for each component that watches a kind that changed."""
+        """Send `Committed` to each component that watches one of the changed object types."""
         kinds = {type(change.new) for change in changes}
         message = Committed(index, tuple(changes))
         for name, watched in self.watches.items():
@@ -82,7 +81,7 @@ class Applying(Facts):
             out.tell("watchapi", StoreNews())
 
     def changes_between(self, after: int, last: int) -> list[tuple[int, tuple[Action, ...]]]:
-        """What the log has of these entries (raft.go `ChangesBetween`). Raises `ApiError`."""
+        """Return the actions in the log entries (after, last], or raise `ApiError` (raft.go `ChangesBetween`)."""
         if after > last:
             raise ApiError("Unknown", "versions are out of order")
         if last > self.raw.log.last_index:
@@ -93,45 +92,49 @@ class Applying(Facts):
             raise ApiError("Unknown", "requested index is unavailable due to compaction") from None
         return [(entry.index, entry.data.actions) for entry in entries if type(entry.data) is Proposal]
 
-    # -- snapshots of one's own --
+    # -- taking snapshots --
     def settings(self) -> ClusterSpec:
-        """The snapshot settings in force: the stored cluster object's, looked up each time (`getCurrentRaftConfig`).
+        """Return the current snapshot settings from the stored cluster object (`getCurrentRaftConfig`).
 
-        Its heartbeat and election ticks are not: a member keeps to those that it was started with.
+        Ignore its heartbeat and election ticks, because a member keeps the values that it started with.
         """
         cluster = self.store.cluster
         return cluster.spec if cluster is not None else self.spec
 
     def _compare_ticks(self, out: Outbox) -> None:
-        """Once, as soon as there are a leader and a cluster object (manager.go `Run`)."""
-        cluster, own = self.store.cluster, self.spec
+        """Report once if the cluster object's tick settings differ from this member's (manager.go `Run`)."""
+        cluster, local = self.store.cluster, self.spec
         if cluster is None or self.raw.leader_id == NONE:
             return
         self._ticks_compared = True
-        if (cluster.spec.heartbeat_tick, cluster.spec.election_tick) != (own.heartbeat_tick, own.election_tick):
-            out.emit(TicksDiffer(self.node, own.heartbeat_tick, own.election_tick))
+        if (cluster.spec.heartbeat_tick, cluster.spec.election_tick) != (local.heartbeat_tick, local.election_tick):
+            out.emit(TicksDiffer(self.node, local.heartbeat_tick, local.election_tick))
 
     def _compact(self, out: Outbox) -> None:
-        """A snapshot every so many entries, 0 for none, keeping some for slow followers (raft.go `doSnapshot`)."""
+        """Take a snapshot if one is due, and keep some entries for slow followers (raft.go `doSnapshot`).
+
+        A `snapshot_interval` of 0 disables periodic snapshots.
+        """
         applied, settings = self.store.index, self.settings()
         interval = settings.snapshot_interval
-        rewrites = self._rewrite_from is not None and applied >= self._rewrite_from
-        if not rewrites and (not interval or applied - self._snapshot_index < interval):
+        ends_rotation = self._rewrite_from is not None and applied >= self._rewrite_from
+        if not ends_rotation and (not interval or applied - self._snapshot_index < interval):
             return
         self._snapshot_index = applied
         snapshot = self.raw.create_snapshot(applied, self.raw.conf, (self.store.save(), self.group.save()))
         keep_from = applied - settings.log_entries_for_slow_followers
         if keep_from >= self.raw.log.first_index:
             self.raw.compact(keep_from)
-        out.save(self.storage.save_snapshot(snapshot, 0 if rewrites else settings.keep_old_snapshots))
-        if rewrites:
+        out.save(self.storage.save_snapshot(snapshot, 0 if ends_rotation else settings.keep_old_snapshots))
+        if ends_rotation:
             self._rewritten(out)
 
-    # -- the key of the log --
+    # -- rotating the log's encryption key --
     def rotate_key(self, pending: str, out: Outbox) -> None:
-        """A snapshot takes the place of all that was written with the old one (raft.go `maybeMarkRotationFinished`).
+        """Switch to a new key, and schedule a snapshot to replace the data written with the old key.
 
-        One that is there already was written with the old key, too: it takes the next one (`needsSnapshot`).
+        Follows raft.go `maybeMarkRotationFinished`. The latest snapshot also uses the old key, so the new one must have
+        a higher index (`needsSnapshot`).
         """
         self._rewrite_from = max(self.raw.log.last_index, self._snapshot_index + 1)
         out.save(self.storage.rotate(pending))
@@ -150,7 +153,7 @@ class Applying(Facts):
             self.raw.apply_conf_change(change)
         except ConfChangeError as error:
             raise Panic(str(error)) from None  # etcd raft.go `applyConfChange`
-        gone = self.group.apply(change)
+        removed_ids = self.group.apply(change)
         if self._brings_me(change):
             self._belongs = True
         if self._belongs:
@@ -160,10 +163,10 @@ class Applying(Facts):
             self._wake(out)
         if self.signalled:
             out.tell("dispatcher", MembersChanged(self.members()))
-        if self.id in gone:
+        if self.id in removed_ids:
             self._was_removed(out)
-        elif leader in gone:
-            self.raw.campaign()  # refused by the core, for this very entry is not marked applied yet: a quirk
+        elif leader in removed_ids:
+            self.raw.campaign()  # a SwarmKit quirk: the core refuses, as this entry is not yet marked applied
 
     def _brings_me(self, change: ConfChange | ConfChangeV2 | None) -> bool:
         if isinstance(change, ConfChange):
@@ -171,7 +174,7 @@ class Applying(Facts):
         return self.id in self.raw.progress
 
     def _configuration(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
-        """The hosts of C_new, and of C_old while the two are joint."""
+        """Return the hosts of C_new and of C_old. C_old is empty unless the configuration is joint."""
         outgoing = self.raw.conf.voters_outgoing
         if not outgoing:
             return tuple(sorted(self.members())), ()
@@ -179,7 +182,7 @@ class Applying(Facts):
         return new, old
 
     def _was_removed(self, out: Outbox) -> None:
-        """The manager of this node ends; its node decides what comes then."""
+        """Notify the node's supervisor, once, that this member was removed. The supervisor stops the manager."""
         if not self._removed:
             self._removed = True
             out.tell("node", RemovedFromRaft())

@@ -1,8 +1,9 @@
-"""What experiments ask of a Raft member itself: an election, entries, another configuration, a read.
+"""The layer of `RaftNode` that serves Raft experiments: elections, raw entries, membership changes and reads.
 
-No manager of a swarm is asked any of it, for SwarmKit proposes transactions of its store, changes one member at a time
-behind a lock of its own, and reads from the leader's store. So some rules of Raft show only here (`only: raft`). What
-is asked goes straight to the core, as a call of etcd's `Node` would; driver, disk and network are the swarm's.
+A swarm never sends these requests. SwarmKit proposes only store transactions, changes one member at a time under its
+own lock, and reads from the leader's store. Some Raft rules therefore matter only in Raft-only scenarios (`only:
+raft`). Requests go straight to the Raft core, like calls to etcd's `Node`. The disk and network are the same as in a
+swarm.
 """
 
 from __future__ import annotations
@@ -26,13 +27,13 @@ REQUESTS = (StartElection, SetElectionTimer, ProposeEntries, ChangeMembers, AskT
 
 class Experiments(Applying):
     def _experiment(self, call: Call, request: Any, out: Outbox) -> None:
-        """Serve one of `REQUESTS`. Raises `LeadershipLost` where it is the leader's to serve."""
+        """Serve one of `EXPERIMENT_REQUESTS`. Raise `LeadershipLost` if the request needs a leader."""
         if type(request) is AskToRead:
             self._reads += 1
-            asked = out.now, self._reads  # who restarts counts anew, and may be answered what it asked before
-            self._reading[asked] = call
+            read_id = out.now, self._reads  # the time keeps IDs unique, because the count restarts with the node
+            self._reading[read_id] = call
             out.emit(ReadAsked(self.node, self._reads))
-            self._ask(lambda raw: raw.read_index(asked), out)
+            self._ask(lambda raw: raw.read_index(read_id), out)
             return
         if type(request) is StartElection:
             self._ask(RawNode.campaign, out)
@@ -51,56 +52,57 @@ class Experiments(Applying):
                 self._ask(lambda raw: raw.propose(request.value, size=64), out)
         out.reply(call, self.raw.log.last_index)
 
-    def _set_election_timer(self, left: Micros, out: Outbox) -> None:
-        """The timeout keeps its random length, so the timer runs as usual once something has restarted it."""
+    def _set_election_timer(self, remaining: Micros, out: Outbox) -> None:
+        """Make the election timer expire after `remaining`. Its randomized length is kept for the next reset."""
         if self.raw.role is LEADER:
             raise ApiError("FailedPrecondition", "a leader has no election timer")
 
         def set_timer(raw: RawNode) -> None:
-            raw.election_elapsed = raw.randomized_election_timeout - max(1, ceil(left / self.tick))
+            raw.election_elapsed = raw.randomized_election_timeout - max(1, ceil(remaining / self.tick))
 
         self._ask(set_timer, out)
 
     def _propose_members(self, change: ConfChange | ConfChangeV2, out: Outbox) -> None:
-        """etcd tells nobody that a change may not be made now: it logs "ignoring conf change", and why.
+        """Propose a membership change, and raise `ApiError` with the reason if it is not allowed.
 
-        One that can never be made (it leaves nobody) panics when it is applied, so whoever runs etcd refuses it.
+        etcd only logs "ignoring conf change" for a change that is not allowed now. A change that is never valid, such
+        as removing every member, panics when it is applied, so etcd's callers must reject it first.
         """
-        why = self.raw.refusal_of(as_v2(change))
-        if not why:
+        reason = self.raw.refusal_of(as_v2(change))
+        if not reason:
             try:
                 self.raw.next_configuration(as_v2(change))
             except ConfChangeError as error:
                 raise ApiError("FailedPrecondition", f"raft: {error}") from None
         self._ask(lambda raw: raw.propose_conf_change(change, size=64), out)
-        if why:
-            raise ApiError("FailedPrecondition", f"raft: ignoring conf change: {why}")
+        if reason:
+            raise ApiError("FailedPrecondition", f"raft: ignoring conf change: {reason}")
 
-    def _ask(self, stimulus: Callable[[RawNode], None], out: Outbox) -> None:
+    def _ask(self, operation: Callable[[RawNode], None], out: Outbox) -> None:
         self.now = out.now
         if self._dozing_since is not None:
-            self._wake(out)  # what follows must not be skipped
+            self._wake(out)  # the next heartbeats must not be skipped
             leader = self.group.host(self.raw.leader_id)
-            if leader and leader != self.node:  # whose heartbeats this member needs now
+            if leader and leader != self.node:  # this member now needs the leader's heartbeats
                 out.send(Address(leader, "raft"), WakeUp(), ASIDE)
         try:
-            stimulus(self.raw)
+            operation(self.raw)
         except RaftError:
             raise LeadershipLost from None
         self._pump(out)
 
     def _reads_answered(self, states: Sequence[ReadState], out: Outbox) -> None:
-        for index, asked in states:
-            call = self._reading.pop(asked, None)
+        for index, read_id in states:
+            call = self._reading.pop(read_id, None)
             if call is not None:
-                out.emit(ReadAnswered(self.node, asked[1], index))
+                out.emit(ReadAnswered(self.node, read_id[1], index))
                 out.reply(call, index)
 
 
 def _change(request: ChangeMembers, removed: Collection[int]) -> ConfChange | ConfChangeV2:
-    """One change in SwarmKit's own form; several in etcd's, and their joint configuration is left by itself.
+    """Return a simple change as in SwarmKit or, for several members, a joint change that ends automatically.
 
-    In SwarmKit's nobody comes back who was removed.
+    Adding a removed member again also needs a joint change, because SwarmKit's rules forbid it.
     """
     changes = [ConfChangeSingle(ConfChangeType.ADD_NODE, id) for id, _ in request.add]
     changes += [ConfChangeSingle(ConfChangeType.REMOVE_NODE, id) for id in request.remove]

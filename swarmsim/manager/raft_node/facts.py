@@ -1,4 +1,4 @@
-"""Facts about roles: what a Raft member tells the trace when it has become something else."""
+"""The layer of `RaftNode` that records changes of Raft role, term and leader in the trace."""
 
 from __future__ import annotations
 
@@ -11,13 +11,12 @@ from .ticks import Ticks
 
 
 class Facts(Ticks):
-    # -- facts about roles --
     def _situation(self) -> tuple[Any, int, int]:
         raw = self.raw
         return (raw.role, raw.current_term, raw.leader_id)
 
     def _observe(self, out: Outbox) -> None:
-        """Record a change of role, term or leader, once it has happened."""
+        """Record an event if the role, term or leader has changed since the last call."""
         raw = self.raw
         role, term, leader = self._seen
         if raw.role is role and raw.current_term == term and raw.leader_id == leader:
@@ -27,8 +26,8 @@ class Facts(Ticks):
             self._wake(out)
         was_leader = role is not None and role.name == "LEADER"
         if was_leader and raw.role is not LEADER:
-            why = "higher term" if raw.current_term > term else "no quorum heard in an election timeout"
-            out.emit(SteppedDown(self.node, term, why))
+            reason = "higher term" if raw.current_term > term else "no quorum heard in an election timeout"
+            out.emit(SteppedDown(self.node, term, reason))
         name = raw.role.name
         if name == "LEADER":
             out.emit(BecameLeader(self.node, raw.current_term))

@@ -1,4 +1,4 @@
-"""A Raft group that is handed over formed, by Raft itself but outside of simulated time."""
+"""Builds the Raft group of a pre-formed cluster, by running Raft before simulated time starts."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Disk(Protocol):
 
 
 class Host(Protocol):
-    """What `form` needs of a host: its disk, and the random stream of its Raft member."""
+    """The parts of a host that `form_group` uses: its disk, and the random stream of its Raft member."""
 
     @property
     def disk(self) -> Disk: ...
@@ -30,7 +30,7 @@ class Host(Protocol):
 
 
 class _Disk:
-    """What a member's disk holds by the time that the cluster is handed over."""
+    """The contents of a member's disk, collected while the group forms."""
 
     def __init__(self, raft_id: int, keys: Keys, snapshot: Snapshot, state: HardState) -> None:
         self.storage = Storage(keys)
@@ -42,7 +42,7 @@ class _Disk:
         self.content.update(self.storage.save(None, entries, state, 0))
 
 
-#: The Raft term of the first leader of a cluster that is handed over formed.
+#: The Raft term in which a pre-formed cluster starts.
 FIRST_TERM = 1
 
 
@@ -54,10 +54,10 @@ def form(
     keys: Mapping[str, Keys],
     differences: tuple[Difference, ...] = (),
 ) -> dict[str, RawNode]:
-    """Make the Raft group of a formed cluster, the first host leading, by Raft itself but outside of simulated time.
+    """Create a Raft core for each host, and elect the first host as the leader unless the spec says otherwise.
 
-    The store's content is the snapshot that all members begin with. Fills `store` and the hosts' disks, encrypted with
-    each host's own keys.
+    This applies `actions` to `store`, and uses the result as every member's initial snapshot. It also fills each host's
+    disk, encrypted with that host's keys.
     """
     ids = {name: i + 1 for i, name in enumerate(hosts)}
     store.apply(actions, 1)
@@ -66,14 +66,14 @@ def form(
     snapshot = Snapshot(1, FIRST_TERM, ConfState(tuple(ids.values())), content)
     state = HardState(FIRST_TERM, 0, 1)
     disks = {name: _Disk(ids[name], keys[name], snapshot, state) for name in hosts}
-    found = Recovered(0, snapshot, (), state)
-    group = {name: recover(found, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}
+    recovered = Recovered(0, snapshot, (), state)
+    group = {name: recover(recovered, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}
     leader = group[next(iter(hosts))]
     if spec.raft.elected:
         leader.campaign()
         _settle(group, disks)
         leader.heartbeat_elapsed = leader.election_elapsed = spec.heartbeat_tick - 1
-        leader.tick()  # a heartbeat, so that all know what is committed
+        leader.tick()  # a heartbeat, so that the followers learn the commit index
         _settle(group, disks)
         _lengthen(group, disks, leader, spec.raft.behind)
     for name, host in hosts.items():
@@ -85,14 +85,14 @@ def form(
 def _lengthen(
     group: Mapping[str, RawNode], disks: Mapping[str, _Disk], leader: RawNode, behind: Mapping[str, int]
 ) -> None:
-    """Give the log empty entries at its end, of which some members have not received the last so many."""
-    for left in reversed(range(max(behind.values(), default=0))):
+    """Append empty entries to the log, and withhold the last `behind[name]` of them from each member."""
+    for remaining in reversed(range(max(behind.values(), default=0))):
         leader.propose(None)
-        _settle(group, disks, [name for name in group if behind.get(name, 0) > left])
+        _settle(group, disks, [name for name in group if behind.get(name, 0) > remaining])
 
 
 def _settle(group: Mapping[str, RawNode], disks: Mapping[str, _Disk], cut_off: Sequence[str] = ()) -> None:
-    """Exchange messages until nobody has anything to say; what is sent to members that are cut off is lost."""
+    """Deliver messages until there are none left. Messages to the members in `cut_off` are dropped."""
     by_id = {i + 1: name for i, name in enumerate(group)}
     messages: list[Any] = []
     while True:

@@ -1,4 +1,7 @@
-"""RaftNode: what arrives at a Raft member, and what it is asked to propose."""
+"""`RaftNode`, the top layer of a manager's Raft member: handles its messages, calls, timers and proposals.
+
+`self.raw` is the Raft core. While no fault is active, members skip their heartbeats to save time (see `ticks`).
+"""
 
 from __future__ import annotations
 
@@ -39,26 +42,26 @@ HEALTH_CHECK: Micros = 2 * SECOND
 class RaftNode(ReadyLoop):
     # -- start --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        """`saved` was read already: it is `storage` that knows what the disk holds."""
+        """Restore the core from disk and start ticking. `saved` is unused, because `storage` has already read it."""
         self._out = out
         self.now = out.now
-        found = self.storage.recovered
-        self._tell_damage(found, out)
+        recovered = self.storage.recovered
+        self._tell_damage(recovered, out)
         if not self.storage.segments:
             out.save(self.storage.create(self.id))
-        self.raw = self.formed or recover(found, self.id, out.rng, self.spec, self.differences)
-        if found.snapshot is not None:
-            self._take_over(found.snapshot)
-        elif self.first and found.blank:
+        self.raw = self.formed or recover(recovered, self.id, out.rng, self.spec, self.differences)
+        if recovered.snapshot is not None:
+            self._take_over(recovered.snapshot)
+        elif self.first and recovered.blank:
             self.raw.bootstrap(list(self.group.members.items()))
         self._seen = self._situation()
-        hard = found.hard_state
-        voted = self._candidate(hard.voted_for, found)
-        self._voted = (hard.current_term, hard.voted_for)  # told by this
+        hard_state = recovered.hard_state
+        voted = self._candidate(hard_state.voted_for, recovered)
+        self._voted = (hard_state.current_term, hard_state.voted_for)  # RaftRestarted already reports this vote
         log = self.raw.log
-        # A crash may come between a snapshot and the commit index: what it holds was committed.
-        commit = max(hard.commit_index, found.snapshot.index if found.snapshot is not None else 0)
-        out.emit(RaftRestarted(self.node, hard.current_term, voted, commit, log.last_index, log.last_term()))
+        # A crash can come after a snapshot is written but before the commit index is. The snapshot is committed.
+        commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
+        out.emit(RaftRestarted(self.node, hard_state.current_term, voted, commit, log.last_index, log.last_term()))
         out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
         if self.formed is not None:
             self._heard = dict.fromkeys(self.raw.progress, out.now)
@@ -66,7 +69,7 @@ class RaftNode(ReadyLoop):
             if self.is_raft_leader:
                 self.signalled = True
                 self.proposer.gained()
-        if self.storage.keys.pending:  # it ended while its log was being rewritten
+        if self.storage.keys.pending:  # the node stopped in the middle of a key rotation
             self._rewrite_from = log.last_index
         self._pump(out)
         return None
@@ -76,23 +79,25 @@ class RaftNode(ReadyLoop):
         if self._unwritten is not None:
             out.save(self.storage.save(None, (), self._unwritten, 0))
 
-    def _candidate(self, id: int, found: Recovered) -> str:
-        """The host of whom it voted for, who may be no member any more, or one that only the log knows yet."""
+    def _candidate(self, id: int, recovered: Recovered) -> str:
+        """Return the host for a Raft ID, which may have been removed, or added by an entry not yet applied."""
         if id == self.id:
             return self.node
-        changes = [entry.data for entry in found.entries if type(entry.data) is ConfChange and entry.data.node_id == id]
-        joined = [change.context.host for change in changes if isinstance(change.context, Member)]
-        together = [entry.data.context for entry in found.entries if type(entry.data) is ConfChangeV2]
-        joined += [members[id].host for members in together if isinstance(members, dict) and id in members]
-        return self.group.host(id) or self.group.removed.get(id) or "".join(joined[-1:])
+        changes = [
+            entry.data for entry in recovered.entries if type(entry.data) is ConfChange and entry.data.node_id == id
+        ]
+        hosts = [change.context.host for change in changes if isinstance(change.context, Member)]
+        joint_contexts = [entry.data.context for entry in recovered.entries if type(entry.data) is ConfChangeV2]
+        hosts += [members[id].host for members in joint_contexts if isinstance(members, dict) and id in members]
+        return self.group.host(id) or self.group.removed.get(id) or "".join(hosts[-1:])
 
-    def _tell_damage(self, found: Recovered, out: Outbox) -> None:
-        for index in found.broken:
+    def _tell_damage(self, recovered: Recovered, out: Outbox) -> None:
+        for index in recovered.broken:
             out.emit(SnapshotBroken(self.node, index))
-        if found.torn:
-            out.emit(LogRepaired(self.node, found.torn))
+        if recovered.torn:
+            out.emit(LogRepaired(self.node, recovered.torn))
 
-    # -- stimuli --
+    # -- incoming events --
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         if self._pumping:
             self._owed_tick = True
@@ -126,15 +131,15 @@ class RaftNode(ReadyLoop):
             self._hear(self.group.find(src.node), out)
             return None
         rpc = message.message
-        if rpc.src in self.group.removed:  # whomever it has meant (raft.go `ProcessRaftMessage`)
+        if rpc.src in self.group.removed:  # regardless of the recipient (raft.go `ProcessRaftMessage`)
             out.send(src, MemberRemoved(), REPLY)
             return None
-        if rpc.dst != self.id:  # meant for a member that this host was, before it lost its disk
+        if rpc.dst != self.id:  # addressed to the member that this host was before it lost its disk
             out.count("raft message for another member")
             return None
         self._hear(rpc.src, out)
         if rpc.src not in self.group.members:
-            out.acknowledge(src, Received())  # it may be unable to answer, and is `Reachable` all the same
+            out.acknowledge(src, Received())  # we may be unable to reply, but still count as `Reachable`
         kind = type(rpc)
         if kind is RequestVote and self.asks_candidates:
             if rpc.src in self.group.members:
@@ -157,7 +162,7 @@ class RaftNode(ReadyLoop):
         self._pump(out)
 
     def _check_candidate(self, src: Address, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
-        """A vote request counts only if its sender answers a health check within 2 s (raft.go `ProcessRaftMessage`)."""
+        """Handle a vote request only if its sender passes a health check in 2 s (raft.go `ProcessRaftMessage`)."""
         cause = out.cause
         try:
             yield out.call(src, KeepAlive(), HEALTH_CHECK)
@@ -168,17 +173,17 @@ class RaftNode(ReadyLoop):
         self._step(rpc, out)
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
-        """The transport to a peer broke; the core hears that it is unreachable (transport/peer.go).
+        """Report a peer as unreachable to the core, because its connection broke (transport/peer.go).
 
-        Its host may be well, and run no manager any more: so nothing is certain until it is heard again. Others are no
-        concern of the group: who woke for them would wait for heartbeats of a leader that sleeps.
+        The peer's host may be healthy but run no manager, so heartbeats cannot be skipped until the peer responds
+        again. Other hosts are ignored. A member that woke for them would wait for heartbeats from a sleeping leader.
         """
         id = self.group.find(node)
         if id not in (NONE, self.id):
             if self._dozing_since is not None:
                 self._wake(out)
                 leader = self.group.host(self.raw.leader_id)
-                if leader not in ("", self.node):  # the reset may have come late, and to this follower alone
+                if leader not in ("", self.node):  # the reset may have been delayed, and reached only this follower
                     out.send(Address(leader, "raft"), WakeUp(), ASIDE)
             self._lost[id] = None
             self.raw.report_unreachable(id)
@@ -189,7 +194,7 @@ class RaftNode(ReadyLoop):
         request = call.request.request if type(call.request) is Forwarded else call.request
         if type(request) is KeepAlive:
             out.reply(call, True)
-        elif type(request) is RaftEnvelope:  # a snapshot, whose sender wants to know that it arrived
+        elif type(request) is RaftEnvelope:  # a snapshot, whose sender needs an acknowledgment
             self.on_message(call.src, request, out)
             out.reply(call, True)
         elif type(request) in (JoinRequest, LeaveRequest, TransferLeadership):
@@ -221,12 +226,12 @@ class RaftNode(ReadyLoop):
 
     # -- proposals --
     def _propose(self, proposal: Proposal, cause: int, on_commit: Callable[[int], None]) -> None:
-        """Called by the proposer, from whichever machine holds the store's lock."""
+        """Pass a proposal to the core. The proposer calls this on behalf of the machine that holds the store's lock."""
         out = self._out
         self.now = out.now = max(self.now, proposal.actions[0].new.updated_at)
         self._waiting[id(proposal)] = (proposal, on_commit)
         if self.raw.lead_transferee != NONE and proposal.component is not Component.CONTROL_API:
-            self._held_back = proposal  # a component takes an error for its end, and this leader may stay
+            self._held_back = proposal  # an error would stop the component, although the transfer may fail
             return
         before, out.cause = out.cause, cause
         try:
@@ -244,7 +249,7 @@ class RaftNode(ReadyLoop):
         super()._tick(out)
         proposal = self._held_back
         if proposal is not None and self.is_raft_leader and self.raw.lead_transferee == NONE:
-            with suppress(RaftError):  # it was removed, and is about to step down
+            with suppress(RaftError):  # this member was removed, and is about to step down
                 self.raw.propose(proposal, size=proposal.size)
                 self._held_back = None
 

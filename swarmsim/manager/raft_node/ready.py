@@ -1,6 +1,8 @@
-"""The Ready loop: persist, hand over if the store is wedged, send, apply, advance (raft.go `Run`).
+"""The Ready loop of a Raft member: persist, send, apply and advance. Follows SwarmKit's raft.go `Run`.
 
-What arrives during a persist is stepped at once and joins the next Ready; of the ticks that fall into it one is kept.
+A Ready is a batch of work from the Raft core: entries to persist, messages to send and entries to apply. Messages that
+arrive during a disk write go to the core immediately, and their effects join the next Ready. If ticks fall due during a
+write, one of them runs afterward and the rest are dropped.
 """
 
 from __future__ import annotations
@@ -16,20 +18,19 @@ from ...raft.state import LEADER
 from ...trace.events import EntriesAppended, LeaderUnknown, StoreWedged, VoteGranted, VoteRefused
 from .experiments import Experiments
 
-#: raft.go `Run`, `transferLeadershipLimit`.
+#: The minimum time between leadership transfers for a wedged store (raft.go `Run`, `transferLeadershipLimit`).
 HAND_OVER_PAUSE: Micros = 60 * SECOND
-#: raft.go `SendTimeout`: a message that gets no further for this long has failed.
+#: A send fails if it makes no progress for this long (raft.go `SendTimeout`).
 SEND_TIMEOUT: Micros = 2 * SECOND
-#: So many answers in a row to a leader that it does not know are no passing trouble: a newcomer needs one or two.
+#: Report `LeaderUnknown` after this many unsendable replies in a row. One or two are normal for a new member.
 UNANSWERED = 10
 
 
 class ReadyLoop(Experiments):
-    # -- Ready --
     def _pump(self, out: Outbox) -> None:
-        """Work off what the core has ready; a flush is waited for beside, so that messages go on being stepped.
+        """Process the core's Readys. A disk write continues in `_flush`, so that messages are still handled.
 
-        What applying brings about (the next proposal, when one is committed) joins the next Ready.
+        Proposals that result from applying an entry join the next Ready.
         """
         if self._pumping:
             return
@@ -53,7 +54,7 @@ class ReadyLoop(Experiments):
         self._campaign_at_once(out)
 
     def _campaign_at_once(self, out: Outbox) -> None:
-        """A member that is alone after its start need not wait for a timeout (raft.go `Run`)."""
+        """Start an election without waiting for a timeout if this is the only member at startup (raft.go `Run`)."""
         raw = self.raw
         alone = self._campaign_when_able and list(raw.progress) == [self.id] and raw.leader_id == NONE
         if alone and raw.last_applied >= raw.commit_index:
@@ -65,7 +66,7 @@ class ReadyLoop(Experiments):
         try:
             yield out.persist(writes)
         except DiskFull as error:
-            # The loop ends, and with it the manager (raft.go `Run`, manager.go): nothing of this Ready is sent.
+            # The loop ends and the manager stops (raft.go `Run`, manager.go), so this Ready's messages are not sent.
             out.tell("node", ManagerFailed(f"failed to save entries to storage: {error}"))
             return
         self.now = out.now
@@ -81,25 +82,25 @@ class ReadyLoop(Experiments):
         self._pump(out)
 
     def _writes(self, ready: Any) -> dict[Any, Any]:
-        """What of a Ready must be on the disk. A new commit index alone needs no flush (etcd `MustSync`)."""
+        """Return the disk writes for a Ready. A new commit index alone does not need a flush (etcd `MustSync`)."""
         self._unwritten = ready.hard_state or self._unwritten
         if not (ready.entries or ready.snapshot is not None or ready.must_sync):
             return {}
-        hard, self._unwritten = self._unwritten, None
+        hard_state, self._unwritten = self._unwritten, None
         keep = self.settings().keep_old_snapshots if ready.snapshot is not None else 0
-        return self.storage.save(ready.snapshot, ready.entries, hard, keep)
+        return self.storage.save(ready.snapshot, ready.entries, hard_state, keep)
 
     def _persisted(self, ready: Any, out: Outbox) -> None:
-        """Facts that hold now that they are durable."""
-        hard = ready.hard_state
-        if hard is not None and hard.current_term != self._voted[0]:
-            for m in ready.messages:  # of several terms that it heard of during a flush the last one is written
-                if type(m) is RequestVoteResponse and m.vote_granted and m.term < hard.current_term:
+        """Record the votes and entries that are now durable in the trace."""
+        hard_state = ready.hard_state
+        if hard_state is not None and hard_state.current_term != self._voted[0]:
+            for m in ready.messages:  # only the latest term is written, so find votes from earlier terms
+                if type(m) is RequestVoteResponse and m.vote_granted and m.term < hard_state.current_term:
                     self._tell_vote(m.term, m.dst, out)
-        if ready.snapshot is None:  # else they follow it
+        if ready.snapshot is None:  # otherwise they are recorded after the snapshot is installed
             self._tell_entries(ready, out)
-        if hard is not None and hard.voted_for:
-            self._tell_vote(hard.current_term, hard.voted_for, out)
+        if hard_state is not None and hard_state.voted_for:
+            self._tell_vote(hard_state.current_term, hard_state.voted_for, out)
 
     def _tell_entries(self, ready: Any, out: Outbox) -> None:
         if ready.entries:
@@ -125,9 +126,9 @@ class ReadyLoop(Experiments):
                 out.send(Address(host, "raft"), RaftEnvelope(rpc), self.transport)
 
     def _send_to_unknown(self, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
-        """A member whose log lacks the entry that added the recipient asks another one where that is.
+        """Ask a peer for the address of a recipient that is not yet in this member's log, then send the message.
 
-        transport/transport.go `sendUnknownMessage`. Else it would never answer a leader that joined after its log ends.
+        Otherwise a member could never answer a leader that joined later (transport/transport.go `sendUnknownMessage`).
         """
         peers = [id for id in self.raw.progress if id in self._heard and id not in self._lost]
         others = [host for host in map(self.group.host, peers) if host and host != self.node]
@@ -137,8 +138,8 @@ class ReadyLoop(Experiments):
                 out.emit(LeaderUnknown(self.node, rpc.term))
             return
         try:
-            asked = Address(out.rng.choice(others), "raft")
-            host: str = yield out.call(asked, ResolveAddress(rpc.dst), SEND_TIMEOUT)
+            peer = Address(out.rng.choice(others), "raft")
+            host: str = yield out.call(peer, ResolveAddress(rpc.dst), SEND_TIMEOUT)
         except ApiError:
             return
         out.send(Address(host, "raft"), RaftEnvelope(rpc), self.transport)
@@ -146,18 +147,19 @@ class ReadyLoop(Experiments):
     def _tell_refusal(self, rpc: RequestVoteResponse, candidate: str, out: Outbox) -> None:
         raw = self.raw
         if rpc.term != raw.current_term:
-            return  # a term further by now: why it said no is forgotten
+            return  # the term has advanced, so the reason is no longer known
         if raw.voted_for not in (NONE, rpc.dst):
-            whom = "itself" if raw.voted_for == self.id else self.group.host(raw.voted_for)
-            why = f"voted for {whom}"
+            choice = "itself" if raw.voted_for == self.id else self.group.host(raw.voted_for)
+            reason = f"voted for {choice}"
         else:
-            why = f"its log ends with index {raw.log.last_index} of term {raw.log.last_term()}"
-        out.emit(VoteRefused(self.node, rpc.term, candidate, why))
+            reason = f"its log ends with index {raw.log.last_index} of term {raw.log.last_term()}"
+        out.emit(VoteRefused(self.node, rpc.term, candidate, reason))
 
     def _send_snapshot(self, dst: Address, rpc: InstallSnapshot, out: Outbox) -> Generator[Any, Any, None]:
-        """The core hears whether it arrived; else, if it was lost, it would wait for its answer for ever.
+        """Send a snapshot and report the outcome to the core, which would otherwise wait forever for a lost one.
 
-        transport/peer.go `sendProcessMessage`. A datagram is not answered: it counts as lost unless Raft's answer came.
+        Follows transport/peer.go `sendProcessMessage`. A datagram is not acknowledged, so it counts as lost unless the
+        follower's Raft response arrives first.
         """
         envelope = RaftEnvelope(self._current(rpc))
         arrived = False
@@ -181,7 +183,7 @@ class ReadyLoop(Experiments):
         soft = ready.soft_state
         if self.signalled and soft is not None and soft.role is not LEADER:
             self._lose_leadership(out)
-        newer = self.raw.log.unstable_snapshot  # one that came during the write holds these entries, and later members
+        newer = self.raw.log.unstable_snapshot  # a snapshot that arrived during the write supersedes these entries
         if ready.committed_entries and (newer is None or newer.index < ready.committed_entries[-1].index):
             self._apply(ready.committed_entries, out)
             self._compact(out)
@@ -198,23 +200,23 @@ class ReadyLoop(Experiments):
             out.send(Address(self.node, "manager"), LeadershipChanged(True, self.raw.current_term))
 
     def _current(self, rpc: InstallSnapshot) -> InstallSnapshot:
-        """A snapshot leaves with the configuration of now: a newcomer must find itself in it (raft.go `Run`).
+        """Put the current configuration in a snapshot, so that a new member finds itself in it (raft.go `Run`).
 
-        Who then enters a joint configuration for a second time panics. So where one is in the log, the whole snapshot
-        is made anew, as etcd's server does for each (server.go `createMergedSnapshotMessage`).
+        The recipient would panic if it then entered the same joint configuration again. If the log has one, the whole
+        snapshot is therefore rebuilt, as etcd's server always does (server.go `createMergedSnapshotMessage`).
         """
         snapshot, applied = rpc.snapshot, self.raw.last_applied
         outdated = snapshot.index + 1 < self.raw.log.first_index  # the log was compacted while the message waited
-        since = [] if outdated else self.raw.log.slice(snapshot.index + 1, applied + 1)
-        if outdated or any(entry.type is EntryType.CONF_CHANGE_V2 for entry in since):
+        later_entries = [] if outdated else self.raw.log.slice(snapshot.index + 1, applied + 1)
+        if outdated or any(entry.type is EntryType.CONF_CHANGE_V2 for entry in later_entries):
             term = self.raw.log.term(applied)
             snapshot = Snapshot(applied, term or 0, self.raw.conf, (self.store.save(), self.group.save()))
         return rpc._replace(snapshot=snapshot._replace(conf_state=self.raw.conf))
 
     def _hand_over_if_wedged(self, out: Outbox) -> None:
-        """One transaction has held the store's lock for too long: another leader gets by without it (raft.go `Run`).
+        """Transfer leadership if one transaction has held the store's lock for too long (raft.go `Run`).
 
-        At most once a minute; without an active peer that time is used up, too.
+        This is tried at most once a minute, and an attempt counts even if there is no active peer.
         """
         if self.raw.role is not LEADER or not self.proposer.wedged(out.now) or out.now < self._may_hand_over_at:
             return
@@ -226,7 +228,7 @@ class ReadyLoop(Experiments):
             self.raw.transfer_leader(peer)
 
     def _lose_leadership(self, out: Outbox) -> None:
-        """Every waiting proposal is cancelled, before committed entries are applied; it may commit all the same."""
+        """Cancel all waiting proposals before committed entries are applied. The proposals may still commit."""
         self.signalled = False
         self._waiting.clear()
         self._held_back = None

@@ -1,4 +1,4 @@
-"""What a Raft member is made of, what others ask of it, and its core as the disk left it."""
+"""The base layer of `RaftNode`: its fields, its queries, and how its Raft core is restored from disk."""
 
 from __future__ import annotations
 
@@ -25,14 +25,15 @@ from ..membership import Member, Membership
 from ..proposer import Proposer
 from .storage import Recovered, Storage
 
-#: A peer that has not been heard for this long counts as inactive in the transport (a send times out after 2 s).
+#: A peer that has sent nothing for this long counts as inactive. A send times out after 2 s.
 INACTIVE_AFTER: Micros = 3 * SECOND
 
 
 class MemberState(Machine):
-    """`id` is its own Raft id, `members` those it was told of when it joined; what its disk holds says more.
+    """The state of a Raft member. `id` is its Raft ID, and `members` is the list that it received when it joined.
 
-    `formed`: the core of a cluster that is handed over. `first`: it begins a cluster of its own (`swarm init`).
+    The log on disk may have newer membership. `formed` is the ready-made core of a pre-formed cluster. `first` is true
+    if this member founds a new cluster (`swarm init`).
     """
 
     def __init__(
@@ -49,7 +50,7 @@ class MemberState(Machine):
         differences: tuple[Difference, ...] = (),
     ) -> None:
         self.node = node
-        self.differences = differences  # from Raft as SwarmKit runs it
+        self.differences = differences  # from SwarmKit's Raft: disabled rules and the user's subclasses
         self.id = id
         self.first = first
         self.group = Membership(self, members)
@@ -59,39 +60,40 @@ class MemberState(Machine):
         self.storage = storage
         self.tick: Micros = spec.raft.tick
         self.transport = DATAGRAM if spec.raft.datagrams else STREAM
-        self.asks_candidates = spec.raft.rules == "swarmkit"  # whether they are healthy
+        self.asks_candidates = spec.raft.rules == "swarmkit"  # whether a candidate must pass a health check
         self.proposer = Proposer(store, self._propose, lambda: self.now)
         self.watches = dict(WATCHES)  # what the components of this manager watch
         self.now: Micros = 0
         self.ticks_without_leader = 0
-        self.signalled = False  # leadership gained and told
+        self.signalled = False  # this member is the leader and has notified the manager
         self.formed = formed
-        self.raw: RawNode = None  # type: ignore[assignment]  # made by on_start, from the disk
+        self.raw: RawNode = None  # type: ignore[assignment]  # created by on_start
         self._out: Outbox = None  # type: ignore[assignment]
         self._pumping = False
-        self._next_cause = 0  # of a proposal made while a Ready was worked off
+        self._next_cause = 0  # the causing event of a proposal made while a Ready was being processed
         self._owed_tick = False
         self._last_tick: Micros = 0
-        self._dozing_since: Micros | None = None  # the last tick that took place
+        self._dozing_since: Micros | None = None  # while heartbeats are skipped, the time of the last real tick
         self._disturbed_at: Micros = -1
         self._put_to_sleep: tuple[str, ...] = ()
-        self._held_back: Proposal | None = None  # until a transfer of leadership has failed
+        self._held_back: Proposal | None = None  # proposed if the leadership transfer fails
         self._waiting: dict[int, tuple[Proposal, Callable[[int], None]]] = {}
         self._heard: dict[int, Micros] = {}
         self._lost: dict[int, None] = {}
+        # (role, term, leader).
         self._seen: tuple[Any, int, int] = (None, 0, 0)
         self._snapshot_index = 0
-        self._campaign_when_able = formed is None  # raft.go: a member that is alone need not wait for its timeout
-        self._belongs = formed is not None  # a newcomer replays how the group became what it joined
+        self._campaign_when_able = formed is None  # raft.go: the only member need not wait for a timeout
+        self._belongs = formed is not None  # false while a new member replays the entries from before it joined
         self._removed = False
         self._ticks_compared = False
-        self._unlock_key = ""  # as the store had it last
-        self._rewrite_from: int | None = None  # the last index that was written with a key that shall go
-        self._unanswered: Counter[tuple[int, int]] = Counter()  # (term, index): answers to a leader that it can't find
-        self._voted = (0, 0)  # term and whom, as it was told last
-        self._reads = 0  # that experiments asked for
-        self._reading: dict[tuple[Micros, int], Call] = {}  # those that were not answered yet
-        self._unwritten: HardState | None = None  # a commit index that waits for the next flush
+        self._unlock_key = ""  # the last value seen in the store
+        self._rewrite_from: int | None = None  # during a key rotation, the last index written with the old key
+        self._unanswered: Counter[tuple[int, int]] = Counter()  # (term, index) -> unsent replies to an unknown leader
+        self._voted = (0, 0)  # (term, candidate)
+        self._reads = 0  # the number of reads that experiments have requested
+        self._reading: dict[tuple[Micros, int], Call] = {}
+        self._unwritten: HardState | None = None  # a new commit index that is written with the next flush
         self._may_hand_over_at: Micros = 0
 
     def _propose(self, proposal: Proposal, cause: int, on_commit: Callable[[int], None]) -> None:
@@ -106,7 +108,7 @@ class MemberState(Machine):
     def transfer(self, to: int, out: Outbox) -> None:
         raise NotImplementedError  # node.py
 
-    # -- what others ask --
+    # -- queries --
     @property
     def term(self) -> int:
         return self.raw.current_term
@@ -120,7 +122,7 @@ class MemberState(Machine):
         return self.signalled
 
     def leader_host(self) -> str:
-        """The leader as this member knows it; "" when it knows none or its transport to it is inactive."""
+        """Return the leader's host, or "" if the leader is unknown or its connection is inactive."""
         leader = self.raw.leader_id
         if leader == self.id:
             return self.node if self.signalled else ""
@@ -129,14 +131,14 @@ class MemberState(Machine):
         return self.group.host(leader)
 
     def members(self) -> tuple[str, ...]:
-        """The hosts of all members."""
+        """Return the hosts of all members."""
         return self.group.hosts()
 
     def can_remove(self, node_id: str) -> bool:
         return self.group.can_remove(node_id)
 
     def is_active(self, id: int) -> bool:
-        """Could the transport reach that peer lately? While all is quiet it could; one never heard is inactive."""
+        """Return whether the peer was reachable recently. That is assumed while heartbeats are skipped."""
         if id in self._lost or not self._out.can_send(self.group.host(id)):
             return False
         if self._dozing_since is not None:
@@ -145,29 +147,29 @@ class MemberState(Machine):
 
 
 def recover(
-    found: Recovered, id: int, stream: Any, spec: ClusterSpec, differences: tuple[Difference, ...] = ()
+    recovered: Recovered, id: int, rng: Any, spec: ClusterSpec, differences: tuple[Difference, ...] = ()
 ) -> RawNode:
-    """A core from what a disk held."""
-    own = spec.raft
+    """Create a Raft core from the state that was recovered from disk."""
+    settings = spec.raft
     config = replace(
-        swarmkit(id, stream, election_tick=spec.election_tick, heartbeat_tick=spec.heartbeat_tick),
-        election_tick_most=own.election_tick_most,
-        check_quorum=own.check_quorum,
-        pre_vote=own.pre_vote,
-        empty_probes=own.empty_probes,
+        swarmkit(id, rng, election_tick=spec.election_tick, heartbeat_tick=spec.heartbeat_tick),
+        election_tick_most=settings.election_tick_most,
+        check_quorum=settings.check_quorum,
+        pre_vote=settings.pre_vote,
+        empty_probes=settings.empty_probes,
     )
-    if not own.batch:
+    if not settings.batch:
         config = replace(config, max_size_per_msg=0, max_committed_size_per_ready=config.max_size_per_msg)
-    make = _core(own.rules, own.candidate_ticks, own.backoff, differences)
-    return make(config, hard_state=found.hard_state, snapshot=found.snapshot, entries=found.entries)
+    core_class = _core(settings.rules, settings.candidate_ticks, settings.backoff, differences)
+    return core_class(config, hard_state=recovered.hard_state, snapshot=recovered.snapshot, entries=recovered.entries)
 
 
 @cache
 def _core(
     rules: str, candidate_ticks: tuple[int, int] | None, backoff: bool, differences: tuple[Difference, ...]
 ) -> type[RawNode]:
-    """The class of a dialect's servers that differ so."""
-    spoken, careless = dialect(rules, candidate_ticks, backoff), core(differences)
-    if careless is RawNode or spoken is RawNode:
-        return spoken if careless is RawNode else careless
-    return type(careless.__name__, (careless, spoken), {"__slots__": ()})
+    """Return the core class that combines a Raft dialect with the disabled or overridden rules."""
+    dialect_class, modified_class = dialect(rules, candidate_ticks, backoff), core(differences)
+    if modified_class is RawNode or dialect_class is RawNode:
+        return dialect_class if modified_class is RawNode else modified_class
+    return type(modified_class.__name__, (modified_class, dialect_class), {"__slots__": ()})

@@ -1,22 +1,22 @@
-"""What a member has on its disk: the write-ahead log and the snapshots, both encrypted.
+"""A Raft member's durable state: the encrypted write-ahead log (WAL) and snapshots.
 
-SwarmKit manager/state/raft/storage.go and storage/ (`EncryptedRaftLogger`, `ReadRepairWAL`), etcd server/storage/wal
-and snap. The log is a row of records, only ever added to: which member this is, entries, hard states, and where
-snapshots were made. It is cut into segments; those that no snapshot needs any more are deleted.
+Follows SwarmKit's manager/state/raft/storage.go and storage/ (`EncryptedRaftLogger`, `ReadRepairWAL`), and etcd's
+server/storage/wal and snap. The WAL is an append-only sequence of records: the member's ID, entries, hard states and
+snapshot markers. It is split into segments, and segments that no snapshot needs are deleted.
 
-What a start finds (`Storage.open`):
+At startup, `Storage.open` handles damage as follows:
 
-* A record that is half there, at the end: the power went while it was written. It is cut off, once (`wal.Repair`).
-* A record that is wrong: refused. Nobody can say what stood there, and what follows may depend on it.
-* A snapshot that cannot be read: put aside (`.broken`), an older one is taken. Without one the log must reach back to
-  its very beginning; if it does not, the start is refused.
-* Records written with a key that this node does not have: refused.
+* A torn record at the end, caused by a power loss during a write, is truncated once (`wal.Repair`).
+* A corrupt record prevents the start, because later records may depend on it.
+* An unreadable snapshot is discarded, and an older one is used. If there is none, the WAL must be complete.
+* Records encrypted with a key that this node does not have prevent the start.
 
-A key is modelled by its name, encryption by the name that each record carries. A record's place on the disk is a number
-that grows (`(seq) -> Record`), a snapshot's its index (`("snap", index) -> Record`).
-Departures: a segment holds 4 MiB of what the core counts as bytes, a sixteenth of etcd's 64 MiB, for entries are
-counted here with a sixteenth of what they take there. Broken snapshots are deleted instead of renamed. Entries that a
-leader's snapshot made void stay so after a restart; etcd reads them again.
+Encryption is modeled by storing the key's name in each record. On disk, a WAL record is stored under its sequence
+number, and a snapshot under `("snap", index)`.
+
+Unlike in etcd, a segment holds 4 MiB instead of 64 MiB, because entries are counted at a sixteenth of their real size.
+Broken snapshots are deleted instead of renamed to `.broken`. Entries that a leader's snapshot invalidated stay invalid
+after a restart, whereas etcd reads them again.
 """
 
 from __future__ import annotations
@@ -28,18 +28,18 @@ from typing import Any, NamedTuple
 from ...machine import Garbled, Torn
 from ...raft.messages import Entry, HardState, Snapshot
 
-#: etcd wal.go `SegmentSizeBytes`, by the core's measure.
+#: etcd wal.go `SegmentSizeBytes`, scaled to the entry sizes used here.
 SEGMENT_BYTES = 4 << 20
-#: What a record takes beside its data.
+#: The size of a record without its data.
 RECORD_BYTES = 32
 
-CANNOT_DECRYPT = "no decryption error using NACL secretbox"  # encryption/nacl.go, word for word
+CANNOT_DECRYPT = "no decryption error using NACL secretbox"  # the exact text of encryption/nacl.go
 CRC_MISMATCH = "walpb: crc mismatch"
 FILE_NOT_FOUND = "wal: file not found"
 
 
 class Kind(Enum):
-    """etcd wal.go: the types of a record. `SEGMENT` is a file's name: the index that it begins behind."""
+    """The record types of etcd's wal.go. `SEGMENT` stands for a file name, and holds the preceding entry's index."""
 
     SEGMENT = "segment"
     METADATA = "metadata"
@@ -51,16 +51,14 @@ class Kind(Enum):
 class Record(NamedTuple):
     kind: Kind
     data: Any
-    key: str = ""  # that it is encrypted with; only entries and snapshots are (storage/walwrap.go, snapwrap.go)
+    key: str = ""  # the encryption key; only entries and snapshots have one (storage/walwrap.go, snapwrap.go)
 
 
 class Keys(NamedTuple):
-    """A node's data encryption keys, by name: headers of its TLS key (manager/deks.go).
-
-    `pending`: a new one, while the log is being rewritten with it.
-    """
+    """The names of a node's data encryption keys, which SwarmKit keeps in its TLS key's headers (manager/deks.go)."""
 
     current: str
+    #: The new key during a rotation.
     pending: str = ""
 
     @property
@@ -69,23 +67,22 @@ class Keys(NamedTuple):
 
 
 class LogRefused(Exception):
-    """The member cannot start from what its disk holds."""
+    """The data on disk is unusable, so the member cannot start."""
 
 
 class Recovered(NamedTuple):
-    """What a disk held."""
+    """The Raft state that was read from disk."""
 
     raft_id: int
     snapshot: Snapshot | None
     entries: Sequence[Entry]
     hard_state: HardState
-    torn: str = ""  # the record that was cut off
+    torn: str = ""  # a description of the torn record that was truncated, if any
     broken: tuple[int, ...] = ()  # indices of snapshots that could not be read
-    rotated: bool = False  # all of it is written with the pending key
+    rotated: bool = False  # whether all entries are encrypted with the pending key
 
     @property
     def blank(self) -> bool:
-        """Has it never written an entry or a snapshot?"""
         return self.snapshot is None and not self.entries
 
 
@@ -95,44 +92,44 @@ Writes = dict[Any, Any]
 
 
 class Segment(NamedTuple):
-    first: int  # seq of its first record
-    behind: int  # the index of the last entry before it
+    first: int  # the sequence number of the segment's first record
+    behind: int  # the index of the last entry before the segment
 
 
 class Storage:
-    """The writer: turns what must be kept into records for the disk, and remembers where they are."""
+    """The WAL writer. Its methods return the disk writes to perform, and it tracks where the records are."""
 
     def __init__(self, keys: Keys, segment_bytes: int = SEGMENT_BYTES) -> None:
         self.keys = keys
         self.recovered = NOTHING
         self.segment_bytes = segment_bytes
         self.raft_id = 0
-        self.snapshots: list[int] = []  # indices of those that are kept, oldest first
+        self.snapshots: list[int] = []  # the indices of the retained snapshots, oldest first
         self.segments: list[Segment] = []
         self._next = 0
-        self._bytes = 0  # in the last segment
+        self._bytes = 0  # the size of the last segment
         self._last_index = 0
         self._state: HardState | None = None
 
     # -- reading --
     @classmethod
     def open(cls, saved: Mapping[Any, Any], keys: Keys, segment_bytes: int = SEGMENT_BYTES) -> tuple[Storage, Writes]:
-        """Read a disk; raises `LogRefused`. The writes are the repair, to be made before anything else."""
+        """Read a disk, and return the storage and the repairs to write first. Raise `LogRefused` if it is unusable."""
         storage = cls(keys, segment_bytes)
         records = _log(saved)
         if not records:
             return storage, {}
         snapshot, broken = _newest_snapshot(saved, keys)
         begin = _beginning(records, snapshot.index if snapshot else 0)
-        read, cut = _read_from(records, begin)
-        storage.recovered = _replay(read, snapshot, keys)._replace(torn=_name(records, cut), broken=broken)
-        repair: Writes = dict.fromkeys([seq for seq in records if seq >= cut] if cut >= 0 else [])
+        intact, torn_seq = _read_from(records, begin)
+        storage.recovered = _replay(intact, snapshot, keys)._replace(torn=_name(records, torn_seq), broken=broken)
+        repair: Writes = dict.fromkeys([seq for seq in records if seq >= torn_seq] if torn_seq >= 0 else [])
         repair |= {("snap", index): None for index in broken}
         storage._find_places(saved, repair)
         return storage, repair
 
     def _find_places(self, saved: Mapping[Any, Any], repair: Writes) -> None:
-        """Where to go on writing."""
+        """Restore the writer's position and its lists of segments and snapshots."""
         recovered = self.recovered
         self.raft_id = recovered.raft_id
         self.snapshots = [index for index in snapshot_indices(saved) if ("snap", index) not in repair]
@@ -147,21 +144,21 @@ class Storage:
 
     # -- writing --
     def create(self, raft_id: int) -> Writes:
-        """An empty log that says whose it is."""
+        """Start an empty WAL for the member with this Raft ID."""
         writes: Writes = {}
         self.raft_id = raft_id
         self._cut(writes)
         return writes
 
     def rotate(self, pending: str) -> Writes:
-        """What comes from now on is written with another key, into a segment of its own (`RotateEncryptionKey`)."""
+        """Start a new segment, and encrypt all further records with the key `pending` (`RotateEncryptionKey`)."""
         writes: Writes = {}
         self.keys = Keys(self.keys.current, pending)
         self._cut(writes)
         return writes
 
     def begin_at(self, snapshot: Snapshot, state: HardState) -> Writes:
-        """A log that reaches back to a snapshot and no further, as one has whose older segments are deleted."""
+        """Start a WAL at a snapshot, as if all older segments had been deleted."""
         writes: Writes = {}
         self._last_index, self._state, self.segments = snapshot.index, state, []
         self._cut(writes)
@@ -169,9 +166,9 @@ class Storage:
         return writes
 
     def save(self, snapshot: Snapshot | None, entries: Sequence[Entry], state: HardState | None, keep: int) -> Writes:
-        """Snapshot first, then entries, then hard state, so that a commit index never points beyond the log.
+        """Write the snapshot, entries and hard state in that order, so the commit index never exceeds the log.
 
-        raft.go `saveToStorage`, wal.go `Save`. `keep`: how many older snapshots stay.
+        Follows raft.go `saveToStorage` and wal.go `Save`. `keep` is the number of older snapshots to retain.
         """
         writes: Writes = {}
         if snapshot is not None:
@@ -189,14 +186,14 @@ class Storage:
         return writes
 
     def save_snapshot(self, snapshot: Snapshot, keep: int) -> Writes:
-        """Its place in the log, then the file; then what is older than the oldest that is kept goes (`GC`)."""
+        """Write a snapshot's WAL marker and its file, then delete old snapshots and segments (`GC`)."""
         writes: Writes = {}
         self._add(writes, Record(Kind.SNAPSHOT, (snapshot.index, snapshot.term)))
         writes["snap", snapshot.index] = Record(Kind.SNAPSHOT, snapshot, self.keys.writing)
         if snapshot.index not in self.snapshots:
             self.snapshots = sorted([*self.snapshots, snapshot.index])
-        gone, self.snapshots = self.snapshots[: -1 - keep], self.snapshots[-1 - keep :]
-        for index in gone:
+        expired, self.snapshots = self.snapshots[: -1 - keep], self.snapshots[-1 - keep :]
+        for index in expired:
             writes["snap", index] = None
         self._release(writes)
         return writes
@@ -214,7 +211,7 @@ class Storage:
         self._bytes += size + RECORD_BYTES
 
     def _cut(self, writes: Writes) -> None:
-        """Begin a segment: it repeats whose log it is and how things stand, so that it can be read by itself."""
+        """Start a segment. It repeats the member's ID and the hard state, so that it can be read on its own."""
         self.segments.append(Segment(self._next, self._last_index))
         self._bytes = 0
         self._add(writes, Record(Kind.SEGMENT, self._last_index))
@@ -223,9 +220,9 @@ class Storage:
             self._add(writes, Record(Kind.STATE, self._state))
 
 
-# -- where things are, for who damages them --
+# -- locating data, for the faults that corrupt it --
 def log_places(saved: Mapping[Any, Any]) -> list[int]:
-    """The records that a start would read."""
+    """Return the sequence numbers of the records that would be read at startup."""
     indices = snapshot_indices(saved)
     records = _log(saved)
     begin = _beginning(records, indices[-1] if indices else 0) if records else 0
@@ -233,18 +230,18 @@ def log_places(saved: Mapping[Any, Any]) -> list[int]:
 
 
 def snapshot_indices(saved: Mapping[Any, Any]) -> list[int]:
-    """Of the snapshots on a disk, oldest first."""
+    """Return the indices of the snapshots on a disk, oldest first."""
     return sorted(key[1] for key in saved if type(key) is tuple)
 
 
 # -- reading --
 def _log(saved: Mapping[Any, Any]) -> dict[int, Any]:
-    """The records, in order."""
+    """Return the WAL records by sequence number, in order."""
     return {seq: saved[seq] for seq in sorted(key for key in saved if type(key) is int)}
 
 
 def _newest_snapshot(saved: Mapping[Any, Any], keys: Keys) -> tuple[Snapshot | None, tuple[int, ...]]:
-    """The newest that is whole; those before it that are not (etcd snapshotter.go `Load`)."""
+    """Return the newest intact snapshot, and the indices of newer broken ones (etcd snapshotter.go `Load`)."""
     broken: list[int] = []
     for index in reversed(snapshot_indices(saved)):
         record = saved["snap", index]
@@ -257,13 +254,13 @@ def _newest_snapshot(saved: Mapping[Any, Any], keys: Keys) -> tuple[Snapshot | N
 
 
 def _beginning(records: Mapping[int, Any], index: int) -> int:
-    """Where to read from: the last segment that begins at or before the snapshot (wal.go `searchIndex`).
+    """Return the start of the last segment that begins at or before `index` (wal.go `searchIndex`).
 
-    A segment's beginning is its file's name, so it is known even where its records are damaged.
+    etcd keeps a segment's first index in the file name, so it is known even if the records are damaged.
     """
     begin = -1
-    for seq, found in records.items():
-        record = found.value if type(found) is not Record else found
+    for seq, stored in records.items():
+        record = stored.value if type(stored) is not Record else stored
         if record.kind is Kind.SEGMENT and record.data <= index:
             begin = seq
     if begin < 0:
@@ -272,31 +269,31 @@ def _beginning(records: Mapping[int, Any], index: int) -> int:
 
 
 def _read_from(records: Mapping[int, Any], begin: int) -> tuple[list[Record], int]:
-    """The records from there on, and the seq of a torn one, where reading ends (-1: none)."""
-    read: list[Record] = []
+    """Return the records from `begin` up to any torn record, and that record's sequence number or -1."""
+    intact: list[Record] = []
     for seq, record in records.items():
         if seq < begin:
             continue
         if type(record) is Torn:
-            return read, seq
+            return intact, seq
         if type(record) is Garbled:
             raise LogRefused(f"irreparable WAL error: {CRC_MISMATCH}")
-        read.append(record)
-    return read, -1
+        intact.append(record)
+    return intact, -1
 
 
-def _name(records: Mapping[int, Any], cut: int) -> str:
-    """`entry 57`, `state`."""
-    if cut < 0:
+def _name(records: Mapping[int, Any], torn_seq: int) -> str:
+    """Return a description of the torn record, such as `entry 57` or `state`, or "" if there is none."""
+    if torn_seq < 0:
         return ""
-    record: Record = records[cut].value
+    record: Record = records[torn_seq].value
     return f"entry {record.data.index}" if record.kind is Kind.ENTRY else record.kind.value
 
 
-def _replay(read: Iterable[Record], snapshot: Snapshot | None, keys: Keys) -> Recovered:
-    """Put the records together: an entry takes the place of what stood at its index and after (wal.go `ReadAll`)."""
+def _replay(records: Iterable[Record], snapshot: Snapshot | None, keys: Keys) -> Recovered:
+    """Rebuild the Raft state. An entry replaces all earlier entries from its index on (wal.go `ReadAll`)."""
     replay = _Replay(snapshot)
-    for record in read:
+    for record in records:
         replay.take(record)
     if not replay.matched:
         raise LogRefused("irreparable WAL error: wal: snapshot not found")
@@ -307,7 +304,7 @@ def _replay(read: Iterable[Record], snapshot: Snapshot | None, keys: Keys) -> Re
 
 
 class _Replay:
-    """What the records read so far come to."""
+    """The state that results from the records read so far."""
 
     def __init__(self, snapshot: Snapshot | None) -> None:
         self.index, self.term = (snapshot.index, snapshot.term) if snapshot is not None else (0, 0)
@@ -315,8 +312,8 @@ class _Replay:
         self.raft_id = 0
         self.state = HardState()
         self.entries: list[Entry] = []
-        self.used: dict[str, None] = {}  # keys that entries are encrypted with
-        self._term_there = 0  # of the log's entry at the snapshot's index
+        self.used: dict[str, None] = {}  # the keys with which entries are encrypted
+        self._term_there = 0  # the term of the WAL's entry at the snapshot's index
 
     def take(self, record: Record) -> None:
         if record.kind is Kind.ENTRY:
@@ -334,7 +331,7 @@ class _Replay:
         if offset < 0:
             if offset == -1:
                 self._term_there = entry.term
-            self.entries.clear()  # it takes the place of what stood after it
+            self.entries.clear()  # this entry overwrote everything after it
             return
         if offset > len(self.entries):
             raise LogRefused("irreparable WAL error: wal: slice bounds out of range")
@@ -342,7 +339,7 @@ class _Replay:
         self.entries.append(entry)
 
     def _match(self, term: int) -> None:
-        """Here the snapshot was made, or came from a leader whose log was another (Figure 13, rule 7)."""
+        """Check the snapshot's marker. Drop entries that conflict with a leader's snapshot (Raft Figure 13, rule 7)."""
         if term != self.term:
             raise LogRefused("irreparable WAL error: wal: snapshot mismatch")
         self.matched = True
