@@ -1,8 +1,8 @@
-"""The causal chain of an event, as `why` and the HTML report show it.
+"""Builds the causal chain of an event, as `why` and the HTML report show it.
 
-It is the chain of recorded causes, plus the links that the trace implies: the dispatcher's message before an agent
-acts, the restart delay before a replacement starts, and the election timeout before a candidacy. A partition
-comes with its effect: who is cut off, and who keeps the quorum.
+The chain consists of the recorded causes, plus the links that the trace implies: the dispatcher's message before an
+agent acts, the restart delay before a replacement starts, and the election timeout before a candidacy. A partition is
+shown with its effect: which nodes are cut off, and which managers keep the quorum.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ class Link(NamedTuple):
 
 
 def chain(history: History, seq: int) -> list[Link]:
-    """The event and its causes, latest first."""
+    """Return the event `seq` and its causes, latest first."""
     links: list[Link] = []
     for recorded in history.trace.chain(seq):
         links += [Link(recorded.at, text) for text in partition_effects(history, recorded.seq) if links]
@@ -41,10 +41,10 @@ def link(history: History, seq: int) -> Link:
 
 
 def partition_effects(history: History, seq: int) -> list[str]:
-    """The state of the network after an event that starts a partition; empty for all other events."""
+    """Describe the state of the network after an event that starts a partition. Other events get an empty list."""
     at = history.trace[seq].at
-    starts = any(block.seq == seq for block in history.reachability.blocks.at(at))
-    return explain_partitions(history, at) if starts else []
+    starts_partition = any(block.seq == seq for block in history.reachability.blocks.at(at))
+    return explain_partitions(history, at) if starts_partition else []
 
 
 def timeout_text(timeout: Timeout) -> str:

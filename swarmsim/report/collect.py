@@ -1,7 +1,7 @@
-"""Which events of a run are worth a line: every fact that a reader of an incident would want to be told.
+"""Selects the events that get a line in the printed timeline, and turns them into notes.
 
-Left out on purpose: messages, sessions, gossip, and where tasks go when a service is first created or updated. What
-they lead to is told.
+A note is one fact that the reader of an incident report would want to know. Messages, sessions, gossip and the
+placement of tasks during a service's creation or update are left out on purpose; only their effects are reported.
 """
 
 from __future__ import annotations
@@ -66,45 +66,45 @@ from .words_applications import line_key, momentary
 
 Handler = Callable[[Recorded], None]
 
-#: At 0 s so many services are told one by one.
+#: If more objects than this are created at 0 s, they are summarized in one line.
 ONE_BY_ONE = 4
-#: An answer that takes longer has a line of its own.
+#: An answer to a command that takes longer than this gets its own line.
 LATE: Micros = 2_000_000
-#: A connection that stays down for an election timeout has a line, too.
+#: A connection that backs off for at least an election timeout gets a line.
 LONG_BACKOFF: Micros = 10_000_000
-FIRST = "create at 0 s"  # the key of what is created before all entries
+FIRST = "create at 0 s"  # the note key for objects that are created before the timeline starts
 
 
 def collect(history: History) -> list[Note[Any]]:
-    """Everything worth a word, from the trace and from what was derived of it."""
+    """Return the notes for a run, from its trace and from the history derived from it."""
     collector = Collector(history)
     for recorded in history.trace:
         handler = collector.handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
-    for left in history.data.left:
-        collector.left_behind(left)
+    for data in history.data.left:
+        collector.left_behind(data)
     for service in history.services.by_name.values():
         collector.found += levels(history, service)
     return collector.found
 
 
-def broken(found: Sequence[Broken]) -> list[Note[Any]]:
-    """What checks found wrong, where it happened: a line for each property."""
-    return [Note(one.at, one.seq, one, 0, one.property) for one in found]
+def broken(violations: Sequence[Broken]) -> list[Note[Any]]:
+    """Return a note for each violation that a check found, keyed by the violated property."""
+    return [Note(violation.at, violation.seq, violation, 0, violation.property) for violation in violations]
 
 
 class Collector:
-    """Hears the events in order and notes what a reader wants to know."""
+    """A visitor that receives the events in order and records a note for each relevant one."""
 
     def __init__(self, history: History) -> None:
         self.history = history
         self.found: list[Note[Any]] = []
         self._draws: dict[str, list[DrawMade]] = {}
         self._nodes: dict[str, NodeChanged] = {}
-        self._joining: dict[str, None] = {}  # nodes that are in the store and were not READY yet
-        self._explained: dict[str, str] = {}  # task's name -> why it was not placed, as told
-        self._updates: dict[str, Any] = {}  # service -> the state of its update, as told
+        self._joining: dict[str, None] = {}  # nodes that are in the store but have never been READY
+        self._explained: dict[str, str] = {}  # task name -> last reported reason why it is not placed
+        self._updates: dict[str, Any] = {}  # service -> last reported state of its update
         self._up_to_date: dict[str, dict[str, None]] = {}  # service -> slots that run its new spec
         trace = history.trace
         self._at_first = len([r for r in trace.of(StepSent) if not r.event.entry])
@@ -152,26 +152,26 @@ class Collector:
             TaskChanged: self._task,
             **dict.fromkeys(APPLICATION_WORDS, self._application),
         }
-        if history.only_raft:  # of a swarm's logs and members there is too much, and what they lead to is told
+        if history.only_raft:  # in a swarm, logs and membership change too often to report
             del self.handlers[SteadyReached]
             self.handlers[MembershipChanged] = self._members
-            for wrote in history.logs.overwritten:
-                self._note(wrote.recorded, wrote, f"{wrote.first} {wrote.before} {wrote.terms}")
+            for overwrite in history.logs.overwritten:
+                self._note(overwrite.recorded, overwrite, f"{overwrite.first} {overwrite.before} {overwrite.terms}")
             for committed in history.logs.committed:
                 self._note(committed.recorded, committed, committed.node)
 
-    def _note(self, recorded: Recorded, what: object, key: str = "", root: int | None = None) -> None:
+    def _note(self, recorded: Recorded, fact: object, key: str = "", root: int | None = None) -> None:
         root = self.history.roots[recorded.seq] if root is None else root
-        self.found.append(Note(recorded.at, recorded.seq, what, root, key))
+        self.found.append(Note(recorded.at, recorded.seq, fact, root, key))
 
-    def left_behind(self, left: LeftBehind) -> None:
-        self._note(left.recorded, left, left.old)
+    def left_behind(self, data: LeftBehind) -> None:
+        self._note(data.recorded, data, data.old)
 
     def _as_it_is(self, recorded: Recorded) -> None:
-        """The event says all."""
+        """Record an event that needs no further context as its own note."""
         self._note(recorded, recorded.event)
 
-    # -- entries --
+    # -- timeline entries --
     def _draw(self, recorded: Recorded) -> None:
         self._draws.setdefault(recorded.event.entry, []).append(recorded.event)
 
@@ -179,15 +179,15 @@ class Collector:
         return tuple(self._draws.pop(entry, ()))
 
     def _not_fired(self, recorded: Recorded) -> None:
-        e: EntryNotFired = recorded.event
-        self._note(recorded, kinds.NotFired(e, self._drawn(e.entry)), e.entry)
+        event: EntryNotFired = recorded.event
+        self._note(recorded, kinds.NotFired(event, self._drawn(event.entry)), event.entry)
 
     def _step(self, recorded: Recorded) -> None:
-        e: StepSent = recorded.event
+        event: StepSent = recorded.event
         answer = self._answers.get(recorded.seq)
-        what = kinds.StepNote(e, recorded.at, answer, self._drawn(e.entry))
-        many = not e.entry and self._at_first > ONE_BY_ONE and not (answer is not None and answer.event.error)
-        self._note(recorded, what, FIRST if many else e.target, root=0 if many else None)
+        fact = kinds.StepNote(event, recorded.at, answer, self._drawn(event.entry))
+        summarize = not event.entry and self._at_first > ONE_BY_ONE and not (answer is not None and answer.event.error)
+        self._note(recorded, fact, FIRST if summarize else event.target, root=0 if summarize else None)
 
     def _answered(self, recorded: Recorded) -> None:
         sent = self.history.root(recorded.seq)
@@ -204,42 +204,42 @@ class Collector:
             self._note(recorded, kinds.Leaderless(recorded.event.node))
 
     def _stopped(self, recorded: Recorded) -> None:
-        """A node that is on and takes no part; what the answer to `docker swarm join` says is not said again."""
-        e: NodeStopped = recorded.event
+        """Note that a node is on but inactive, unless the answer to `docker swarm join` already gives the reason."""
+        event: NodeStopped = recorded.event
         answer = self._answers.get(self.history.roots[recorded.seq])
-        if answer is None or e.why not in answer.event.error:
-            self._note(recorded, e, e.why, root=0)
+        if answer is None or event.why not in answer.event.error:
+            self._note(recorded, event, event.why, root=0)
 
     def _node(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
-        known = self._nodes.get(e.id)
-        self._nodes[e.id] = e
-        if e.action == "REMOVE":
-            self._note(recorded, kinds.NodeRemoved(e))
-        elif known is None:
+        event: NodeChanged = recorded.event
+        previous = self._nodes.get(event.id)
+        self._nodes[event.id] = event
+        if event.action == "REMOVE":
+            self._note(recorded, kinds.NodeRemoved(event))
+        elif previous is None:
             if recorded.at:
-                self._joining[e.id] = None
-        elif e.role is not known.role:
-            self._note(recorded, kinds.NodeRoleChanged(e), e.role.name)
-        if known is not None and e.state is not known.state:
-            self._state(recorded, known.state)
+                self._joining[event.id] = None
+        elif event.role is not previous.role:
+            self._note(recorded, kinds.NodeRoleChanged(event), event.role.name)
+        if previous is not None and event.state is not previous.state:
+            self._state(recorded, previous.state)
 
-    def _state(self, recorded: Recorded, was: NodeState) -> None:
-        e: NodeChanged = recorded.event
-        key = was.name if e.state is NodeState.READY else ""
-        # Nodes that are UNKNOWN to a new leader register one by one, of their own accord: one line tells of all.
-        root = 0 if NodeState.UNKNOWN in (e.state, was) else None
-        if e.id in self._joining:
-            del self._joining[e.id]
+    def _state(self, recorded: Recorded, old_state: NodeState) -> None:
+        event: NodeChanged = recorded.event
+        key = old_state.name if event.state is NodeState.READY else ""
+        # Nodes that a new leader marked UNKNOWN register independently. Dropping the root puts them on one line.
+        root = 0 if NodeState.UNKNOWN in (event.state, old_state) else None
+        if event.id in self._joining:
+            del self._joining[event.id]
             key, root = "first", None
-        self._note(recorded, _STATES[e.state](e), key, root=root)
+        self._note(recorded, _STATES[event.state](event), key, root=root)
 
     def _candidate(self, recorded: Recorded) -> None:
         if (recorded.event.node, recorded.event.term) not in self._won:
             self._as_it_is(recorded)
 
     def _ended(self, recorded: Recorded) -> None:
-        """What fails in the same way each time that it is started is told once."""
+        """Note a failed process. Repeated failures for the same reason are reported on one line."""
         self._note(recorded, recorded.event, f"{recorded.event.node} {recorded.event.why}", root=0)
 
     def _delayed(self, recorded: Recorded) -> None:
@@ -247,7 +247,7 @@ class Collector:
             self._as_it_is(recorded)
 
     def _apart(self, recorded: Recorded) -> None:
-        """One line tells of all who do not take that certificate."""
+        """Note a refused certificate. All peers that refuse the same certificate are reported on one line."""
         self._note(recorded, recorded.event, recorded.event.holder, root=0)
 
     def _members(self, recorded: Recorded) -> None:
@@ -255,42 +255,43 @@ class Collector:
 
     # -- tasks --
     def _restart(self, recorded: Recorded) -> None:
-        e: RestartScheduled = recorded.event
-        ended = e.reason if " " not in e.reason else ""  # `failed`; else what befell its node: `w1 is down`
-        key = f"{e.delay} {service_of(e.name)} {ended}" if ended else f"{e.delay}"
-        self._note(recorded, e, key, root=0 if ended else None)
+        event: RestartScheduled = recorded.event
+        # One word is the task's final state (`failed`). A longer reason is about its node (`w1 is down`).
+        end_state = event.reason if " " not in event.reason else ""
+        key = f"{event.delay} {service_of(event.name)} {end_state}" if end_state else f"{event.delay}"
+        self._note(recorded, event, key, root=0 if end_state else None)
 
     def _refused(self, recorded: Recorded) -> None:
-        e: RestartRefused = recorded.event
-        self._note(recorded, e, f"{service_of(e.name)} {e.reason}", root=0)
+        event: RestartRefused = recorded.event
+        self._note(recorded, event, f"{service_of(event.name)} {event.reason}", root=0)
 
     def _placed(self, recorded: Recorded) -> None:
-        """Where tasks go is told of what was lost or had to wait, not of what was just created or updated."""
-        e: TaskPlaced = recorded.event
-        waited = self._explained.pop(e.name, None)
-        origin = self.history.root(recorded.seq).event
-        first = type(origin) is StepSent and (origin.updates or origin.verb == "create")
-        bound = e.name.endswith(f".{e.node}")
-        known_cause = type(origin) in (StepSent, FaultStarted, FaultEnded)
-        if waited or not (first or self._ends_alone(e.name) or bound or not known_cause):
+        """Note the placement of a task that was lost or had to wait, but not of one just created or updated."""
+        event: TaskPlaced = recorded.event
+        waited = self._explained.pop(event.name, None)
+        root_event = self.history.root(recorded.seq).event
+        is_new = type(root_event) is StepSent and (root_event.updates or root_event.verb == "create")
+        is_global = event.name.endswith(f".{event.node}")
+        known_cause = type(root_event) in (StepSent, FaultStarted, FaultEnded)
+        if waited or not (is_new or self._ends_alone(event.name) or is_global or not known_cause):
             self._as_it_is(recorded)
 
     def _ends_alone(self, name: str) -> bool:
-        """Is it one of those whose containers come and go by themselves?"""
+        """Return whether the task's service has containers that are expected to exit on their own."""
         service = self.history.services.by_name.get(service_of(name))
         return service is not None and service.event is not None and service.event.ends_alone
 
     def _not_placed(self, recorded: Recorded) -> None:
-        e: TaskNotPlaced | TaskNotAllocated = recorded.event
-        if self._explained.get(e.name) != e.explanation:
-            self._explained[e.name] = e.explanation
-            self._note(recorded, e, e.explanation, root=0)
+        event: TaskNotPlaced | TaskNotAllocated = recorded.event
+        if self._explained.get(event.name) != event.explanation:
+            self._explained[event.name] = event.explanation
+            self._note(recorded, event, event.explanation, root=0)
 
     def _exited(self, recorded: Recorded) -> None:
-        e: ContainerExited = recorded.event
-        service = self.history.services.by_name[e.service]
-        if e.why == "exited" and not (service.is_job and not e.code):
-            self._note(recorded, e, f"{e.service} {e.code}", root=0)
+        event: ContainerExited = recorded.event
+        service = self.history.services.by_name[event.service]
+        if event.why == "exited" and not (service.is_job and not event.code):
+            self._note(recorded, event, f"{event.service} {event.code}", root=0)
 
     def _application(self, recorded: Recorded) -> None:
         key = line_key(recorded.event)
@@ -299,29 +300,29 @@ class Collector:
 
     # -- updates and jobs --
     def _service(self, recorded: Recorded) -> None:
-        e: ServiceChanged = recorded.event
-        if e.action == "CREATE" or e.update is None:
-            self._up_to_date.pop(e.service, None)
-        if e.update not in (None, UpdateState.UPDATING, self._updates.get(e.service)):
-            self._note(recorded, kinds.UpdateChanged(e), e.service)
-        self._updates[e.service] = e.update
+        event: ServiceChanged = recorded.event
+        if event.action == "CREATE" or event.update is None:
+            self._up_to_date.pop(event.service, None)
+        if event.update not in (None, UpdateState.UPDATING, self._updates.get(event.service)):
+            self._note(recorded, kinds.UpdateChanged(event), event.service)
+        self._updates[event.service] = event.update
 
     def _task(self, recorded: Recorded) -> None:
-        e: TaskChanged = recorded.event
-        service = self.history.services.by_name[e.service]
-        if e.now is TaskState.COMPLETE and e.was is not e.now and service.is_job:
-            self._note(recorded, kinds.TaskCompleted(e), e.service)
-        elif e.now is TaskState.RUNNING and e.was is not e.now and service.updating(recorded.seq):
+        event: TaskChanged = recorded.event
+        service = self.history.services.by_name[event.service]
+        if event.now is TaskState.COMPLETE and event.was is not event.now and service.is_job:
+            self._note(recorded, kinds.TaskCompleted(event), event.service)
+        elif event.now is TaskState.RUNNING and event.was is not event.now and service.updating(recorded.seq):
             self._runs_new(recorded, service)
 
     def _runs_new(self, recorded: Recorded, service: Service) -> None:
-        """During an update: how many slots run the new spec by now."""
-        e: TaskChanged = recorded.event
+        """Note how many slots run the new spec so far during an update."""
+        event: TaskChanged = recorded.event
         spec = [r.event for r in service.events if r.seq < recorded.seq][-1]
-        if e.template == spec.template:
-            done = self._up_to_date.setdefault(e.service, {})
-            done[e.name] = None
-            self._note(recorded, kinds.UpdateProgress(e, len(done), spec), e.service)
+        if event.template == spec.template:
+            updated_slots = self._up_to_date.setdefault(event.service, {})
+            updated_slots[event.name] = None
+            self._note(recorded, kinds.UpdateProgress(event, len(updated_slots), spec), event.service)
 
 
 _STATES: dict[NodeState, type[kinds.OfNode]] = {

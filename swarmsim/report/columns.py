@@ -1,6 +1,7 @@
-"""The columns of the printed timeline: which nodes get one, and what stands in it (docs/running.md#what-run-prints).
+"""Lays out the printed timeline, with a column for each node that fits (docs/running.md#what-run-prints).
 
-A cell is filled when something changes there; a line leads the eye on, a gap is an outage. At most 100 characters wide.
+A cell shows a node's state only when that state changes. Otherwise the column has a vertical line, or a gap while the
+node is off. Lines are at most 100 characters wide. The module also wraps text and aligns tables for other reports.
 """
 
 from __future__ import annotations
@@ -22,8 +23,9 @@ if TYPE_CHECKING:
 
 
 WIDTH = 100
-MIN_TEXT = 48  # for words beside the columns
-NAME_SHORT, MAX_NAME = 8, 12  # of a column's head: so long is fine, so long is all
+MIN_TEXT = 48  # characters reserved for the text to the right of the node columns
+NAME_SHORT, MAX_NAME = 8, 12  # headings are abbreviated above the first length, and cut at the second
+#: Drawn in a column whose state is unchanged: normally, during a network fault, and while the node is off.
 LEAD, CUT, GAP = "│", "┊", " "
 OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
@@ -33,14 +35,14 @@ _UNIT = re.compile(r"(?<=\d) (?=(s|ms|min|h|d)\b)")
 
 
 def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
-    """Lines of at most `width`; a number stays with its unit."""
-    kept = _UNIT.sub("\u00a0", text)
-    lines = textwrap.wrap(kept, width, initial_indent=first, subsequent_indent=then, break_on_hyphens=False)
+    """Wrap text, keeping each number with its unit. `first` and `then` indent the first and the later lines."""
+    protected = _UNIT.sub("\u00a0", text)
+    lines = textwrap.wrap(protected, width, initial_indent=first, subsequent_indent=then, break_on_hyphens=False)
     return [line.replace("\u00a0", " ") for line in lines]
 
 
 def aligned(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, least: int = 0) -> list[str]:
-    """A table as lines. `right`: all columns but the first are right-aligned. `least`: a column with its gap."""
+    """Return the lines of a table. `right` right-aligns all columns but the first; `min_width` includes the gap."""
     widths = [max(least - gap, *map(len, column)) for column in zip(*rows, strict=True)]
     pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
     cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
@@ -48,7 +50,7 @@ def aligned(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, le
 
 
 def with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
-    """A table of numbers whose last column is free text, which goes below its row if it does not fit."""
+    """Return the lines of a table of numbers. Its last column is free text, and moves below the row if too long."""
     out = []
     for text, (*_, remark) in zip(aligned([row[:-1] for row in rows], gap, right=True), rows, strict=True):
         fits = len(text) + 3 + len(remark) <= WIDTH
@@ -57,16 +59,17 @@ def with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
 
 
 class Line(NamedTuple):
-    """One printed line. `cells`: where the columns end, for those who colour them; 0: it has none."""
+    """One printed line."""
 
     text: str
+    #: The position at which the node columns end, for coloring them. 0 if the line has none.
     cells: int = 0
 
 
 class Grid:
-    """Fills one line after the other, in order of time: it remembers what each column said last."""
+    """A renderer of timeline rows. Rows must be added in order of time, because cells show only changes."""
 
-    def __init__(self, history: History, scenario: Scenario | None, least: int = MIN_TEXT) -> None:
+    def __init__(self, history: History, scenario: Scenario | None, min_text_width: int = MIN_TEXT) -> None:
         self.history = history
         names = list(history.nodes.by_name)
         self.clock = max(8, len(f"{history.end / 1e6:.3f}"))
@@ -74,48 +77,48 @@ class Grid:
         numbers = [n.term if history.only_raft else n.running for n in history.nodes.by_name.values()]
         digits = max((len(str(max(s.values))) for s in numbers), default=1)
         self._digits = digits
-        room = WIDTH - self.clock - 2 - least
-        self.shown = chosen(names, urgent(history, scenario), lambda n: self._width(heads[n]), room)
+        available_width = WIDTH - self.clock - 2 - min_text_width
+        self.shown = chosen(names, urgent(history, scenario), lambda n: self._width(heads[n]), available_width)
         self.hidden = [n for n in names if n not in self.shown]
         self.heads = [heads[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
         self.widths = [self._width(head) for head in self.heads]
         self.text_at = self.clock + 2 + sum(self.widths)
         self._said: dict[str, str] = {}
         self._at: Micros = 0
-        self.marks: dict[str, None] = {}  # UNKNOWN and CUT, if they stood anywhere
+        self.marks: dict[str, None] = {}  # which of `UNKNOWN` and `CUT` have appeared, for the legend
 
     def _width(self, head: str) -> int:
-        """Of a column: its head and two blanks, or `DL2` and one."""
+        """Return a column's width: its heading plus two spaces, or a cell such as `DL2` plus one."""
         return max(5, len(head) + 2, 3 + self._digits)
 
     def head(self) -> Line:
         heads = "".join(h.ljust(w) for h, w in zip(self.heads, self.widths, strict=True))
         return Line(f"{'seconds':>{self.clock}}  {heads}".rstrip())
 
-    def row(self, at: Micros, seen: Micros, mark: str, texts: Sequence[str], full: bool = False) -> list[Line]:
-        """A moment: its time, what changed in the columns up to `seen`, its words, and lines below for more words."""
-        self._at = max(self._at, at, seen)
+    def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], full: bool = False) -> list[Line]:
+        """Return the lines for one event: its time, the cells that changed up to `state_at`, and its texts."""
+        self._at = max(self._at, at, state_at)
         cells = [self._cell(name, full) for name in self.shown]
         if self.hidden:
             cells.append(self._rest(full))
         first, *more = texts
-        words = self._wrapped(f"{mark} {first}" if mark else first, "    ")
-        out = [self._line(f"{at / 1e6:.3f}", cells, words[0])]
-        leads = self._leads()
-        out += [self._line("", leads, word) for word in words[1:]]
+        wrapped = self._wrapped(f"{mark} {first}" if mark else first, "    ")
+        out = [self._line(f"{at / 1e6:.3f}", cells, wrapped[0])]
+        fillers = self._leads()
+        out += [self._line("", fillers, part) for part in wrapped[1:]]
         for text in more:
-            out += [self._line("", leads, word) for word in self._wrapped("  " + text, "    ")]
+            out += [self._line("", fillers, part) for part in self._wrapped("  " + text, "    ")]
         return out
 
     def _wrapped(self, text: str, indent: str) -> list[str]:
         start = re.match(r" *", text)
-        before = start[0] if start else ""
-        room = WIDTH - self.text_at
-        return wrap(text.strip(), room, before, indent) or [""]
+        first_indent = start[0] if start else ""
+        width = WIDTH - self.text_at
+        return wrap(text.strip(), width, first_indent, indent) or [""]
 
-    def _line(self, clock: str, cells: list[str], words: str) -> Line:
+    def _line(self, time: str, cells: list[str], text: str) -> Line:
         body = "".join(c.ljust(w) for c, w in zip(cells, self.widths, strict=True))
-        return Line(f"{clock:>{self.clock}}  {body}{words}".rstrip(), self.text_at)
+        return Line(f"{time:>{self.clock}}  {body}{text}".rstrip(), self.text_at)
 
     def _leads(self) -> list[str]:
         return [self._lead(name) for name in self.shown] + ([LEAD] if self.hidden else [])
@@ -139,7 +142,7 @@ class Grid:
         return text
 
     def _rest(self, full: bool) -> str:
-        """The nodes without a column: their containers."""
+        """Return the cell of the last column: the number of containers on all nodes that have no column."""
         text = f" {sum(self.history.nodes.by_name[n].running.at(self._at) for n in self.hidden)}"
         if self._said.get("") == text and not full:
             return LEAD
@@ -148,10 +151,13 @@ class Grid:
 
 
 def cell(history: History, name: str, at: Micros) -> str:
-    """`L2`, ` 4`, `×`, `D`: what one node is at that time; in a Raft-only cluster the number is the term."""
+    """Return a node's cell, such as `L2`, ` 4`, `×` or `D`.
+
+    The number counts running containers. In a Raft-only cluster it is the term.
+    """
     node = history.nodes.by_name[name]
     if at < node.since:
-        return GAP  # it joins later
+        return GAP  # the node joins later
     role = node.role.at(at)
     letter = role[0].upper() if role is not Role.NONE else ""
     if history.only_raft:
@@ -159,46 +165,47 @@ def cell(history: History, name: str, at: Micros) -> str:
     state = node.state.at(at)
     mark, number = _MARKS.get(state, "") if state is not None else "", node.running.at(at)
     if not node.on.at(at):
-        return (DOWN if mark == DOWN else OFF) + (str(number) if number else "")  # where only the engine is off
+        return (DOWN if mark == DOWN else OFF) + (str(number) if number else "")  # containers outlive a stopped engine
     return f"{mark}{letter}{number}" if letter else f"{mark or ' '}{number}"
 
 
-# ---- which nodes, under which heads -----------------------------------------------------------------------
+# ---- choice of nodes and headings -------------------------------------------------------------------------
 
 
-def chosen(names: list[str], order: list[str], width: Any, room: int) -> list[str]:
-    """As many as fit, the first of `order` first; in the cluster's order. The rest needs a column, too."""
-    if sum(width(n) for n in names) <= room:
+def chosen(names: list[str], priority: list[str], width: Any, available: int) -> list[str]:
+    """Return as many nodes as fit, chosen by `priority` and listed in cluster order."""
+    if sum(width(n) for n in names) <= available:
         return names
-    room -= max(5, len(f"+{len(names)}") + 2)
-    kept = []
-    for name in order:
-        need = width(name)
-        if need > room:
+    # Reserve a column for the sum of the remaining nodes.
+    available -= max(5, len(f"+{len(names)}") + 2)
+    selected = []
+    for name in priority:
+        needed = width(name)
+        if needed > available:
             break
-        kept.append(name)
-        room -= need
-    return [n for n in names if n in kept]
+        selected.append(name)
+        available -= needed
+    return [n for n in names if n in selected]
 
 
 def urgent(history: History, scenario: Scenario | None) -> list[str]:
-    """All nodes, those first that the reader looks for: managers, nodes that the file names, nodes that were hit."""
-    first = [m.name for m in history.nodes.managers()]
+    """Return all nodes, starting with managers, then nodes that the scenario names, then targets of faults."""
+    managers = [m.name for m in history.nodes.managers()]
     named = named_nodes(scenario) if scenario is not None else []
-    hit = [n for r in history.trace.of(FaultStarted) if not r.event.tasks for n in r.event.nodes]
-    order = dict.fromkeys([*first, *named, *hit, *history.nodes.by_name])
+    faulted = [n for r in history.trace.of(FaultStarted) if not r.event.tasks for n in r.event.nodes]
+    order = dict.fromkeys([*managers, *named, *faulted, *history.nodes.by_name])
     return [n for n in order if n in history.nodes.by_name]
 
 
 def named_nodes(scenario: Scenario) -> list[str]:
-    """Nodes that the entries and expectations of the file name one by one."""
-    found: list[str] = []
+    """Return the nodes that the scenario's timeline entries and expectations mention by name."""
+    names: list[str] = []
     for entry in scenario.timeline:
-        for aim in entry.aims.values():
-            found += _names(aim)
+        for selector in entry.aims.values():
+            names += _names(selector)
     for expectation in scenario.expect:
-        found += _names(expectation.target)
-    return found
+        names += _names(expectation.target)
+    return names
 
 
 def _names(selector: Any) -> list[str]:
@@ -208,23 +215,23 @@ def _names(selector: Any) -> list[str]:
 
 
 def short_names(names: list[str]) -> list[str]:
-    """Heads of columns: long host names without the domain and the beginning that all share, and cut in front."""
+    """Abbreviate long host names for headings: drop the domain and the common prefix, then keep only the end."""
     if max(map(len, names), default=0) <= NAME_SHORT:
         return names
     short = [n.split(".")[0] for n in names]
     if len(set(short)) < len(names):
         short = names
-    shared = len(_shared([re.findall(r"[^-.]*[-.]?", n) for n in short]))
-    short = ["…" + n[shared:] if shared > 1 else n for n in short]
-    cut = [n if len(n) <= MAX_NAME else "…" + n[1 - MAX_NAME :] for n in short]
-    return cut if len(set(cut)) == len(names) else [f"node{i + 1}" for i in range(len(names))]
+    prefix_length = len(_shared([re.findall(r"[^-.]*[-.]?", n) for n in short]))
+    short = ["…" + n[prefix_length:] if prefix_length > 1 else n for n in short]
+    truncated = [n if len(n) <= MAX_NAME else "…" + n[1 - MAX_NAME :] for n in short]
+    return truncated if len(set(truncated)) == len(names) else [f"node{i + 1}" for i in range(len(names))]
 
 
-def _shared(parted: list[list[str]]) -> str:
-    """The parts with which all names begin; each keeps one of its own."""
-    out = ""
-    for parts in zip(*parted, strict=False):
+def _shared(split_names: list[list[str]]) -> str:
+    """Return the leading parts that all names have in common. A name's last part is never included."""
+    prefix = ""
+    for parts in zip(*split_names, strict=False):
         if len(set(parts)) > 1 or not parts[0].endswith(("-", ".")):
             break
-        out += parts[0]
-    return out
+        prefix += parts[0]
+    return prefix

@@ -1,8 +1,8 @@
-"""Two runs compared: their first meaningful difference, its causes, and their outcomes (docs/sweeps.md#diff).
+"""Compares two runs: their first meaningful difference, its causes, and their outcomes (docs/sweeps.md#diff).
 
-Any change moves task ids, Raft indexes and most times by a few milliseconds, so traces cannot be compared line by line.
-Instead, the events that an operator would notice are paired by what happened to whom. An event differs if it has no
-counterpart in the other run, or if its counterpart is more than `TOLERANCE` away.
+Any change shifts task IDs, Raft indexes and most times by a few milliseconds, so traces cannot be compared line by
+line. Instead, the events that an operator would notice are paired by kind and subject. An event differs if it has no
+counterpart in the other run, or if its counterpart has other details or is more than `TOLERANCE` away.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ from .chain import chain
 from .columns import WIDTH, aligned, wrap
 
 TOLERANCE: Micros = 1_000_000
-#: So many causes of an event are shown; the middle of a longer chain is left out.
+#: The maximum number of causes shown for an event. The middle of a longer chain is left out.
 CAUSES = 8
 
-#: For each kind of event: the fields that say whom it concerns, and those that say what happened.
+#: For each kind of event that is compared: the fields that identify its subject, and the fields with its details.
 NOTICED: dict[type, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ev.FaultStarted: (("entry",), ("kind", "nodes", "tasks", "detail")),
     ev.FaultEnded: (("entry",), ()),
@@ -49,14 +49,15 @@ Pair = tuple[Recorded | None, Recorded | None]
 
 
 class Side(NamedTuple):
-    """One of the two runs. `verdicts`: the state of each check by its name; None if a trace does not have them."""
+    """One of the two runs."""
 
     history: History
+    #: The state of each check by name, or None if the trace does not record verdicts.
     verdicts: dict[str, str] | None
 
 
 def compared(a: Side, b: Side) -> Iterator[str]:
-    """The lines of the report on two runs whose digests differ."""
+    """Yield the lines of the report on two runs whose digests differ."""
     pair = first_meaningful(a.history.trace, b.history.trace)
     if pair is None:
         end = seconds(min(a.history.end, b.history.end))
@@ -64,40 +65,40 @@ def compared(a: Side, b: Side) -> Iterator[str]:
         yield from first_exact(a.history, b.history)
     else:
         yield "First meaningful difference:"
-        for name, side, recorded in zip("AB", (a, b), pair, strict=True):
-            yield from _with_causes(name, side.history, recorded)
+        for name, run, recorded in zip("AB", (a, b), pair, strict=True):
+            yield from _with_causes(name, run.history, recorded)
     yield ""
     yield from _outcomes(a, b)
 
 
 def first_meaningful(a: Trace, b: Trace) -> Pair | None:
-    """The earliest noticeable event that differs, and its counterpart. Only the time that both runs cover counts."""
-    ours, theirs = _noticed(a), _noticed(b)
+    """Return the earliest noticeable event that differs, and its counterpart, within the time that both runs cover."""
+    events_a, events_b = _noticed(a), _noticed(b)
     end = min(a.events[-1].at, b.events[-1].at)
-    found = []
-    for key in {**ours, **theirs}:
-        pair = ours.get(key), theirs.get(key)
-        first = min((one.at, one.seq) for one in pair if one is not None)
+    differences = []
+    for key in {**events_a, **events_b}:
+        pair = events_a.get(key), events_b.get(key)
+        first = min((recorded.at, recorded.seq) for recorded in pair if recorded is not None)
         if pair[0] is None or pair[1] is None:
             differs = first[0] + TOLERANCE < end
         else:
             differs = _what(pair[0]) != _what(pair[1]) or abs(pair[0].at - pair[1].at) > TOLERANCE
-        found += [(first, pair)] if differs else []
-    return min(found, key=lambda one: one[0])[1] if found else None
+        differences += [(first, pair)] if differs else []
+    return min(differences, key=lambda item: item[0])[1] if differences else None
 
 
 def _noticed(trace: Trace) -> dict[Hashable, Recorded]:
-    """By kind, subject and how often that has occurred. The state in which the cluster is handed over is left out."""
-    found: dict[Hashable, Recorded] = {}
+    """Index noticeable events by kind, subject and occurrence. The initial state of the cluster is left out."""
+    index: dict[Hashable, Recorded] = {}
     counts: Counter[Hashable] = Counter()
     for recorded in trace.of(*NOTICED):
         kind = type(recorded.event)
         subject = kind, *(getattr(recorded.event, field) for field in NOTICED[kind][0])
-        before = found.get((subject, counts[subject]))
-        if kind not in _REPEATED or before is None or _what(before) != _what(recorded):
+        previous = index.get((subject, counts[subject]))
+        if kind not in _REPEATED or previous is None or _what(previous) != _what(recorded):
             counts[subject] += 1
-            found[subject, counts[subject]] = recorded
-    return {key: one for key, one in found.items() if one.at or type(one.event) is ev.FaultStarted}
+            index[subject, counts[subject]] = recorded
+    return {key: item for key, item in index.items() if item.at or type(item.event) is ev.FaultStarted}
 
 
 def _what(recorded: Recorded) -> list[object]:
@@ -109,17 +110,17 @@ def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iter
         yield f"  {name}  this does not happen"
         return
     links = chain(history, recorded.seq)
-    for n, one in enumerate(links):
+    for n, link in enumerate(links):
         if n < CAUSES or n == len(links) - 1:
-            start = f"  {' ' if n else name} {one.at / 1e6:9.3f}  {'because ' if n else ''}"
-            yield from wrap(one.text, WIDTH, start, " " * 23)
+            start = f"  {' ' if n else name} {link.at / 1e6:9.3f}  {'because ' if n else ''}"
+            yield from wrap(link.text, WIDTH, start, " " * 23)
         elif n == CAUSES:
             yield f"{'':15}({len(links) - CAUSES - 1} more)"
 
 
 def first_exact(a: History, b: History) -> Iterator[str]:
-    """The first event that differs in any field. Like the digest, this ignores gossip."""
-    events = ([one for one in run.trace if type(one.event) not in ev.BY_GOSSIP] for run in (a, b))
+    """Yield the lines about the first event that differs in any field. Like the digest, this ignores gossip."""
+    events = ([recorded for recorded in run.trace if type(recorded.event) not in ev.BY_GOSSIP] for run in (a, b))
     for x, y in zip_longest(*events):
         if x is None or y is None or (x.at, type(x.event), x.event) != (y.at, type(y.event), y.event):
             yield "First difference in the traces:"
@@ -131,8 +132,8 @@ def first_exact(a: History, b: History) -> Iterator[str]:
 
 
 def _outcomes(a: Side, b: Side) -> Iterator[str]:
-    ours, theirs = _outcome(a), _outcome(b)
-    rows = [(name, ours.get(name, "-"), theirs.get(name, "-")) for name in {**ours, **theirs}]
+    outcome_a, outcome_b = _outcome(a), _outcome(b)
+    rows = [(name, outcome_a.get(name, "-"), outcome_b.get(name, "-")) for name in {**outcome_a, **outcome_b}]
     if a.verdicts is not None and b.verdicts is not None:
         rows += [(name, a.verdicts.get(name, "-"), b.verdicts.get(name, "-")) for name in {**a.verdicts, **b.verdicts}]
     different = [row for row in rows if row[1] != row[2]]
@@ -143,14 +144,14 @@ def _outcomes(a: Side, b: Side) -> Iterator[str]:
         yield "Verdicts were not compared, because a trace does not record them."
 
 
-def _outcome(side: Side) -> dict[str, str]:
-    history = side.history
+def _outcome(run: Side) -> dict[str, str]:
+    history = run.history
     services = list(history.services.by_name)
-    found = {"nodes": str(len(history.nodes.by_name))}
-    found |= {metric.title: _reading(metric.read(history, services), metric.unit) for metric in METRICS.values()}
+    values = {"nodes": str(len(history.nodes.by_name))}
+    values |= {metric.title: _reading(metric.read(history, services), metric.unit) for metric in METRICS.values()}
     for name, service in history.services.by_name.items():
-        found[f"{name} at the end"] = f"{service.serving.now} of {service.wanted.now}"
-    return found
+        values[f"{name} at the end"] = f"{service.serving.now} of {service.wanted.now}"
+    return values
 
 
 def _reading(reading: Reading, unit: str) -> str:

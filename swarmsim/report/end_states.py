@@ -1,4 +1,4 @@
-"""Services that end a run in a state that nobody asked for, whether or not they had an outage."""
+"""Describes the services that end a run in an unintended state, whether or not they had an outage."""
 
 from __future__ import annotations
 
@@ -13,22 +13,25 @@ PAUSED = {UpdateState.PAUSED: "its update is paused", UpdateState.ROLLBACK_PAUSE
 
 
 def end_states(history: History) -> dict[str, str]:
-    """By service: `2 tasks run instead of 1; its update is paused`."""
+    """Map each such service to a description, such as `it runs web:1 and web:2; its update is paused`."""
     images: dict[str, set[str]] = {}
     for task in history.tasks.containers.keys() & history.tasks.by_id.keys():
         last = history.tasks.by_id[task].last
         images.setdefault(last.service, set()).add(last.image.partition("@")[0])
-    services = [one for one in history.services.by_name.values() if not one.removed and not one.is_job]
+    services = [service for service in history.services.by_name.values() if not service.removed and not service.is_job]
     updated: dict[int, list[str]] = {}
-    for one in services:
-        if one.update.now is UpdateState.COMPLETED:
-            updated.setdefault(_last_update(history, one), []).append(one.name)
-    found = {one.name: "; ".join(_facts(history, one, images.get(one.name, set()), updated)) for one in services}
-    return {name: with_short_digests(text) for name, text in found.items() if text}
+    for service in services:
+        if service.update.now is UpdateState.COMPLETED:
+            updated.setdefault(_last_update(history, service), []).append(service.name)
+    texts = {
+        service.name: "; ".join(_facts(history, service, images.get(service.name, set()), updated))
+        for service in services
+    }
+    return {name: with_short_digests(text) for name, text in texts.items() if text}
 
 
 def _facts(history: History, service: Service, images: set[str], updated: dict[int, list[str]]) -> Iterator[str]:
-    """`updated`: the services whose last update was completed, by the command that began it."""
+    """Yield each problem of a service. `updated` maps a command to the services whose update it completed."""
     if service.serving.now > service.wanted.now:
         yield f"more tasks run than desired ({service.serving.now}/{service.wanted.now})"
     if len(images) > 1:
@@ -42,6 +45,6 @@ def _facts(history: History, service: Service, images: set[str], updated: dict[i
 
 
 def _last_update(history: History, service: Service) -> int:
-    """The command that began its last update."""
-    began = (one.seq for one in reversed(service.events) if one.event.update is UpdateState.UPDATING)
-    return history.roots[next(began, 0)]
+    """Return the sequence number of the command that started the service's last update."""
+    starts = (change.seq for change in reversed(service.events) if change.event.update is UpdateState.UPDATING)
+    return history.roots[next(starts, 0)]

@@ -1,4 +1,8 @@
-"""Notes on one service: it falls below what it owes, runs more than is wanted, or is as wanted again."""
+"""Creates the timeline notes for a service that has too few tasks, too many, or the desired number again.
+
+A level is the number of serving and of desired tasks from some time on. The root of an event is the fault, step or
+other event at the start of its chain of causes.
+"""
 
 from __future__ import annotations
 
@@ -12,55 +16,62 @@ from ..history.short import owed
 from ..trace.events import ContainerExited, StepSent, TaskChanged
 from .notes import Above, Below, Note, Settled
 
-#: `steady` is recorded after the whole microsecond, and told of the same moment.
+#: A service that reaches its desired level up to this long after `steady` is covered by the `steady` line.
 WITH_STEADY: Micros = 100_000
 
 
 def levels(history: History, service: Service) -> Iterator[Note[Any]]:
-    """Left out: what an update does (its progress is told), and the first time, where `steady` tells of it."""
+    """Yield the service's notes, except for updates and the initial startup, which have their own lines."""
     if service.is_job:
         return
-    since, origin, before, told, alone = 0, 0, Level(0, 0, 0, 0), 0, False
-    for level, debt in owed(service.levels):
+    since, origin, previous, reported_peak, own_exit = 0, 0, Level(0, 0, 0, 0), 0, False
+    for level, required in owed(service.levels):
         root = history.roots[level.seq]
-        even = before.serving == before.wanted
-        if (even or not before.wanted) and level.serving != level.wanted:
-            since, origin, told, alone = level.at, _origin(history, root), level.wanted, _alone(history, level.seq)
+        was_at_desired = previous.serving == previous.wanted
+        if (was_at_desired or not previous.wanted) and level.serving != level.wanted:
+            since, origin, reported_peak, own_exit = (
+                level.at,
+                _origin(history, root),
+                level.wanted,
+                _alone(history, level.seq),
+            )
         if _updating(history, service, level.seq):
             pass
-        elif level.serving < before.serving and level.serving < debt:
+        elif level.serving < previous.serving and level.serving < required:
             yield _below(history, service, level)
-        elif level.serving > max(level.wanted, before.serving, told):
-            told = level.serving
+        elif level.serving > max(level.wanted, previous.serving, reported_peak):
+            reported_peak = level.serving
             yield Note(level.at, level.seq, Above(service.name, level), root, service.name)
-        elif level.serving == level.wanted and not even and (alone or not _first(history, origin, level.at)):
-            yield from _settled(history, service, (before, level), since, 0 if alone else origin)
-        before = level
+        elif (
+            level.serving == level.wanted and not was_at_desired and (own_exit or not _first(history, origin, level.at))
+        ):
+            yield from _settled(history, service, (previous, level), since, 0 if own_exit else origin)
+        previous = level
 
 
 def _below(history: History, service: Service, level: Level) -> Note[Below]:
-    """Containers that exit by themselves share a line by their exit code, all others by what they came of."""
-    what = Below(service.name, level)
+    """Return the note for a drop. Containers that exit on their own are grouped by exit code, others by root."""
+    fact = Below(service.name, level)
     if _alone(history, level.seq):
-        return Note(level.at, level.seq, what, 0, f"{service.name} {history.trace[level.seq].event.code}")
-    return Note(level.at, level.seq, what, history.roots[level.seq])
+        return Note(level.at, level.seq, fact, 0, f"{service.name} {history.trace[level.seq].event.code}")
+    return Note(level.at, level.seq, fact, history.roots[level.seq])
 
 
 def _settled(
     history: History, service: Service, change: tuple[Level, Level], since: Micros, origin: int
 ) -> Iterator[Note[Settled]]:
-    """As wanted again: because containers started or were stopped in good order, or because fewer are wanted."""
-    before, level = change
+    """Yield a note if the desired level was reached by a start, an orderly stop, or a lower desired count."""
+    previous, level = change
     event = history.trace[level.seq].event
     if type(event) is ContainerExited and event.why != "stopped":
-        return  # those that are left are not those that are wanted
-    gone = event.node if type(event) is TaskChanged and level.wanted < before.wanted else ""
-    key = "gone" if gone else service.name if not origin else ""
-    yield Note(level.at, level.seq, Settled(service.name, since, gone), origin, key)
+        return  # the count matches, but the remaining containers are not the desired ones
+    vacated_node = event.node if type(event) is TaskChanged and level.wanted < previous.wanted else ""
+    key = "gone" if vacated_node else service.name if not origin else ""
+    yield Note(level.at, level.seq, Settled(service.name, since, vacated_node), origin, key)
 
 
 def _origin(history: History, root: int) -> int:
-    """What is created at 0 s counts as one."""
+    """Return the root to group by. All steps that create objects at 0 s count as one root."""
     event = history.trace[root].event
     if type(event) is StepSent and not event.entry:
         return next(r.seq for r in history.trace.of(StepSent) if not r.event.entry)
@@ -68,13 +79,13 @@ def _origin(history: History, root: int) -> int:
 
 
 def _alone(history: History, seq: int) -> bool:
-    """Did a container exit by itself?"""
+    """Return whether the event `seq` is a container exiting on its own."""
     event = history.trace[seq].event
     return type(event) is ContainerExited and event.why == "exited"
 
 
 def _updating(history: History, service: Service, seq: int) -> bool:
-    """Is it an update that stops and starts containers? (Others fail during one, too.)"""
+    """Return whether an update caused this start or stop. A container that fails during an update does not count."""
     event, root = history.trace[seq].event, history.root(seq)
     if type(event) is ContainerExited and event.why != "stopped":
         return False
@@ -83,8 +94,8 @@ def _updating(history: History, service: Service, seq: int) -> bool:
 
 
 def _first(history: History, root: int, at: Micros) -> bool:
-    """Is this what `steady` tells of: the first time that all that was created at 0 s runs?"""
+    """Return whether this is the first startup of the initial services, which the `steady` line reports."""
     steady = history.entries.steady_at
     event = history.trace[root].event
-    at_first = type(event) is StepSent and (event.verb == "create" or not event.entry)
-    return at_first and steady is not None and at <= steady + WITH_STEADY
+    is_creation = type(event) is StepSent and (event.verb == "create" or not event.entry)
+    return is_creation and steady is not None and at <= steady + WITH_STEADY

@@ -1,7 +1,7 @@
-"""Which notes share a line of the printed timeline.
+"""Groups notes, the facts to report, into the lines of the printed timeline.
 
-Notes of one kind that came of one cause within 100 ms do; where a run would print too many lines, the kind with most of
-them is taken together more widely.
+Notes of the same kind, root cause and key go on one line if they occur within 100 ms. While the timeline has too many
+lines, the time window is widened for the combination that has the most.
 """
 
 from __future__ import annotations
@@ -22,13 +22,13 @@ from ..trace.events import (
 from .notes import Below, FaultNote, Leaderless, NodeReady, Note, StepNote
 
 T = TypeVar("T")
-Key = tuple[type, int, str]  # kind, root, key
+Key = tuple[type, int, str]  # note kind, root cause, note key
 
-#: Notes of one cause within this time share a line.
+#: Similar notes within this time go on one line.
 WINDOW: Micros = 100_000
-#: More lines than these are taken together: of one kind and cause, and in all.
+#: Windows are widened if there are more lines than this: for one `Key`, and in total.
 MAX_ALIKE, MAX_LINES = 4, 40
-#: What trickles in from many nodes is taken together more widely from the beginning.
+#: Wider default windows for notes that trickle in from many nodes.
 WINDOWS: dict[type, Micros] = {
     NodeReady: 2_000_000,
     BecameCandidate: 60_000_000,
@@ -38,17 +38,18 @@ WINDOWS: dict[type, Micros] = {
     ProcessPanicked: 3_600_000_000,
     Broken: 3_600_000_000,
 }
-#: What repeats itself is taken together more widely, too.
+#: The smallest window after widening.
 WIDE: Micros = 100_000_000
 
 
 @dataclass
 class Group(Generic[T]):
-    """Notes that share a line, and what is told at its end (`with_`)."""
+    """The notes that make up one line."""
 
     notes: list[Note[T]]
+    #: Groups that are reported at the end of this line instead of on their own.
     with_: list[Group[Any]] = field(default_factory=list)
-    again: bool = False  # not the first of its kind and cause
+    again: bool = False  # an earlier line has the same `Key`
 
     @property
     def kind(self) -> type[T]:
@@ -75,54 +76,55 @@ class Group(Generic[T]):
         return self.notes[-1].at
 
 
-def gather(found: list[Note[Any]]) -> list[Group[Any]]:
-    """The lines of a run, in order."""
-    found.sort(key=lambda note: (note.at, note.seq))
+def gather(notes: list[Note[Any]]) -> list[Group[Any]]:
+    """Return one group for each line, in order of time."""
+    notes.sort(key=lambda note: (note.at, note.seq))
     windows: dict[Key, Micros] = {}
     while True:
-        groups = _attach(_together(found, windows))
+        groups = _attach(_together(notes, windows))
         counts: dict[Key, int] = {}
         for group in groups:
             key = (group.kind, group.root, group.key)
             counts[key] = counts.get(key, 0) + 1
-        widest = max(counts, key=lambda key: counts[key], default=None)
-        if widest is None or counts[widest] < 3 or (counts[widest] <= MAX_ALIKE and len(groups) <= MAX_LINES):
+        busiest = max(counts, key=lambda key: counts[key], default=None)
+        if busiest is None or counts[busiest] < 3 or (counts[busiest] <= MAX_ALIKE and len(groups) <= MAX_LINES):
             return groups
-        windows[widest] = max(WIDE, windows.get(widest, 0) * 10)
+        windows[busiest] = max(WIDE, windows.get(busiest, 0) * 10)
 
 
-def _together(found: list[Note[Any]], windows: dict[Key, Micros]) -> list[Group[Any]]:
-    """The first line of each kind and cause keeps to the usual window, so that one is told in full."""
-    open_: dict[Key, Group[Any]] = {}
-    out: list[Group[Any]] = []
-    for note in found:
+def _together(notes: list[Note[Any]], windows: dict[Key, Micros]) -> list[Group[Any]]:
+    """Group the notes. The first line for each key keeps the default window, so one occurrence is shown in full."""
+    open_groups: dict[Key, Group[Any]] = {}
+    groups: list[Group[Any]] = []
+    for note in notes:
         kind = type(note.what)
         key = (kind, note.root, note.key)
-        group = open_.get(key)
-        usual = WINDOWS.get(kind, WINDOW)
-        window = windows.get(key, usual) if group is not None and group.again else usual
+        group = open_groups.get(key)
+        default_window = WINDOWS.get(kind, WINDOW)
+        window = windows.get(key, default_window) if group is not None and group.again else default_window
         if group is not None and note.at - group.at <= window:
             group.notes.append(note)
             continue
-        group = open_[key] = Group([note], again=group is not None)
-        out.append(group)
-    return out
+        group = open_groups[key] = Group([note], again=group is not None)
+        groups.append(group)
+    return groups
 
 
-#: What is told at the end of another line, if that has the same root (exits: and key) and is at most WINDOW older.
+#: For each kind, the kinds of lines that it is appended to. That line must have the same root (for exits, also the same
+#: key) and be at most `DEFAULT_WINDOW` older.
 _ATTACHED: dict[type, tuple[type, ...]] = {Below: (FaultNote, ContainerExited, StepNote), Leaderless: (FaultNote,)}
 
 
 def _attach(groups: list[Group[Any]]) -> list[Group[Any]]:
     out: list[Group[Any]] = []
-    hosts: dict[Key, Group[Any]] = {}
+    parents: dict[Key, Group[Any]] = {}
     for group in groups:
         keys = [(kind, group.root, group.key) for kind in _ATTACHED.get(group.kind, ())]
-        found = [hosts[key] for key in keys if key in hosts]
-        host = next((h for h in found if group.at - h.last <= WINDOW), None)
-        if host is not None:
-            host.with_.append(group)
+        candidates = [parents[key] for key in keys if key in parents]
+        parent = next((other for other in candidates if group.at - other.last <= WINDOW), None)
+        if parent is not None:
+            parent.with_.append(group)
             continue
-        hosts[group.kind, group.root, group.key if group.kind is ContainerExited else ""] = group
+        parents[group.kind, group.root, group.key if group.kind is ContainerExited else ""] = group
         out.append(group)
     return out

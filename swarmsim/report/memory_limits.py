@@ -1,6 +1,6 @@
-"""A warning about nodes on which the memory limits of the running containers add up to more than the node has.
+"""Warns about nodes on which the memory limits of the running containers add up to more than the node has.
 
-The scheduler counts only reservations, so the placement is correct; but the containers may grow until the node is full.
+The scheduler counts only reservations, so the placement is correct, but the containers may grow until the node is full.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from .phrases import both
 
 
 def overcommitted(scenario: Any, trace: Trace) -> list[str]:
-    """One warning, about the node that was worst; none if all limits fit at all times."""
+    """Return one warning about the most overcommitted node, or none if the limits always fit."""
     memory = {host.name: host.memory for host in scenario.hosts}
     limits = {name: _limit(spec) for name, spec in scenario.services.items()}
     entries = {entry.label: entry for entry in scenario.timeline}
@@ -28,16 +28,18 @@ def overcommitted(scenario: Any, trace: Trace) -> list[str]:
     sums: Counter[str] = Counter()
     worst: dict[str, tuple[int, int]] = {}  # node -> its highest sum, and when
     for recorded in trace.of(StepSent, ContainerStarted, ContainerExited):
-        e = recorded.event
-        if type(e) is StepSent:
-            limits |= {spec.name: _limit(spec) for spec in _specs_sent(scenario, entries.get(e.entry), e.target)}
-        elif type(e) is ContainerExited:
-            sums[e.node] -= running.pop(e.task, 0)
-        elif e.node in memory:
-            running[e.task] = limits.get(e.service, 0)
-            sums[e.node] += running[e.task]
-            if sums[e.node] > worst.get(e.node, (memory[e.node], 0))[0]:
-                worst[e.node] = (sums[e.node], recorded.at)
+        event = recorded.event
+        if type(event) is StepSent:
+            limits |= {
+                spec.name: _limit(spec) for spec in _specs_sent(scenario, entries.get(event.entry), event.target)
+            }
+        elif type(event) is ContainerExited:
+            sums[event.node] -= running.pop(event.task, 0)
+        elif event.node in memory:
+            running[event.task] = limits.get(event.service, 0)
+            sums[event.node] += running[event.task]
+            if sums[event.node] > worst.get(event.node, (memory[event.node], 0))[0]:
+                worst[event.node] = (sums[event.node], recorded.at)
     if not worst:
         return []
     node = max(worst, key=lambda name: worst[name][0] / memory[name])
@@ -50,7 +52,7 @@ def overcommitted(scenario: Any, trace: Trace) -> list[str]:
 
 
 def _specs_sent(scenario: Any, entry: Any, target: str) -> Iterator[ServiceSpec]:
-    """The specs of a step that may change limits."""
+    """Yield the service specs that a timeline entry sends, if it can change memory limits."""
     if entry is not None and entry.label in scenario.deploys:
         yield from scenario.deploys[entry.label].services
     elif entry is not None and isinstance(entry.what, Update) and "resources" in (entry.what.patch.get("deploy") or {}):

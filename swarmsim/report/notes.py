@@ -1,7 +1,8 @@
-"""What a line of the printed timeline may be about: a class for each kind of line, with all that its words need.
+"""Defines the facts that a line of the printed timeline can report, with one class for each kind of line.
 
-A `Note` is one such fact with its moment. An event that says everything by itself is its own kind (`LogRepaired`); the
-others are here. `collect` and `levels` find the notes, `lines` decides which share a line, `wording` finds the words.
+A `Note` is one fact with its time. An event that needs no further context, such as `LogRepaired`, serves as its own
+fact; all other kinds are defined here. `collect` and `levels` create the notes, `lines` groups them into lines, and
+`wording` writes the text.
 """
 
 from __future__ import annotations
@@ -26,27 +27,29 @@ T_co = TypeVar("T_co", covariant=True)
 
 
 class Note(NamedTuple, Generic[T_co]):
-    """One fact. `root`: the seq of what it came of; notes share a line if class, root and key are the same."""
+    """One fact to report. Notes can go on one line if they have the same class of fact, root and key."""
 
     at: Micros
     seq: int
     what: T_co
+    #: The sequence number of the root cause: the event at the start of the chain of causes. 0 to ignore causes.
     root: int = 0
     key: str = ""
 
 
-# ---- entries ---------------------------------------------------------------------------------------------
+# ---- timeline entries ------------------------------------------------------------------------------------
 class StepNote(NamedTuple):
-    """An operator's command. `answer`: None if the run ended before it came."""
+    """An operator's command."""
 
     event: StepSent
     at: Micros
+    #: None if the run ended before the answer arrived.
     answer: Recorded | None
     draws: tuple[DrawMade, ...]
 
 
 class LateAnswer(NamedTuple):
-    """An answer that took long is told when it comes."""
+    """A slow answer to a command, which is reported when it arrives."""
 
     event: StepAnswered
     sent: Recorded
@@ -64,7 +67,7 @@ class NotFired(NamedTuple):
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------
 class OfNode(NamedTuple):
-    """Base of what befalls a node object in the store."""
+    """The base class for changes to a node object in the store."""
 
     event: NodeChanged
 
@@ -74,66 +77,68 @@ class OfNode(NamedTuple):
 
 
 class NodeDown(OfNode):
-    """The managers mark it DOWN."""
+    """The managers marked the node DOWN."""
 
 
 class NodeUnknown(OfNode):
-    """A new leader has not heard of it yet."""
+    """A new leader has had no contact with the node yet."""
 
 
 class NodeReady(OfNode):
-    """It is READY again, or for the first time."""
+    """The node became READY, again or for the first time."""
 
 
 class NodeDisconnected(OfNode):
-    """It said that it goes."""
+    """The node announced that it is disconnecting."""
 
 
 class NodeRemoved(OfNode):
-    """It is off the list."""
+    """The node was removed from the swarm."""
 
 
 class NodeRoleChanged(OfNode):
-    """It is a manager now, or a worker."""
+    """The node was promoted or demoted."""
 
 
 class Leaderless(NamedTuple):
-    """The leader's host went off, and nobody else leads."""
+    """The leader's host went down, and there is no other leader."""
 
     node: str
 
 
 # ---- services --------------------------------------------------------------------------------------------
 class Below(NamedTuple):
-    """Fewer tasks serve than the service owes."""
+    """Fewer tasks are serving than the service had already reached and still needs."""
 
     service: str
     level: Level
 
 
 class Above(NamedTuple):
-    """More tasks serve than are wanted."""
+    """More tasks are serving than desired."""
 
     service: str
     level: Level
 
 
 class Settled(NamedTuple):
-    """As many tasks serve as are wanted; since when they did not. `gone`: the node on which none is wanted now."""
+    """The desired number of tasks is serving again."""
 
     service: str
+    #: When the number began to differ.
     since: Micros
+    #: The node on which a task is no longer desired, if that is why the numbers match.
     gone: str = ""
 
 
 class UpdateChanged(NamedTuple):
-    """A rolling update is over, paused, or rolled back."""
+    """A rolling update completed, paused or was rolled back."""
 
     event: ServiceChanged
 
 
 class UpdateProgress(NamedTuple):
-    """A task runs the new spec: so many slots do by now."""
+    """A task started running the new spec. `done` is the number of slots that run it so far."""
 
     event: TaskChanged
     done: int
@@ -141,7 +146,7 @@ class UpdateProgress(NamedTuple):
 
 
 class TaskCompleted(NamedTuple):
-    """A task of a job is done."""
+    """A task of a job completed."""
 
     event: TaskChanged
 

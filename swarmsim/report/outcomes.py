@@ -1,4 +1,4 @@
-"""The outcome of a run, and the outcomes of many runs, as text (docs/checks.md#outcomes)."""
+"""Formats the outcome of one run, or a tally of the outcomes of many runs (docs/checks.md#outcomes)."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from ..checks.outcome import Finding, Judgement, Outcome, Tally
 from ..checks.verdict import Verdict
 
-#: How many problems of one limitation or reason a report lists.
+#: The maximum number of problems that a report lists for one limitation or reason.
 EXAMPLES = 3
 
 
 def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str]:
-    """The outcome, then each reason with the problems that it explains. Violations appear in the verdicts instead."""
+    """Return the outcome, then each reason with the problems it explains. Violations are shown with the verdicts."""
     explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
     for finding in judgement.findings:
         if finding.outcome is not Outcome.VIOLATION:
@@ -29,12 +29,12 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str
 
 
 def tally_lines(tally: Tally, search: str = "") -> list[str]:
-    """`search`: the `explore` command without seeds. With it, each limitation and reason gets a line of its own."""
+    """Summarize many runs. With `search`, the `explore` command without seeds, list each limitation and reason."""
     if not tally.outcomes:
         return []
     lines = _disabled(tuple(tally.disabled))
     for outcome in (Outcome.UNSATISFIABLE, Outcome.LIMITATION, Outcome.NOT_JUDGED) if search else ():
-        counts = [(name, runs) for (of, name), runs in tally.names.most_common() if of is outcome]
+        counts = [(name, runs) for (kind, name), runs in tally.names.most_common() if kind is outcome]
         lines += [f"{outcome.label}:"] if counts else []
         lines += [f"{runs:>6}  {name}, first with seed {tally.first_seed[outcome, name]}" for name, runs in counts]
     seeds = [seed for (outcome, _), seed in tally.first_seed.items() if outcome.fails_if_strict]

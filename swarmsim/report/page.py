@@ -1,12 +1,8 @@
-"""What `swarmsim run` prints (docs/running.md#what-run-prints): it reads like an incident report.
+"""Assembles and prints the report of `swarmsim run` (docs/running.md#what-run-prints).
 
-    lines(result, figure)     the page: question, timeline, verdicts, services that fell short, docker's tables, the end
-    quiet_lines(result)       the verdicts that are not PASS, and the last lines
-    print_run(result)         prints either; colour only on a terminal, where it repeats what a letter says
-
-The timeline: `collect` and `levels` note what is worth a line (`notes`), `lines` decides what shares one, `wording`
-finds the words, `columns` shows the nodes. Below it: `verdicts`, and `summary` (services that fell short, docker's
-`tables`). All is read from the trace, by way of `swarmsim.history`.
+The report reads like an incident report: a header, the timeline, the verdicts, the under-replicated services, Docker's
+tables and a footer. All facts come from the trace, through `swarmsim.history`. Color is used only on a terminal, and
+never shows anything that the text does not.
 """
 
 from __future__ import annotations
@@ -40,7 +36,7 @@ MAX_WARNINGS = 5
 
 
 class Result(Protocol):
-    """What is needed of `swarmsim.Result`."""
+    """The part of `swarmsim.Result` that a report needs."""
 
     scenario: Any
     seed: int
@@ -70,7 +66,7 @@ class Result(Protocol):
 
 
 def print_run(result: Result, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None) -> None:
-    """Print the page of a run, or with `quiet` what is not PASS."""
+    """Print the report of a run. With `quiet`, print only the problems and the footer."""
     out = sys.stdout if file is None else file
     page = quiet_lines(result, figure) if quiet else lines(result, figure)
     texts = [Line(spell(printable(line.text), out), line.cells) for line in page]
@@ -81,9 +77,8 @@ def print_run(result: Result, *, quiet: bool = False, figure: str | None = None,
 
 
 def lines(result: Result, figure: str | None = None) -> list[Line]:
-    """The whole page."""
     history = result.history
-    blocks = [
+    sections = [
         *head_and_timeline(result, history),
         [*verdicts(result.verdicts, result.scenario.file), *outcome(result)],
         services(history, result.scenario.services),
@@ -94,20 +89,20 @@ def lines(result: Result, figure: str | None = None) -> list[Line]:
         _replay_lines(result),
         closing(result, figure),
     ]
-    return _joined([block for block in blocks if block])
+    return _joined([section for section in sections if section])
 
 
 def _memory_warning(result: Result) -> list[Line]:
-    found = overcommitted(result.scenario, result.history.trace)
-    return [Line(line) for text in found for line in wrap(f"warning: {text}", WIDTH, then="  ")]
+    warnings = overcommitted(result.scenario, result.history.trace)
+    return [Line(line) for text in warnings for line in wrap(f"warning: {text}", WIDTH, then="  ")]
 
 
 def _unused(result: Result) -> list[Line]:
-    return [Line(line) for one in result.unused for line in wrap(one.warning, WIDTH, then="  ")]
+    return [Line(line) for unused in result.unused for line in wrap(unused.warning, WIDTH, then="  ")]
 
 
 def replay_notes(result: Result) -> list[str]:
-    """How a replay has adjusted a session, and whether another release saved a file that does not pass."""
+    """Return notes on how a replay adjusted a session, and on a non-passing file saved by another release."""
     stamp, changes = result.scenario.stamp, result.scenario.adjustments
     more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] * (len(changes) > MAX_WARNINGS)
     notes = [f"the replay differs from the recording: {'; '.join([*changes[:MAX_WARNINGS], *more])}"] if changes else []
@@ -121,16 +116,16 @@ def _replay_lines(result: Result) -> list[Line]:
 
 
 def story(result: Result) -> str:
-    """The page down to the end of the run, without verdicts and tables: for notebooks, `swarmsim.story(result)`."""
+    """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
     return "\n".join(line.text for line in _joined(head_and_timeline(result, result.history)))
 
 
 def quiet_lines(result: Result, figure: str | None = None) -> list[Line]:
-    bad = [v for v in result.verdicts if not v.passed]
-    unusual = outcome(result) if result.judgement.findings or result.judgement.disabled else []
+    not_passed = [v for v in result.verdicts if not v.passed]
+    reasons = outcome(result) if result.judgement.findings or result.judgement.disabled else []
     return [
-        *verdicts(bad, result.scenario.file),
-        *unusual,
+        *verdicts(not_passed, result.scenario.file),
+        *reasons,
         *_unused(result),
         *_replay_lines(result),
         *closing(result, figure),
@@ -143,15 +138,15 @@ def outcome(result: Result) -> list[Line]:
     return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
 
 
-def _joined(blocks: list[list[Line]]) -> list[Line]:
-    """The blocks, a blank line between them; what is untouched stands close to the last lines."""
+def _joined(sections: list[list[Line]]) -> list[Line]:
+    """Join the sections with a blank line between them."""
     out: list[Line] = []
-    for block in blocks:
-        out += [Line(""), *block] if out else block
+    for section in sections:
+        out += [Line(""), *section] if out else section
     return out
 
 
-# ---- the head ---------------------------------------------------------------------------------------------
+# ---- header -----------------------------------------------------------------------------------------------
 
 
 def header(result: Result) -> list[Line]:
@@ -159,22 +154,22 @@ def header(result: Result) -> list[Line]:
     question = wrap(scenario.question[:1].upper() + scenario.question[1:], WIDTH)
     rules = [line for text in rules_off(result) for line in wrap(text, WIDTH, then="  ")]
     shown = scenario.warnings[:MAX_WARNINGS]
-    warned = [line for text in shown for line in wrap(f"warning: {text}", WIDTH, then="  ")]
+    warnings = [line for text in shown for line in wrap(f"warning: {text}", WIDTH, then="  ")]
     if len(scenario.warnings) > len(shown):
-        warned.append(f"warning: {len(scenario.warnings) - len(shown)} more; `swarmsim validate` lists them all")
-    said = [
+        warnings.append(f"warning: {len(scenario.warnings) - len(shown)} more; `swarmsim validate` lists them all")
+    texts = [
         *question,
         *wrap(" · ".join(facts(result)), WIDTH),
         *assumptions(scenario),
         *images_said(scenario),
         *rules,
-        *warned,
+        *warnings,
     ]
-    return [Line(text) for text in said]
+    return [Line(text) for text in texts]
 
 
 def assumptions(scenario: Any) -> list[str]:
-    """What nodes a stack file was given, as options to copy and change."""
+    """Describe the nodes that were assumed for a stack file, as options that the user can copy and edit."""
     if not scenario.assumed:
         return []
     out = ["assuming nodes that satisfy the stack's constraints; edit these options or use --nodes FILE:"]
@@ -187,34 +182,34 @@ def assumptions(scenario: Any) -> list[str]:
 
 
 def images_said(scenario: Any) -> list[str]:
-    """What is assumed of images, and how to say otherwise.
+    """State the assumptions about images, and how to override them.
 
-    Of a stack that somebody brings that they exist: a tag that is misspelt looks like a good one here. And where nodes
-    are not of the platform that every image is made for, that these are made for theirs, too.
+    The images of a user's stack are assumed to exist, so a misspelled tag goes unnoticed. If some nodes are not
+    linux/amd64, the images are also assumed to support the platforms of those nodes.
     """
-    exist = scenario.stack.name and not scenario.cluster.images
-    out = ["all images are assumed to exist; use --missing IMAGE for one that does not"] if exist else []
+    assumed_to_exist = scenario.stack.name and not scenario.cluster.images
+    out = ["all images are assumed to exist; use --missing IMAGE for one that does not"] if assumed_to_exist else []
     platforms = dict.fromkeys(host.platform for host in scenario.hosts if host.platform != LINUX)
-    other = list(map(str, platforms))
+    platform_names = list(map(str, platforms))
     images = dict.fromkeys(spec.task.container.image for spec in scenario.services.values())
-    unsaid = [image for image in images if image not in scenario.cluster.images]
-    if other and unsaid:
-        text = f"images are assumed to support {both(other)} as well; if one does not, write for example"
-        words = f'cluster: {{images: {{"{unsaid[0]}": linux/amd64}}}}'
-        words += " in the file that you pass to --nodes" if scenario.stack.name else ""
-        out += wrap(f"{text} {words}", WIDTH, then="  ")
+    undeclared = [image for image in images if image not in scenario.cluster.images]
+    if platform_names and undeclared:
+        text = f"images are assumed to support {both(platform_names)} as well; if one does not, write for example"
+        example = f'cluster: {{images: {{"{undeclared[0]}": linux/amd64}}}}'
+        example += " in the file that you pass to --nodes" if scenario.stack.name else ""
+        out += wrap(f"{text} {example}", WIDTH, then="  ")
     return out
 
 
 def facts(result: Result) -> list[str]:
-    """The run in one line: what it is called, its seed, how long it was, and its cluster."""
+    """Return the parts of the run's one-line summary: name, seed, duration, nodes and services."""
     scenario = result.scenario
-    named = [scenario.name, f"seed {result.seed}", simulated(result.ended_at), _nodes_said(scenario)]
-    return [*named, *_services_said(result)]
+    parts = [scenario.name, f"seed {result.seed}", simulated(result.ended_at), _nodes_said(scenario)]
+    return [*parts, *_services_said(result)]
 
 
 def remarks(result: Result) -> list[str]:
-    """What an HTML report must say next to its verdicts: how the swarm was changed, and why it did not recover."""
+    """Return the remarks for an HTML report: how the swarm was modified, and why it did not recover."""
     judgement = result.judgement
     is_plain = not (judgement.findings or judgement.disabled)
     reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
@@ -222,19 +217,20 @@ def remarks(result: Result) -> list[str]:
 
 
 def rules_off(result: Result) -> list[str]:
-    """In what the swarm differs from SwarmKit: components of the user's; what each rule that is off protects, and
-    where to read of it, and what the author of the file says will happen.
+    """Describe how the simulated swarm differs from SwarmKit.
+
+    Lists the user's components, the purpose of each disabled rule, and the effect that the scenario's author expects.
     """
     from ..ablation import RULES
     from ..components.named import described
 
     scenario = result.scenario
-    said = [f"with {described(kind)}" for kind in scenario.components]
-    said += [f"without {name}: {RULES[name].said}" for name in scenario.without]
-    said += [f"with {name}, which the file disables: {RULES[name].said}" for name in scenario.restored]
+    texts = [f"with {described(kind)}" for kind in scenario.components]
+    texts += [f"without {name}: {RULES[name].said}" for name in scenario.without]
+    texts += [f"with {name}, which the file disables: {RULES[name].said}" for name in scenario.restored]
     if scenario.without and scenario.expectation and not scenario.restored:
-        said.append(f"expected: {scenario.expectation}")
-    return said
+        texts.append(f"expected: {scenario.expectation}")
+    return texts
 
 
 def _nodes_said(scenario: Any) -> str:
@@ -250,53 +246,53 @@ def _services_said(result: Result) -> list[str]:
     specs = result.scenario.services
     if not specs:
         return []
-    said = [f"{name} {_size(describe(spec))}" for name, spec in specs.items()]
-    return [", ".join(said) if len(said) <= 4 else f"{len(said)} services"]
+    texts = [f"{name} {_size(describe(spec))}" for name, spec in specs.items()]
+    return [", ".join(texts) if len(texts) <= 4 else f"{len(texts)} services"]
 
 
-def _size(described: str) -> str:
-    """`×12`, `global`, `job of 5`."""
-    size = described.split(" × ", maxsplit=1)[0]
+def _size(description: str) -> str:
+    """Shorten a service's description to its size: `×12`, `global` or `job of 5`."""
+    size = description.split(" × ", maxsplit=1)[0]
     return f"×{size}" if size.isdigit() else size
 
 
 def simulated(us: int) -> str:
-    """`60 s`, `47.6 s`, `1 h 30 min`: how long the run was."""
+    """Format a simulated duration: `60 s`, `47.6 s` or `1 h 30 min`."""
     return f"{us / 1e6:.1f}".removesuffix(".0") + " s" if us < 600_000_000 else exact(us - us % 1_000_000)
 
 
 def legend(grid: Grid) -> list[Line]:
-    alone = grid.history.only_raft
-    said = ["number: term" if alone else "number: running containers"]
-    said += ["L leader  F follower  C candidate", "× off", *([] if alone else ["D marked DOWN"])]
-    said += ["? UNKNOWN"] * (UNKNOWN in grid.marks) + [f"{CUT} network fault"] * (CUT in grid.marks)
-    out = [said[0]]
-    for word in said[1:]:
-        if len(out[-1]) + 3 + len(word) <= WIDTH:
-            out[-1] += f" · {word}"
+    raft_only = grid.history.only_raft
+    items = ["number: term" if raft_only else "number: running containers"]
+    items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
+    items += ["? UNKNOWN"] * (UNKNOWN in grid.marks) + [f"{CUT} network fault"] * (CUT in grid.marks)
+    out = [items[0]]
+    for item in items[1:]:
+        if len(out[-1]) + 3 + len(item) <= WIDTH:
+            out[-1] += f" · {item}"
         else:
-            out.append(word)
+            out.append(item)
     return [Line(text) for text in out]
 
 
-# ---- the timeline -----------------------------------------------------------------------------------------
+# ---- timeline ---------------------------------------------------------------------------------------------
 
 
 def head_and_timeline(result: Result, history: History) -> list[list[Line]]:
-    """The legend stands with the head, and is known when the rows are."""
+    """Return the header and the timeline. They are built together because the legend depends on the rows."""
     if history.ready is None:
         return [header(result)]
     grid = Grid(history, result.scenario)
     rows: list[Line] = []
-    wrong = [one for verdict in result.verdicts for one in verdict.broken]
-    for group in gather([*collect(history), *broken(wrong)]):
-        seen = min(group.last, group.at + 100_000)
-        full = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
-        rows += grid.row(group.at, seen, mark(group), words_of(group, history), full)
+    violations = [violation for verdict in result.verdicts for violation in verdict.broken]
+    for group in gather([*collect(history), *broken(violations)]):
+        state_at = min(group.last, group.at + 100_000)
+        all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
+        rows += grid.row(group.at, state_at, mark(group), words_of(group, history), all_cells)
     return [[*header(result), *legend(grid)], [grid.head(), *rows]]
 
 
-# ---- the last lines ------------------------------------------------------------------------------------------
+# ---- footer -----------------------------------------------------------------------------------------------
 
 
 def closing(result: Result, figure: str | None) -> list[Line]:
@@ -319,25 +315,25 @@ def closing(result: Result, figure: str | None) -> list[Line]:
 
 
 def worst_said(history: History) -> list[str]:
-    """`worst: web 0/1 for 1 d, mostly restart delay`: what a verdict alone would hide."""
-    found = history.worst_outage
-    if found is None:
+    """Describe the worst outage, which a PASS would hide: `worst: web 0/1 for 1 d, mostly restart delay`."""
+    worst = history.worst_outage
+    if worst is None:
         return []
-    name, outage = found
+    name, outage = worst
     until = "" if outage.is_over else " until the end"
-    why = main_part(history, outage)
+    phase = main_part(history, outage)
     text = f"worst: {name} {outage.lowest}/{outage.wanted} for {simulated(outage.length)}{until}"
-    return [f"{text}, mostly {why}" if why else text]
+    return [f"{text}, mostly {phase}" if phase else text]
 
 
-# ---- letters and colours ------------------------------------------------------------------------------------
+# ---- encoding and colors ----------------------------------------------------------------------------------
 
-#: One letter for one, that columns stay in line; only the arrows, which appear in sentences, get more.
+#: Each replacement is one character, to keep columns aligned. Arrows may be longer: they appear only in sentences.
 _PLAIN = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
 
 
 def spell(text: str, out: TextIO) -> str:
-    """The text in letters that `out` can write."""
+    """Return the text, converted to ASCII if the encoding of `out` cannot represent it."""
     encoding = getattr(out, "encoding", None) or "utf-8"
     try:
         text.encode(encoding)
@@ -358,7 +354,7 @@ def _print_coloured(page: Sequence[Line], out: TextIO) -> None:
 
 
 def _painted(line: Line) -> Any:
-    """Colours for what stands there anyway: verdicts, outages, leaders, who acts."""
+    """Color the verdict at the start of a line, and the symbols of a timeline row."""
     from rich.text import Text
 
     text = Text(line.text)

@@ -1,4 +1,4 @@
-"""What the active partitions mean: who is cut off, and which managers keep the quorum."""
+"""Describes the effect of the active partitions: which nodes are cut off, and which managers keep the quorum."""
 
 from __future__ import annotations
 
@@ -10,21 +10,21 @@ from ..history.reachability import CONTROL, PORTS, Split
 from .phrases import both, comma
 from .tables import natural
 
-#: The most hosts, and the most links, that one sentence names.
+#: The maximum number of hosts, and of links, that one sentence names.
 MAX_NAMES, MAX_LINKS = 5, 3
 
 
 def explain_partitions(history: History, at: Micros) -> list[str]:
-    """One sentence for each affected port; none if there is no partition at that time."""
+    """Return one sentence for each port that a partition affects at the time `at`."""
     if not history.reachability.blocks.at(at):
         return []
     splits = history.reachability.splits(at)
-    found = [_control(history, split, at) if split.port == CONTROL else _other(split) for split in splits]
+    texts = [_control(history, split, at) if split.port == CONTROL else _other(split) for split in splits]
     if splits[0].port != CONTROL:
-        found[-1] += f"; {'Raft is' if history.only_raft else 'Raft and heartbeats are'} not affected"
+        texts[-1] += f"; {'Raft is' if history.only_raft else 'Raft and heartbeats are'} not affected"
     elif all(block.port == CONTROL for block in history.reachability.blocks.at(at)) and not history.only_raft:
-        found[-1] += "; gossip and overlay traffic are not affected"
-    return found
+        texts[-1] += "; gossip and overlay traffic are not affected"
+    return texts
 
 
 def _control(history: History, split: Split, at: Micros) -> str:
@@ -36,10 +36,10 @@ def _control(history: History, split: Split, at: Micros) -> str:
         parts = [f"no {kind} can reach a quorum ({len(members) // 2 + 1} of {len(members)} {kind}s)"]
         parts += [f"{_cut_off(split)} from all {kind}s"] if split.cut_off else []
     else:
-        keep = f"{_names(split.quorum)} {'keeps' if len(split.quorum) == 1 else 'keep'} the quorum"
+        quorum_text = f"{_names(split.quorum)} {'keeps' if len(split.quorum) == 1 else 'keep'} the quorum"
         if split.electable != split.quorum:
-            keep = f"only {_names(split.electable)} can reach a majority directly"
-        parts = [_cut_off(split) if split.cut_off else f"no node is cut off from the {kind}s", keep]
+            quorum_text = f"only {_names(split.electable)} can reach a majority directly"
+        parts = [_cut_off(split) if split.cut_off else f"no node is cut off from the {kind}s", quorum_text]
     missing = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
     if missing:
         parts.append(f"blocked links: {_links([sorted(pair, key=natural) for pair in missing], '↔')}")
@@ -67,5 +67,5 @@ def _names(hosts: Iterable[str]) -> str:
     return both(sorted(hosts, key=natural), MAX_NAMES)
 
 
-def _links(pairs: Iterable[Iterable[str]], between: str) -> str:
-    return comma(sorted(map(between.join, pairs), key=natural), MAX_LINKS)
+def _links(pairs: Iterable[Iterable[str]], arrow: str) -> str:
+    return comma(sorted(map(arrow.join, pairs), key=natural), MAX_LINKS)

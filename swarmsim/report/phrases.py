@@ -1,4 +1,4 @@
-"""Small words of the printed timeline: durations, lists of names, and what a thing came after."""
+"""Formats the small phrases that reports have in common: durations, lists of names, and names of causes."""
 
 from __future__ import annotations
 
@@ -19,40 +19,40 @@ from .tables import natural
 
 
 def exact(us: Micros) -> str:
-    """`30 s`, `1 h 30 min`: what was set, to the millisecond."""
+    """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
     us = us if us < 10_000 else round(us, -3)
     parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))
     return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
 
 
 def between(times: Sequence[Micros]) -> str:
-    """`14.2 s`, or `13.6 s to 16.1 s`."""
+    """Format the range of some durations: `14.2 s` or `13.6 s to 16.1 s`."""
     low, high = seconds(min(times)), seconds(max(times))
     return low if low == high else f"{low} to {high}"
 
 
-def both(names: Sequence[str], most: int = 3) -> str:
-    """`a`, `a and b`, `a, b and 9 more`: each once."""
+def both(names: Sequence[str], limit: int = 3) -> str:
+    """Join distinct names as `a and b`, or as `a, b and 9 more` if there are more than `limit`."""
     names = list(dict.fromkeys(names))
     if len(names) <= 1:
         return "".join(names)
-    if len(names) <= most:
+    if len(names) <= limit:
         return f"{', '.join(names[:-1])} and {names[-1]}"
-    return f"{', '.join(names[: most - 1])} and {len(names) - most + 1} more"
+    return f"{', '.join(names[: limit - 1])} and {len(names) - limit + 1} more"
 
 
-def comma(names: Sequence[str], most: int = 4) -> str:
-    """`a, b`; many: `a, b and 9 more`."""
+def comma(names: Sequence[str], limit: int = 4) -> str:
+    """Join distinct names as `a, b`, or as `a, b and 9 more` if there are more than `limit`."""
     names = list(dict.fromkeys(names))
-    return ", ".join(names) if len(names) <= most else both(names, most)
+    return ", ".join(names) if len(names) <= limit else both(names, limit)
 
 
 def bare(error: str) -> str:
-    """Docker's text without the frames of the engine and of gRPC; it may be of several lines."""
+    """Return Docker's error message on one line, without the prefixes that the engine and gRPC add."""
     return re.sub(r"(Error response from daemon: )?(rpc error: code = \w+ desc = )?", "", error).replace("\n", "; ")
 
 
-#: Docker itself shows so many figures of an image's id.
+#: Docker also shows only the first 12 digits of an image ID.
 _DIGEST = re.compile(r"(sha256:[0-9a-f]{12})[0-9a-f]{52}")
 
 
@@ -61,7 +61,7 @@ def with_short_digests(text: str) -> str:
 
 
 def called(entry: str, verb: str) -> str:
-    """An entry's own name, where it has one."""
+    """Return a timeline entry's label in parentheses, or "" if the label is just its verb."""
     return f" ({entry})" if entry and entry != verb else ""
 
 
@@ -69,7 +69,10 @@ _FAULT_NOUNS = {"unhealthy": "hang", "oom": "memory leak", "memory": "memory sho
 
 
 def after(history: History, root: int) -> str:
-    """`the crash`, `the end of the partition`, `the scale command`, `` `second` ``; "" where it came of no entry."""
+    """Name the fault or step with the sequence number `root`, or return "" for any other event.
+
+    Examples: `the crash`, `the end of the partition`, `the scale command`, or the entry's label in backticks.
+    """
     event = history.trace[root].event if root else None
     if isinstance(event, FaultStarted | FaultEnded):
         name = f"the {_FAULT_NOUNS.get(event.kind, event.kind)}" if event.entry == event.kind else f"`{event.entry}`"
@@ -80,12 +83,11 @@ def after(history: History, root: int) -> str:
 
 
 def times(count: int) -> str:
-    """`once`, `3 times`."""
     return "once" if count == 1 else f"{count} times"
 
 
 def spread(group: Group[Any]) -> str:
-    """Where a line takes together what lies far apart: until when."""
+    """Return the time of a line's last note as a suffix, if its notes span more than a second."""
     return f", the last at {group.last / 1e6:.1f} s" if group.last - group.at > 1_000_000 else ""
 
 

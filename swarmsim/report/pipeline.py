@@ -1,4 +1,4 @@
-"""`run --pipeline`: a table for each task, with the time, the stage and the Raft index of each of its steps."""
+"""Prints a table for each task with the time, stage and Raft index of each of its steps, for `run --pipeline`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .tables import ID_LENGTH, natural
 
 
 def pipeline(history: History, subject: str) -> list[str]:
-    """The tables for all tasks of a service, all tasks of a slot (`web.2`), or the task whose id starts like that."""
+    """Return the tables for the tasks of a service, of a slot such as `web.2`, or with an ID prefix."""
     tasks = [task for task in history.tasks.by_id.values() if subject in (task.last.service, task.last.name)]
     if not tasks and subject in history.services.by_name:
         return [f"the orchestrator created no task for {subject}"]
@@ -26,11 +26,11 @@ def pipeline(history: History, subject: str) -> list[str]:
 
 
 def task_table(history: History, task: Task, until: Micros) -> list[str]:
-    """The steps of one task up to that time."""
+    """Return the table of one task's steps up to the time `until`."""
     last = task.last
-    clock = max(9, len(f"{until / 1e6:.3f}"))
-    head = f"{'seconds':>{clock}}  {'stage':<12}  Raft index  "
-    lines = [f"{last.name} (task {last.task[:ID_LENGTH]})", f"{head}event"]
+    time_width = max(9, len(f"{until / 1e6:.3f}"))
+    heading = f"{'seconds':>{time_width}}  {'stage':<12}  Raft index  "
+    lines = [f"{last.name} (task {last.task[:ID_LENGTH]})", f"{heading}event"]
     for seq in history.pipeline.steps[last.task]:
         recorded, action = history.trace[seq], history.actions.get(seq)
         if recorded.at > until:
@@ -38,12 +38,16 @@ def task_table(history: History, task: Task, until: Micros) -> list[str]:
         stage = action.stage if action else ""
         index = recorded.event.index if type(recorded.event) in WRITES else ""
         text = with_short_digests(describe(recorded.event, action)).removeprefix(f"the {stage} " if action else "")
-        lines += wrap(text, WIDTH, f"{recorded.at / 1e6:{clock}.3f}  {stage:<12}  {index:>10}  ", " " * (len(head) + 2))
+        lines += wrap(
+            text, WIDTH, f"{recorded.at / 1e6:{time_width}.3f}  {stage:<12}  {index:>10}  ", " " * (len(heading) + 2)
+        )
     return lines
 
 
 def _unknown(history: History, subject: str) -> str:
     services = list(history.services.by_name)
-    close = did_you_mean(subject, [*services, *dict.fromkeys(task.last.name for task in history.tasks.by_id.values())])
+    slots = dict.fromkeys(task.last.name for task in history.tasks.by_id.values())
+    suggestion = did_you_mean(subject, [*services, *slots])
     known = f"the services are {listed(services)}" if services else "it has no services"
-    return f"--pipeline: this run has no service or task `{subject}`; {f'did you mean `{close}`?' if close else known}"
+    hint = f"did you mean `{suggestion}`?" if suggestion else known
+    return f"--pipeline: this run has no service or task `{subject}`; {hint}"

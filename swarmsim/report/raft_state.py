@@ -1,4 +1,4 @@
-"""What each Raft server of a live cluster holds in memory now: its role, term, vote and log."""
+"""Shows the in-memory state of each Raft server of a live cluster: its role, term, vote and log."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from ..cluster import Cluster
     from ..raft.raft import RawNode
 
-#: The table shows the last runs of entries that have the same term.
+#: The table shows the end of a log as at most this many ranges, each with the entries of one term.
 RUNS_SHOWN = 6
 
 
@@ -22,19 +22,19 @@ class LogEntry(NamedTuple):
 
 
 class Server(NamedTuple):
-    """`raft` is None while the host is off or its Raft member is not running."""
+    """A server by name. `raft` is None while the host is off or its Raft member is not running."""
 
     name: str
     raft: RawNode | None
 
 
 def servers(cluster: Cluster) -> list[Server]:
-    found = []
+    views = []
     for name in cluster.managers:
         member = cluster.nodes[name].raft
         running = member is not None and "raft" in cluster.hosts[name].drivers
-        found.append(Server(name, getattr(member, "raw", None) if running else None))
-    return found
+        views.append(Server(name, getattr(member, "raw", None) if running else None))
+    return views
 
 
 def log_of(raft: RawNode) -> list[LogEntry]:
@@ -58,9 +58,9 @@ def _row(server: Server, names: dict[int, str]) -> tuple[str, ...]:
 
 
 def _log_summary(raft: RawNode) -> str:
-    """`snapshot to 1, 2..4 in term 1, 5 in term 2`."""
+    """Summarize a log: `snapshot to 1, 2..4 in term 1, 5 in term 2`."""
     parts = [f"snapshot to {raft.log.first_index - 1}"] if raft.log.first_index > 1 else []
-    for term, same in groupby(log_of(raft), key=lambda entry: entry.term):
-        first, *rest = (entry.index for entry in same)
+    for term, entries in groupby(log_of(raft), key=lambda entry: entry.term):
+        first, *rest = (entry.index for entry in entries)
         parts.append(f"{first}..{rest[-1]} in term {term}" if rest else f"{first} in term {term}")
     return ", ".join(parts if len(parts) <= RUNS_SHOWN else ["…", *parts[-RUNS_SHOWN:]])

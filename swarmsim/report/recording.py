@@ -1,8 +1,10 @@
-"""The trace in the format of recordings of a real cluster: what the store's watch stream shows, and marks.
+"""Exports a trace in the format of a recording of a real cluster, for `swarmsim run FILE --record OUT.jsonl`.
 
-`swarmsim run FILE --record OUT.jsonl`. A line is written when one of the fields that it shows has changed; `t` is
-seconds since all nodes were ready. A crash is the mark `stop-node` (`how`: `power`, `process`, or `graceful` for an
-engine that was stopped in good order), its end `start-node`; steps are marked before the act.
+A recording contains the changes on the store's watch stream, and marks for faults and steps. An object gets a line
+whenever one of the exported fields changes. `t` is the number of seconds since all nodes were ready.
+
+A crash is the mark `stop-node`, and its end is `start-node`. The field `how` is `power`, `process`, or `graceful` for
+an engine that shut down cleanly. A step is marked before it takes effect.
 """
 
 from __future__ import annotations
@@ -31,29 +33,30 @@ _HOW = {"engine": "process", "stopped": "graceful"}
 
 
 def lines(trace: Trace, name: str) -> Iterator[str]:
-    """The recording, a JSON object a line."""
-    shown: dict[tuple[str, str], dict[str, Any]] = {}
-    called: dict[tuple[str, str], str] = {}  # what a task's line said first: slot 0 of a job has no node's name yet
+    """Yield the lines of the recording, each a JSON object."""
+    last_written: dict[tuple[str, str], dict[str, Any]] = {}
+    # A task keeps the ID from its first line, where slot 0 of a job has no node name yet.
+    first_ids: dict[tuple[str, str], str] = {}
     for recorded in trace:
         for fields in _fields(recorded, name):
-            ident = fields.pop("_ident", None)
-            if ident is not None:
+            identity = fields.pop("_ident", None)
+            if identity is not None:
                 if "id" in fields:
-                    fields["id"] = called.setdefault(ident, fields["id"])
-                if recorded.at == 0 and ident[0] == "node":
-                    continue  # a recording begins when all are ready: a node's first change after that is news
-                if _same(shown.get(ident), fields):
+                    fields["id"] = first_ids.setdefault(identity, fields["id"])
+                if recorded.at == 0 and identity[0] == "node":
+                    continue  # recordings start when all nodes are ready, and show a node's first later change
+                if _same(last_written.get(identity), fields):
                     continue
-                shown[ident] = fields
+                last_written[identity] = fields
             yield json.dumps({"t": round(recorded.at / 1e6, 6), **fields})
 
 
 def _same(before: dict[str, Any] | None, now: dict[str, Any]) -> bool:
-    """Does it show nothing new? That an update follows a creation is no news, nor is a newcomer's first certificate."""
+    """Return whether a record adds nothing. The change from CREATE to UPDATE and a first certificate do not count."""
     if before is None or now["action"] == "REMOVE":
         return False
-    passed_over = {"action", "cert"} if before.get("cert") == "PENDING" else {"action"}
-    return all(before.get(key) == now.get(key) for key in (before.keys() | now.keys()) - passed_over)
+    ignored = {"action", "cert"} if before.get("cert") == "PENDING" else {"action"}
+    return all(before.get(key) == now.get(key) for key in (before.keys() | now.keys()) - ignored)
 
 
 def _fields(recorded: Recorded, name: str) -> Iterator[dict[str, Any]]:
@@ -125,20 +128,20 @@ def _service(event: ServiceChanged) -> dict[str, Any]:
 
 
 def _step(event: StepSent) -> Iterator[dict[str, Any]]:
-    what = _MARKS.get(event.verb, event.verb)
+    mark = _MARKS.get(event.verb, event.verb)
     if event.nodes:
         if event.verb == "label" and event.detail.startswith("without "):
-            what = "unlabel"
+            mark = "unlabel"
         for node in event.nodes:
-            yield {"ev": "mark", "what": what, "node": node}
+            yield {"ev": "mark", "what": mark, "node": node}
     elif event.verb == "create" and event.detail in ("network", "secret", "config"):
         return
     elif event.verb == "scale":
-        yield {"ev": "mark", "what": what, "svc": event.target, "replicas": int(event.detail.removeprefix("to "))}
+        yield {"ev": "mark", "what": mark, "svc": event.target, "replicas": int(event.detail.removeprefix("to "))}
     elif event.verb in ("deploy", "remove_stack"):
-        yield {"ev": "mark", "what": what, "stack": event.target}
+        yield {"ev": "mark", "what": mark, "stack": event.target}
     elif event.verb.endswith(("_network", "_volume")):
-        yield {"ev": "mark", "what": what, event.verb.partition("_")[2]: event.target}
+        yield {"ev": "mark", "what": mark, event.verb.partition("_")[2]: event.target}
     else:
         rerun = event.verb == "update" and event.detail == "force"
-        yield {"ev": "mark", "what": "rerun" if rerun else what, "svc": event.target}
+        yield {"ev": "mark", "what": "rerun" if rerun else mark, "svc": event.target}

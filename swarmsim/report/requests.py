@@ -1,4 +1,4 @@
-"""Clients and how their requests fared, as a table of the page (`history.requests` counts them)."""
+"""Formats the table of simulated clients and the results of their requests, which `history.requests` counts."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from ..scenario.words import count_of
 from ..trace.events import ClientStarted
 from .columns import WIDTH, Line, with_remarks, wrap
 
-#: Times in which requests were lost that are told one by one.
+#: The maximum number of periods with lost requests that are listed for a client.
 MAX_TIMES = 3
 
 
 def requests(history: History) -> list[Line]:
-    """The table as text."""
+    """Return the table as text, followed by notes on why requests were lost."""
     out = with_remarks(table(history), gap=3)
     notes = (note for client in history.clients for note in _reasons(client, history))
     return [Line(text) for text in [*out, *(line for note in notes for line in wrap(note, WIDTH, then="    "))]]
 
 
 def _reasons(client: Client, history: History) -> Iterator[str]:
-    """Why requests were lost, where the table does not show it."""
+    """Yield the reasons for lost requests that the table does not show."""
     name = client.event.service
     spec = history.services.by_name[name].event if name in history.services.by_name else None
     if client.killed and spec is not None:
@@ -37,25 +37,25 @@ def _reasons(client: Client, history: History) -> Iterator[str]:
 
 
 def table(history: History) -> list[list[str]]:
-    """The heads, and a row for each client, at its end when requests were lost; what never happened has no column."""
+    """Return the headings and one row per client. A result that no request had gets no column."""
     clients = history.clients
-    fates = [fate for fate in Fate if fate is SERVED or any(client.counts[fate] for client in clients)]
-    rows = [["requests", "sent", *fates, ""]] if clients else []
+    results = [result for result in Fate if result is SERVED or any(client.counts[result] for client in clients)]
+    rows = [["requests", "sent", *results, ""]] if clients else []
     for client in clients:
-        counts = (str(client.counts[fate]) for fate in fates)
+        counts = (str(client.counts[result]) for result in results)
         rows.append([asked(client.event), str(client.sent), *counts, when_lost(client)])
     return rows
 
 
-def asked(e: ClientStarted) -> str:
-    """`50/s to web:8080`, `50/s from api to db`."""
-    unit = {1_000_000: "s", 60_000_000: "m"}.get(e.per, "h")
-    whom = f"from {e.source} to {e.service}" if e.source else f"to {e.service}:{e.port}"
-    return f"{e.count}/{unit} {whom}"
+def asked(event: ClientStarted) -> str:
+    """Describe a client's requests: `50/s to web:8080`, or `50/s from api to db`."""
+    unit = {1_000_000: "s", 60_000_000: "m"}.get(event.per, "h")
+    route = f"from {event.source} to {event.service}" if event.source else f"to {event.service}:{event.port}"
+    return f"{event.count}/{unit} {route}"
 
 
 def when_lost(client: Client) -> str:
-    """`lost from 30.0 s to 36.1 s`: of many times the longest, and how many others."""
+    """List the longest periods with lost requests, such as `lost from 30.0 s to 36.1 s`, and count the others."""
     spans = client.lost
     if not spans:
         return ""

@@ -1,4 +1,4 @@
-"""The result of a run as a trace file records it, and what can be reported when a file lacks it."""
+"""Writes the result of a run to its trace file, and reads it back, allowing for files that lack it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .page import Result, facts, remarks
 
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
-    """A verdict as plain data. A new field of `Verdict` is added here and in `verdict_from_json`."""
+    """Convert a verdict to plain data. Add any new field of `Verdict` here and in `verdict_from_json`."""
     return {
         "name": verdict.name,
         "state": str(verdict.state),
@@ -26,17 +26,17 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "line": verdict.line,
         "details": list(verdict.details),
         "always": verdict.always,
-        "broken": [one._asdict() for one in verdict.broken],
+        "broken": [item._asdict() for item in verdict.broken],
         "at": verdict.at,
-        "violations": [one.to_json() for one in verdict.violations],
-        "tolerated": [one.to_json() for one in verdict.tolerated],
+        "violations": [item.to_json() for item in verdict.violations],
+        "tolerated": [item.to_json() for item in verdict.tolerated],
         "undisturbed": verdict.undisturbed,
         "violates": verdict.violates,
     }
 
 
 def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
-    """The reverse of `verdict_to_json`. Keys that were added later must be optional, so that older traces open."""
+    """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
     return Verdict(
         name=str(data["name"]),
         state=State(data["state"]),
@@ -45,7 +45,8 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         details=tuple(map(str, data["details"])),
         always=bool(data["always"]),
         broken=tuple(
-            Broken(int(one["at"]), int(one["seq"]), str(one["property"]), str(one["text"])) for one in data["broken"]
+            Broken(int(item["at"]), int(item["seq"]), str(item["property"]), str(item["text"]))
+            for item in data["broken"]
         ),
         at=None if data["at"] is None else int(data["at"]),
         violations=tuple(map(Violation.from_json, data["violations"])),
@@ -56,7 +57,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
 
 
 def trace_lines(result: Result) -> Iterator[str]:
-    """The lines of the trace file of a run, with their line ends."""
+    """Return the lines of a run's trace file, including their newlines."""
     scenario = result.scenario
     recorded = {
         "state": result.state,
@@ -77,7 +78,7 @@ def trace_lines(result: Result) -> Iterator[str]:
 
 @dataclass(frozen=True)
 class SavedResult:
-    """What `replay` and `why` know about the run behind a trace. What the file does not record is empty."""
+    """The result of a run as read from its trace file, for `replay` and `why`. Fields that the file lacks are empty."""
 
     state: str
     verdicts: tuple[Verdict, ...]
@@ -92,22 +93,22 @@ class SavedResult:
 
 
 def saved_result(trace: Trace) -> SavedResult:
-    """The recorded result. Without one the state is UNKNOWN, and no verdict is PASS."""
+    """Return the recorded result. If there is none, the state is UNKNOWN and no verdict is PASS."""
     if not isinstance(trace, SavedTrace):
         return replace(_unrecorded(trace, "the events alone do not include them"), digest=trace.digest())
     warnings = []
-    found = _recorded(trace)
+    result = _recorded(trace)
     if trace.is_truncated:
         warnings.append(
             f"the trace is truncated: it breaks off after event {len(trace)}, at {seconds(trace.events[-1].at)}; "
             "the rest of the run and its verdicts are missing"
         )
-        found = replace(_unrecorded(trace, "the trace is truncated"), is_truncated=True)
-    elif found is None:
+        result = replace(_unrecorded(trace, "the trace is truncated"), is_truncated=True)
+    elif result is None:
         reason = "they cannot be read" if trace.version else "an older version of swarmsim did not record them"
         warnings.append(f"the run's verdicts are unknown, because {reason}; run the scenario again to see them")
-        found = replace(_unrecorded(trace, "the trace has no verdicts"), digest=trace.run_digest)
-    elif found.digest != trace.digest():
+        result = replace(_unrecorded(trace, "the trace has no verdicts"), digest=trace.run_digest)
+    elif result.digest != trace.digest():
         other = "" if trace.version == __version__ else ", or its version recorded events differently"
         warnings.append(
             f"the events do not match the digest of the run, so the file was changed after it was written{other}; "
@@ -120,7 +121,7 @@ def saved_result(trace: Trace) -> SavedResult:
         )
     if trace.ignored_from:
         warnings.append(f"the text after the end of the run, from line {trace.ignored_from} on, is ignored")
-    return replace(found, warnings=tuple(warnings))
+    return replace(result, warnings=tuple(warnings))
 
 
 def _recorded(trace: SavedTrace) -> SavedResult | None:
@@ -128,7 +129,7 @@ def _recorded(trace: SavedTrace) -> SavedResult | None:
     if data is None:
         return None
     try:
-        found = SavedResult(
+        result = SavedResult(
             state=str(State(data["state"])),
             verdicts=tuple(map(verdict_from_json, data["verdicts"])),
             facts=tuple(map(str, data["facts"])),
@@ -140,11 +141,11 @@ def _recorded(trace: SavedTrace) -> SavedResult | None:
         )
     except (KeyError, TypeError, ValueError, OverflowError):
         return None
-    return found if all(0 < one.seq <= len(trace) for v in found.verdicts for one in v.broken) else None
+    return result if all(0 < item.seq <= len(trace) for v in result.verdicts for item in v.broken) else None
 
 
 def _unrecorded(trace: Trace, reason: str) -> SavedResult:
-    """Violations that the events show are reported. That they show none does not mean that the run passed."""
+    """Return an UNKNOWN result with any violations that the events show. Finding none does not prove a PASS."""
     by_event = (RaftSafety.name, TaskTransitions.name)
     failed = [verdict for verdict in verdicts_of(trace) if verdict.name in by_event and verdict.state is FAIL]
     unknown = Verdict("expectations and convergence", UNKNOWN, f"not judged, because {reason}")

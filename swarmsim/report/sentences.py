@@ -1,8 +1,10 @@
-"""One sentence for each event, as a pattern that both Python and the browser fill in.
+"""Defines a sentence for each kind of event, as a template that both Python and the browser fill in.
 
-`{node}` is a field and `{silent:s}` a duration. A part in brackets is left out if a field in it is empty or 0. An event
-without a pattern is printed as its name and its fields. The pattern of an event that a stage caused has no subject:
-the stage is put in front of it, as in "the scheduler assigns web.2 to w2".
+`{node}` inserts a field, and `{silent:s}` inserts a duration. A part in brackets is left out if one of its fields is
+empty or 0. An event without a template is printed as its name and its fields.
+
+If a stage of the control plane (API, orchestrator, allocator, scheduler, dispatcher or agent) caused the event, the
+template has no subject. The stage is put in front of it, as in "the scheduler assigns web.2 to w2".
 """
 
 from __future__ import annotations
@@ -105,7 +107,7 @@ SENTENCES: dict[type, str] = {
     ev.ContainerStarted: "starts the container of {name} on {node}",
 }
 
-#: Writes to the store, by what they changed. The subject is the stage that wrote.
+#: Templates for writes to the store, by the kind of change. The subject is the stage that wrote.
 WRITES: dict[type, dict[Change, str]] = {
     ev.TaskChanged: {
         Change.CREATED: "creates task {name}[ for {node}] ({now}, desired state {desired})",
@@ -154,20 +156,20 @@ _OPTIONAL = re.compile(r"\[([^\[\]]*)\]")
 
 @cache
 def predicate(kind: Any, action: Action | None = None) -> str:
-    """The pattern for a class of events, without the stage."""
+    """Return the template for a class of events, without the stage as its subject."""
     if kind in WRITES:
         return WRITES[kind].get(action.change if action and action.change else Change.OTHER, WRITES[kind][Change.OTHER])
     return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
 
 
 def sentence(kind: Any, action: Action | None = None) -> str:
-    """The whole pattern, with the stage as its subject if a stage acted."""
+    """Return the whole template, with the stage as its subject if a stage acted."""
     return f"the {action.stage} {predicate(kind, action)}" if action else predicate(kind)
 
 
 @cache
 def fields(kind: Any) -> tuple[tuple[int, bool], ...]:
-    """The positions of the fields that the browser needs, each with whether it is a number."""
+    """Return the position of each field that the browser needs, and whether that field is a number."""
     hints = get_type_hints(kind)
     patterns = " ".join([*WRITES[kind].values(), "{index}"]) if kind in WRITES else predicate(kind)
     names = dict.fromkeys(name for name, _ in FIELD.findall(patterns))
@@ -175,13 +177,13 @@ def fields(kind: Any) -> tuple[tuple[int, bool], ...]:
 
 
 def describe(event: Any, action: Action | None = None) -> str:
-    """The sentence for one event."""
+    """Return the sentence for one event."""
 
-    def optional(part: re.Match[str]) -> str:
+    def keep_if_filled(part: re.Match[str]) -> str:
         values = [getattr(event, name) for name, _ in FIELD.findall(part[1])]
         return part[1] if all(isinstance(value, Enum) or value for value in values) else ""
 
-    pattern = _OPTIONAL.sub(optional, sentence(type(event), action))
+    pattern = _OPTIONAL.sub(keep_if_filled, sentence(type(event), action))
     return FIELD.sub(lambda field: _value(getattr(event, field[1]), field[2]), pattern)
 
 
@@ -189,5 +191,5 @@ def _value(value: Any, unit: str | None) -> str:
     if unit == "s":
         return seconds(value)
     if isinstance(value, tuple):
-        return ", ".join(_value(one, None) for one in value)
+        return ", ".join(_value(item, None) for item in value)
     return str(getattr(value, "name", "" if value is None else value))

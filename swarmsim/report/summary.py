@@ -1,6 +1,6 @@
-"""What a run has left: services that fell short and of what that time consists, and docker's tables at the end.
+"""Writes the summary at the end of a report: the outages of each service, and Docker's tables.
 
-Docker's tables are those of `tables`, cut to what has news: a page of thousands of equal rows says nothing.
+The tables come from `tables`, and are reduced to the notable rows, because thousands of similar rows help no reader.
 """
 
 from __future__ import annotations
@@ -26,30 +26,35 @@ from .images import mixed
 from .outages import parts, why_still
 from .phrases import both, comma
 
-#: Services that are told of one by one.
+#: The maximum number of services that are listed individually.
 MAX_SHORT = 12
-#: Tasks whose data is told of.
+#: The maximum number of names in a list within a sentence.
 MAX_DATA = 6
-#: Rows of `docker service ps`; nodes that `docker node ls` shows all of; rows of all tables of tasks together.
+#: Row limits for one `docker service ps`, for an unabridged `docker node ls`, and for all task tables together.
 MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
 
-# ---- services that fell short -------------------------------------------------------------------------------
+# ---- under-replicated services ------------------------------------------------------------------------------
 
 
 def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -> list[Line]:
-    """How long each service was down or degraded, and of what that time consists; the others in one line."""
-    short = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
-    others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in short]
+    """Return a table of how long each service was down or degraded and why, and a line for the other services."""
+    affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
+    others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
     uncounted = [name for name in others if history.outages[name]]
-    well = [name for name in others if not history.outages[name] and name not in at_end]
-    shown = sorted(short, key=lambda name: -short[name].longest)[:MAX_SHORT]
-    rows = [_short_row(history, name, downtime) for name, downtime in short.items() if name in shown]
-    heads = [("", "", "", *["longest"] * 3, ""), ("service", "desired", "lowest", "down", "degraded", "recovery", "")]
-    out = with_remarks([*heads, *rows]) if rows else []
-    if len(short) > len(shown):
-        low, high = (seconds(pick(short[name].longest for name in short if name not in shown)) for pick in (min, max))
-        out.append(f"and {count_of(len(short) - len(shown), 'more service')}, recovered after {low} to {high}")
+    unaffected = [name for name in others if not history.outages[name] and name not in at_end]
+    shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SHORT]
+    rows = [_short_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
+    headings = [
+        ("", "", "", *["longest"] * 3, ""),
+        ("service", "desired", "lowest", "down", "degraded", "recovery", ""),
+    ]
+    out = with_remarks([*headings, *rows]) if rows else []
+    if len(affected) > len(shown):
+        low, high = (
+            seconds(pick(affected[name].longest for name in affected if name not in shown)) for pick in (min, max)
+        )
+        out.append(f"and {count_of(len(affected) - len(shown), 'more service')}, recovered after {low} to {high}")
     if uncounted:
         names = comma(uncounted, MAX_DATA)
         out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
@@ -57,58 +62,58 @@ def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -
         out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
     if len(at_end) > MAX_SHORT:
         out.append(f"and {count_of(len(at_end) - MAX_SHORT, 'more service')} in such a state")
-    if history.why_not_measured and (well or not history.services.by_name) and not history.only_raft:
-        who = f" for {comma(well, MAX_DATA)}" if well else ""
-        out += wrap(f"outages not measured{who}: {history.why_not_measured}", WIDTH, then="    ")
-    elif well:
-        named = f": {', '.join(well)}" if short and len(well) <= 3 else ""
-        out.append(f"{count_of(len(well), 'service')} unaffected{named}")
+    if history.why_not_measured and (unaffected or not history.services.by_name) and not history.only_raft:
+        scope = f" for {comma(unaffected, MAX_DATA)}" if unaffected else ""
+        out += wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
+    elif unaffected:
+        named = f": {', '.join(unaffected)}" if affected and len(unaffected) <= 3 else ""
+        out.append(f"{count_of(len(unaffected), 'service')} unaffected{named}")
     return [Line(text) for text in [*out, *_data(history, specs or {})]]
 
 
 def writers_said(overlap: TwoWriters) -> str:
-    """`the old and the new db.1 on w1 for 3.1 s (volume data)`."""
+    """Describe two writers on one volume: `the old and the new db.1 on w1 for 3.1 s (volume data)`."""
     older, newer = overlap.names
-    who = f"the old and the new {newer}" if older == newer else f"{older} and {newer}"
-    return f"{who} on {both(list(dict.fromkeys(overlap.nodes)))} for {seconds(overlap.length)} ({overlap.source})"
+    writers = f"the old and the new {newer}" if older == newer else f"{older} and {newer}"
+    return f"{writers} on {both(list(dict.fromkeys(overlap.nodes)))} for {seconds(overlap.length)} ({overlap.source})"
 
 
 def left_behind(history: History) -> list[str]:
-    """`db.1 on w1 (volume data)`: what tasks that moved would need."""
-    return list(dict.fromkeys(f"{one.name} on {one.old} ({both(one.sources)})" for one in history.data.left))
+    """Describe the data that tasks left behind when they moved: `db.1 on w1 (volume data)`."""
+    return list(dict.fromkeys(f"{data.name} on {data.old} ({both(data.sources)})" for data in history.data.left))
 
 
 def _data(history: History, specs: Mapping[str, ServiceSpec]) -> list[str]:
-    """`data left behind: db.1 on w1 (volume data)`: it has to be fetched there. What has not moved yet may do so."""
-    moved = {one.name for one in history.data.left}
-    there: dict[tuple[str, str], list[str]] = {}
+    """Warn about data left behind, volumes with two writers, data on a single node, and mixed image versions."""
+    moved = {data.name for data in history.data.left}
+    volumes: dict[tuple[str, str], list[str]] = {}
     for (name, source), node in history.data.places.items():
         if name not in moved and history.services.by_name[service_of(name)].mode == "replicated":
-            there.setdefault((name, node), []).append(source)
-    only = [f"{name} on {node} ({both(sources)})" for (name, node), sources in there.items()]
-    said = {
+            volumes.setdefault((name, node), []).append(source)
+    single_node = [f"{name} on {node} ({both(sources)})" for (name, node), sources in volumes.items()]
+    warnings = {
         "data left behind": left_behind(history),
         "two writers on one volume": [writers_said(overlap) for overlap in two_writers(history, specs)],
-        "data on one node only": only,
+        "data on one node only": single_node,
         "different versions of one image": mixed(history),
     }
     return [
         line
-        for text, found in said.items()
-        if found
-        for line in wrap(f"{text}: {comma(found, MAX_DATA)}", WIDTH, then="    ")
+        for text, items in warnings.items()
+        if items
+        for line in wrap(f"{text}: {comma(items, MAX_DATA)}", WIDTH, then="    ")
     ]
 
 
 def _short_row(history: History, name: str, downtime: Downtime) -> tuple[str, ...]:
-    """Its cells, and last what the longest outage consisted of, how many there were, and why the last is not over."""
-    found = downtime.outages
-    longest, worst, last = max(found, key=lambda o: o.length), min(found, key=lambda o: o.lowest), found[-1]
-    consists = rounded(parts(history, longest), longest.length) if longest.is_over else []
+    """Return a service's row. Its last cell has the longest outage's phases, the count, and why one is not over."""
+    outages = downtime.outages
+    longest, worst, last = max(outages, key=lambda o: o.length), min(outages, key=lambda o: o.lowest), outages[-1]
+    phases = rounded(parts(history, longest), longest.length) if longest.is_over else []
     total = seconds(downtime.total_down + downtime.total_degraded)
-    times = f"{len(found)} outages, {total} in total" if len(found) > 1 else ""
+    times = f"{len(outages)} outages, {total} in total" if len(outages) > 1 else ""
     why = "" if last.is_over else why_still(history, history.services.by_name[name])
-    still = "at the end: " * longest.is_over + why if why else ""
+    unresolved = "at the end: " * longest.is_over + why if why else ""
     return (
         name,
         str(worst.wanted),
@@ -116,49 +121,49 @@ def _short_row(history: History, name: str, downtime: Downtime) -> tuple[str, ..
         seconds(downtime.down) if downtime.down else "-",
         seconds(downtime.degraded) if downtime.degraded else "-",
         seconds(longest.length) if last.is_over else "never",
-        "; ".join(filter(None, (", ".join(f"{tenths} {part}" for part, tenths in consists), times, still))),
+        "; ".join(filter(None, (", ".join(f"{tenths} {phase}" for phase, tenths in phases), times, unresolved))),
     )
 
 
-def rounded(parts: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
-    """Each part in tenths of a second, so that they add up to the total as it is printed; the smallest are left out."""
-    whole = round(total / 1e5)
-    shares = {name: us // 100_000 for name, us in parts}
-    by_rest = sorted(parts, key=lambda part: -(part[1] % 100_000))
-    for name, _ in by_rest[: max(0, whole - sum(shares.values()))]:
-        shares[name] += 1
-    return [(name, f"{tenths / 10:.1f}") for name, tenths in shares.items() if tenths]
+def rounded(phases: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
+    """Round the phases to tenths of a second that add up to the printed total. Phases that round to 0 are left out."""
+    total_tenths = round(total / 1e5)
+    tenths_by_phase = {name: us // 100_000 for name, us in phases}
+    by_remainder = sorted(phases, key=lambda part: -(part[1] % 100_000))
+    for name, _ in by_remainder[: max(0, total_tenths - sum(tenths_by_phase.values()))]:
+        tenths_by_phase[name] += 1
+    return [(name, f"{tenths / 10:.1f}") for name, tenths in tenths_by_phase.items() if tenths]
 
 
-# ---- docker's tables at the end -----------------------------------------------------------------------------
+# ---- Docker's tables at the end -----------------------------------------------------------------------------
 
 
 def docker(history: History) -> list[Line]:
-    """`docker node ls`, and `docker service ps` of services that were disturbed or are not as wanted."""
+    """Return `docker node ls`, and `docker service ps` for services that were disturbed or have not converged."""
     if all(node.event is None for node in history.nodes.by_name.values()):
         return []  # `only: raft`: there is no swarm
     out = ["$ docker node ls"]
-    said = tables.refusal(history)
-    if said:
-        out += [*wrap(said, WIDTH), "last state in the store:"]
+    error = tables.refusal(history)
+    if error:
+        out += [*wrap(error, WIDTH), "last state in the store:"]
     out += _node_table(history)
-    rows, left = 0, []
+    rows, omitted = 0, []
     for service in _most_disturbed(history):
         table = _task_table(history, service)
         if table and rows + len(table) > MAX_ROWS and rows:
-            left.append(service.name)
+            omitted.append(service.name)
         elif table:
             rows += len(table)
             out += ["", f"$ docker service ps {service.name}", *table]
-    if left:
-        out += ["", f"and {count_of(len(left), 'more service')} with task changes: {comma(left, 8)}"]
+    if omitted:
+        out += ["", f"and {count_of(len(omitted), 'more service')} with task changes: {comma(omitted, 8)}"]
     return [Line(text) for text in out]
 
 
 def _most_disturbed(history: History) -> list[Service]:
-    """Services in the store, those that are not as wanted first."""
-    kept = [s for s in history.services.by_name.values() if s.event is not None and not s.removed]
-    return sorted(kept, key=lambda s: s.serving.now == s.wanted.now)
+    """Return the services in the store, starting with those that do not have their desired number of tasks."""
+    stored = [s for s in history.services.by_name.values() if s.event is not None and not s.removed]
+    return sorted(stored, key=lambda s: s.serving.now == s.wanted.now)
 
 
 def _node_table(history: History) -> list[str]:
@@ -170,9 +175,9 @@ def _node_table(history: History) -> list[str]:
     rest = [n for n in nodes if n not in shown]
     out = tables.columns(tables.NODE_COLUMNS, tables.node_rows(history, shown), WIDTH)
     if rest:
-        odd = sum(_is_odd(n) for n in rest)
-        said = f"{odd} not Ready and Active" if odd else "Ready and Active"
-        out.append(f"and {count_of(len(rest), 'more node')}, {said}")
+        unavailable = sum(_is_odd(n) for n in rest)
+        status = f"{unavailable} not Ready and Active" if unavailable else "Ready and Active"
+        out.append(f"and {count_of(len(rest), 'more node')}, {status}")
     return out
 
 
@@ -182,36 +187,36 @@ def _is_odd(node: Node) -> bool:
 
 
 def _task_table(history: History, service: Service) -> list[str]:
-    """Slots with news, their history with them; the others are counted. Nothing where there is no news."""
+    """Return the table of slots with a notable or replaced task, and a count of the others. Empty if there are none."""
     tasks = tables.tasks_of(history, service.name)
-    often = Counter(life.last.name for life in tasks)
-    slots = {name for name, n in often.items() if n > 1} | {t.last.name for t in tasks if _is_news(t, history)}
-    shown = [life for life in tasks if life.last.name in slots][:MAX_TASKS]
+    tasks_per_slot = Counter(task.last.name for task in tasks)
+    slots = {name for name, n in tasks_per_slot.items() if n > 1} | {t.last.name for t in tasks if _is_news(t, history)}
+    shown = [task for task in tasks if task.last.name in slots][:MAX_TASKS]
     if not shown:
         return []
     out = tables.columns(tables.TASK_COLUMNS, tables.task_rows(history, shown), WIDTH)
-    states = Counter(life.last.now.name.capitalize() for life in tasks if life not in shown)
+    states = Counter(task.last.now.name.capitalize() for task in tasks if task not in shown)
     if states:
         counts = ", ".join(f"{n} {state}" for state, n in states.items())
-        said = counts if len(states) > 1 else f"all {next(iter(states))}"
-        out.append(f"and {count_of(states.total(), 'more task')}, {said}")
+        status = counts if len(states) > 1 else f"all {next(iter(states))}"
+        out.append(f"and {count_of(states.total(), 'more task')}, {status}")
     return [*out, *_untrue(history, shown)]
 
 
-def _is_news(life: Task, history: History) -> bool:
-    """Is it not as wanted, or not as the store says?"""
-    e = life.last
-    finished = e.now is TaskState.COMPLETE and e.iteration is not None
-    return not (finished or e.now is e.desired) or bool(e.error) or _is_untrue(e, history)
+def _is_news(task: Task, history: History) -> bool:
+    """Return whether the task is not in its desired state, has an error, or is stale in the store."""
+    event = task.last
+    finished = event.now is TaskState.COMPLETE and event.iteration is not None
+    return not (finished or event.now is event.desired) or bool(event.error) or _is_untrue(event, history)
 
 
-def _is_untrue(e: TaskChanged, history: History) -> bool:
-    return e.now is TaskState.RUNNING and e.task not in history.tasks.containers
+def _is_untrue(event: TaskChanged, history: History) -> bool:
+    return event.now is TaskState.RUNNING and event.task not in history.tasks.containers
 
 
 def _untrue(history: History, shown: list[Task]) -> list[str]:
-    """Tasks that run by the store alone: what docker cannot know."""
-    names = [f"{life.last.name} on {life.last.node}" for life in shown if _is_untrue(life.last, history)]
+    """Name the tasks that the store lists as running although their containers exited, which Docker cannot know."""
+    names = [f"{task.last.name} on {task.last.node}" for task in shown if _is_untrue(task.last, history)]
     return (
         wrap(f"listed as Running, but the container has exited: {comma(names, 4)}", WIDTH, then="  ") if names else []
     )

@@ -1,6 +1,6 @@
-"""Warnings about what had no effect on a run, so that a PASS says nothing about it (docs/checks.md#warnings).
+"""Defines warnings about input that had no effect on a run, and so was not tested (docs/checks.md#warnings).
 
-`runner/unused.py` finds them. They change neither a verdict nor the trace.
+`runner/unused.py` finds such input. The warnings change neither a verdict nor the trace.
 """
 
 from __future__ import annotations
@@ -19,9 +19,10 @@ _WHAT = {
 
 
 class Unused(NamedTuple):
-    """`subject` is the same in every run: an entry's label, the path of a key, `Class.method` or an expectation."""
+    """A fault, setting, method or expectation that had no effect."""
 
     kind: str
+    #: An entry's label, the path of a key, `Class.method` or an expectation. It is the same in every run.
     subject: str
     reason: str
     line: int = 0
@@ -41,12 +42,12 @@ class Unused(NamedTuple):
 
 
 def in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
-    """What none of these runs used, with the first run's reason. A run that did not finish is None, and is left out."""
+    """Return the input that no run used, with the first run's reason. Unfinished runs are None, and are ignored."""
     common: Sequence[Unused] | None = None
     for run in runs:
         if run is not None:
-            subjects = {one.subject for one in run}
-            common = run if common is None else [one for one in common if one.subject in subjects]
+            subjects = {item.subject for item in run}
+            common = run if common is None else [item for item in common if item.subject in subjects]
     return tuple(common or ())
 
 

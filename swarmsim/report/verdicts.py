@@ -1,4 +1,4 @@
-"""The verdicts as a page shows them: state, name, what was seen, aligned; details below."""
+"""Formats verdicts as aligned lines of state, name and observation, with the details below each."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ if TYPE_CHECKING:
     from ..checks.verdict import Verdict
 
 STATE_WIDTH = 9
-MAX_NAME = 44  # of a verdict's name, before what was seen goes to a line of its own
+MAX_NAME = 44  # after a longer name, the observation starts on the next line
 
 
 @dataclass
 class Judged:
-    """One line of verdicts."""
+    """One row of the table of verdicts."""
 
     state: str
     name: str
@@ -26,14 +26,14 @@ class Judged:
     details: Sequence[str] = ()
 
 
-def verdicts(found: Sequence[Verdict], file: str) -> list[Line]:
-    """Aligned: state, name, what was seen. What is always checked and holds shares one line."""
-    quiet = [v for v in found if v.is_quiet]
-    judged = [_judged(v, file) for v in found if v not in quiet]
+def verdicts(results: Sequence[Verdict], file: str) -> list[Line]:
+    """Return the table of verdicts. Standard checks that passed are combined into one row."""
+    quiet = [v for v in results if v.is_quiet]
+    rows = [_judged(v, file) for v in results if v not in quiet]
     if quiet:
-        judged.append(Judged("PASS", ", ".join(v.name for v in quiet), quiet[0].seen))
-    width = max((len(j.name) for j in judged if len(j.name) <= MAX_NAME), default=0) + 4
-    return [line for j in judged for line in _verdict_lines(j, width)]
+        rows.append(Judged("PASS", ", ".join(v.name for v in quiet), quiet[0].seen))
+    width = max((len(row.name) for row in rows if len(row.name) <= MAX_NAME), default=0) + 4
+    return [line for row in rows for line in _verdict_lines(row, width)]
 
 
 def _judged(verdict: Verdict, file: str) -> Judged:
@@ -43,15 +43,15 @@ def _judged(verdict: Verdict, file: str) -> Judged:
     return Judged(str(verdict.state), verdict.name, with_short_digests(verdict.seen), details)
 
 
-def _verdict_lines(j: Judged, width: int) -> list[Line]:
-    at = STATE_WIDTH + width
-    head = f"{j.state:<{STATE_WIDTH}}{j.name}"
-    seen = wrap(j.seen, WIDTH - at) or [""]
-    if len(j.name) + 4 > width:
-        out = [*wrap(head, WIDTH, then=" " * STATE_WIDTH), *(" " * at + text for text in seen)]
+def _verdict_lines(row: Judged, width: int) -> list[Line]:
+    column = STATE_WIDTH + width
+    heading = f"{row.state:<{STATE_WIDTH}}{row.name}"
+    observation = wrap(row.seen, WIDTH - column) or [""]
+    if len(row.name) + 4 > width:
+        out = [*wrap(heading, WIDTH, then=" " * STATE_WIDTH), *(" " * column + text for text in observation)]
     else:
-        out = [f"{head:<{at}}{seen[0]}".rstrip(), *(" " * at + text for text in seen[1:])]
-    for detail in j.details:
+        out = [f"{heading:<{column}}{observation[0]}".rstrip(), *(" " * column + text for text in observation[1:])]
+    for detail in row.details:
         indent = " " * (STATE_WIDTH + 2)
         out += wrap(detail, WIDTH, indent, indent + "  ")
     return [Line(text) for text in out]

@@ -1,9 +1,10 @@
-"""From a line's notes to its words: the registry of all kinds of lines, and the mark before the words.
+"""Maps each kind of timeline line to the function that writes its text, and to the mark in front of it.
 
-The words read like an incident report: what, why, since when, and what managers believe where that is not so. They are
-in `words_run` (entries), `words_services`, `words_cluster` (nodes, leaders) and `words_tasks`.
+The text reads like an incident report: it gives the event, its cause, its duration, and the managers' view if that is
+out of date. The functions are in the `text_` modules, by topic.
 
-To add a line: its class in `notes`, where it is noted in `collect`, its words, and its line in `WORDS`.
+To add a kind of line, define its class in `notes`, record it in `collect`, write a function for its text, and list that
+function in `FORMATTERS`.
 """
 
 from __future__ import annotations
@@ -21,12 +22,12 @@ from .lines import Group
 
 
 def words_of(group: Group[Any], history: History) -> list[str]:
-    """The line's text, and the lines below it."""
+    """Return the text of a line, followed by any further lines that go below it."""
     return WORDS[group.kind](group, history)
 
 
 def mark(group: Group[Any]) -> str:
-    """`>` an operator acts, `!` the world does, `✗` what must never be, is."""
+    """Return `>` for an operator's action, `!` for a fault, `✗` for a violation, and otherwise no mark."""
     return MARKS.get(group.kind, "")
 
 

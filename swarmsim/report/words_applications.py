@@ -1,4 +1,7 @@
-"""Timeline lines about what goes on inside containers: missing dependencies, hangs, memory, denied pulls, proxies."""
+"""Writes the timeline text about applications: missing dependencies, hangs, memory, denied pulls and proxies.
+
+Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
+"""
 
 from __future__ import annotations
 
@@ -22,19 +25,19 @@ from .phrases import both, exact, names_of, spread
 
 
 def momentary(history: History) -> set[int]:
-    """Failures that end in the microsecond in which they begin, as when services start together: their events."""
-    began: dict[str, Recorded] = {}
-    found: set[int] = set()
+    """Return the `seq` of each failure and recovery that take no time, as when services start together."""
+    failures: dict[str, Recorded] = {}
+    seqs: set[int] = set()
     for recorded in history.trace.of(ContainerFailing, ContainerRecovered):
         if type(recorded.event) is ContainerFailing:
-            began.setdefault(recorded.event.task, recorded)
-        elif (first := began.pop(recorded.event.task)).at == recorded.at:
-            found |= {first.seq, recorded.seq}
-    return found
+            failures.setdefault(recorded.event.task, recorded)
+        elif (first := failures.pop(recorded.event.task)).at == recorded.at:
+            seqs |= {first.seq, recorded.seq}
+    return seqs
 
 
 def line_key(event: Any) -> str | None:
-    """Events of one class share a line if their keys are equal. None: the event is not worth a line."""
+    """Return the key by which events of one class are grouped into a line, or None if the event gets no line."""
     match event:
         case ContainerFailing():
             return f"{event.service} {event.needs} {event.reaction}"
@@ -49,23 +52,23 @@ def line_key(event: Any) -> str | None:
     return str(event.entry)
 
 
-def _subject(group: Group[Any], one: str, several: str) -> str:
-    """`api.1 fails`, `api.1 and api.2 fail`."""
-    return f"{names_of(group)} {several if len({note.what.name for note in group.notes}) > 1 else one}"
+def _subject(group: Group[Any], singular: str, plural: str) -> str:
+    """Return the task names with the matching form of a verb: `api.1 fails`, or `api.1 and api.2 fail`."""
+    return f"{names_of(group)} {plural if len({note.what.name for note in group.notes}) > 1 else singular}"
 
 
 def _repeated(group: Group[Any]) -> str:
-    often = len(group.notes) > len({note.what.name for note in group.notes})
-    return (f", {len(group.notes)} times" if often else "") + spread(group)
+    repeats = len(group.notes) > len({note.what.name for note in group.notes})
+    return (f", {len(group.notes)} times" if repeats else "") + spread(group)
 
 
 def failing(group: Group[ContainerFailing], history: History) -> list[str]:
-    e = group.first
-    if e.needs:
-        what = "requests and health probes" if e.reaction == "unhealthy" else "requests"
-        return [f"{_subject(group, 'fails', 'fail')} {what}: {e.needs} is not serving{_repeated(group)}"]
-    noticed = "no health check will notice" if e.reaction == "fail" else "requests and health probes fail"
-    return [f"{_subject(group, 'hangs', 'hang')}: {noticed}{_repeated(group)}"]
+    event = group.first
+    if event.needs:
+        affected = "requests and health probes" if event.reaction == "unhealthy" else "requests"
+        return [f"{_subject(group, 'fails', 'fail')} {affected}: {event.needs} is not serving{_repeated(group)}"]
+    effect = "no health check will notice" if event.reaction == "fail" else "requests and health probes fail"
+    return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeated(group)}"]
 
 
 def recovered(group: Group[ContainerRecovered], history: History) -> list[str]:
@@ -78,24 +81,24 @@ def unhealthy(group: Group[ContainerHealthChanged], history: History) -> list[st
 
 
 def out_of_memory(group: Group[OutOfMemory], history: History) -> list[str]:
-    e = group.first
-    why = f"over the memory limit of {format_size(e.size)}"
-    if e.scope == "node":
+    event = group.first
+    why = f"over the memory limit of {format_size(event.size)}"
+    if event.scope == "node":
         why = f"out of memory on {both([note.what.node for note in group.notes])}"
     return [f"the kernel kills {names_of(group)}: {why}{_repeated(group)}"]
 
 
 def pull_denied(group: Group[PullDenied], history: History) -> list[str]:
-    e = group.first
+    event = group.first
     nodes = both([note.what.node for note in group.notes])
-    line = f"the registry denies {nodes} the image {e.image.partition('@')[0]}: {e.why}{spread(group)}"
+    line = f"the registry denies {nodes} the image {event.image.partition('@')[0]}: {event.why}{spread(group)}"
     return [line] if group.again else [line, "nodes get credentials only from a command with --with-registry-auth"]
 
 
 def proxy(group: Group[ProxyListsTasks], history: History) -> list[str]:
-    e = group.first
+    event = group.first
     return [
-        f"{e.proxy} bypasses the virtual IP: it lists the tasks of {e.service} every {exact(e.refresh)}",
+        f"{event.proxy} bypasses the virtual IP: it lists the tasks of {event.service} every {exact(event.refresh)}",
         "with Traefik, the label traefik.swarm.lbswarm=true avoids that",
     ]
 

@@ -1,4 +1,7 @@
-"""The words for nodes and leaders: DOWN and why, READY again and what follows, elections."""
+"""Writes the timeline text about nodes, elections and managers that stop.
+
+Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
+"""
 
 from __future__ import annotations
 
@@ -51,10 +54,10 @@ from .notes import (
 from .phrases import between, both, comma, exact, spread, times
 from .tables import natural
 
-#: Heartbeats are drawn within this of the dispatcher's period, and three may be missed (dispatcher/period.go).
+#: The jitter of the dispatcher's heartbeat period, and how many heartbeats a node may miss (dispatcher/period.go).
 EPSILON: Micros = 500_000
 MISSED = 3
-#: How long after a node is back its old tasks are looked at.
+#: After a node returns, its old tasks are reported with it if they end within this time.
 CLEANING: Micros = 60_000_000
 
 
@@ -63,32 +66,32 @@ def _nodes(group: Group[Any]) -> str:
 
 
 def down(group: Group[NodeDown], history: History) -> list[str]:
-    beats = [b.event for n in group.notes if (b := _cause(history, n.seq, HeartbeatExpired)) is not None]
-    if not beats:
+    expiries = [b.event for n in group.notes if (b := _cause(history, n.seq, HeartbeatExpired)) is not None]
+    if not expiries:
         return [f"{_nodes(group)} marked DOWN: {group.first.event.message}{spread(group)}"]
-    silent = between([b.silent for b in beats])
-    period = history.heartbeat.at(group.at - beats[0].silent)  # as the node heard it with its last heartbeat
-    new = _is_new(period, beats)
-    low, high = _limit(period, beats)
-    since = f"no contact with {history.nodes.leader.at(group.at) or 'the leader'}" if new else "no heartbeat"
-    is_usual = all(low <= b.grace <= high for b in beats)  # a component may choose another limit
-    limit = f"{exact(low)} to {exact(high)}" if is_usual else between([b.grace for b in beats])
-    text = f"{_nodes(group)} marked DOWN: {since} for {silent} (limit {limit})"
+    silent = between([b.silent for b in expiries])
+    period = history.heartbeat.at(group.at - expiries[0].silent)  # the period in the last heartbeat response
+    is_first = _is_new(period, expiries)
+    low, high = _limit(period, expiries)
+    symptom = f"no contact with {history.nodes.leader.at(group.at) or 'the leader'}" if is_first else "no heartbeat"
+    is_usual = all(low <= b.grace <= high for b in expiries)  # a component may choose another limit
+    limit = f"{exact(low)} to {exact(high)}" if is_usual else between([b.grace for b in expiries])
+    text = f"{_nodes(group)} marked DOWN: {symptom} for {silent} (limit {limit})"
     return [text + spread(group)]
 
 
-def _is_new(period: Micros, beats: Sequence[HeartbeatExpired]) -> bool:
-    """Does the leader wait for a first heartbeat? Then it gives twice as long (dispatcher.go `markNodesUnknown`)."""
-    return min(b.grace for b in beats) > MISSED * (period + EPSILON)
+def _is_new(period: Micros, expiries: Sequence[HeartbeatExpired]) -> bool:
+    """Return whether this is a first heartbeat, whose limit is doubled (dispatcher.go `markNodesUnknown`)."""
+    return min(b.grace for b in expiries) > MISSED * (period + EPSILON)
 
 
-def _limit(period: Micros, beats: Sequence[HeartbeatExpired]) -> tuple[Micros, Micros]:
-    """The range that the limit is drawn from; without the rule `heartbeat-grace` it is that of one heartbeat."""
+def _limit(period: Micros, expiries: Sequence[HeartbeatExpired]) -> tuple[Micros, Micros]:
+    """Return the range of the random heartbeat limit. Without the rule `heartbeat-grace`, it is one period."""
     low, high = max(period - EPSILON, 0), period + EPSILON
-    beats_missed = MISSED * (2 if _is_new(period, beats) else 1)
-    if max(b.grace for b in beats) <= high < MISSED * low:
-        beats_missed = 1
-    return beats_missed * low, beats_missed * high
+    periods = MISSED * (2 if _is_new(period, expiries) else 1)
+    if max(b.grace for b in expiries) <= high < MISSED * low:
+        periods = 1
+    return periods * low, periods * high
 
 
 def _cause(history: History, seq: int, kind: type) -> Any:
@@ -115,30 +118,37 @@ def ready_again(group: Group[NodeReady], history: History) -> list[str]:
         return [text]
     names = sorted((name for name, _, _ in old), key=natural)
     states = both([state for _, state, _ in old])
-    what = f"old {comma(names)}" if len(names) <= 4 else f"{len(names)} old tasks"
+    tasks = f"old {comma(names)}" if len(names) <= 4 else f"{len(names)} old tasks"
     owner = "its" if len(group.notes) == 1 else "their"
     become = "become" if len(names) > 1 else "becomes"
-    return [f"{text}; {owner} {what} {become} {states} at {old[-1][2] / 1e6:.1f} s"]
+    return [f"{text}; {owner} {tasks} {become} {states} at {old[-1][2] / 1e6:.1f} s"]
 
 
 def _old_tasks(group: Group[NodeReady], history: History) -> list[tuple[str, str, Micros]]:
-    """(name, state, when) of tasks that were replaced while their node was away, and are now reported to be over."""
+    """Return (name, final state, time) for each task that was replaced while its node was away, and then ends."""
     nodes = {note.what.node for note in group.notes}
-    out = []
-    for life in history.tasks.by_id.values():
-        was = life.at(group.at)
-        if was is None or was.node not in nodes or was.desired < TaskState.SHUTDOWN or was.now > TaskState.RUNNING:
+    old_tasks = []
+    for task in history.tasks.by_id.values():
+        status = task.at(group.at)
+        if (
+            status is None
+            or status.node not in nodes
+            or status.desired < TaskState.SHUTDOWN
+            or status.now > TaskState.RUNNING
+        ):
             continue
-        over = next((r for r in life.events if r.at > group.at and r.event.now > TaskState.RUNNING), None)
-        if over is not None and over.at <= group.at + CLEANING:
-            out.append((was.name, over.event.now.name, over.at))
-    return sorted(out, key=lambda task: task[2])
+        ended = next((r for r in task.events if r.at > group.at and r.event.now > TaskState.RUNNING), None)
+        if ended is not None and ended.at <= group.at + CLEANING:
+            old_tasks.append((status.name, ended.event.now.name, ended.at))
+    return sorted(old_tasks, key=lambda task: task[2])
 
 
 def removed(group: Group[NodeRemoved], history: History) -> list[str]:
-    now = {note.what.node: history.nodes.by_name[note.what.node].event for note in group.notes}
-    if all((new := now[note.what.node]) is not None and new.id != note.what.event.id for note in group.notes):
-        return [f"the old {both(list(now), 4)} removed from the swarm; the node that rejoined under that name stays"]
+    current = {note.what.node: history.nodes.by_name[note.what.node].event for note in group.notes}
+    if all((new := current[note.what.node]) is not None and new.id != note.what.event.id for note in group.notes):
+        return [
+            f"the old {both(list(current), 4)} removed from the swarm; the node that rejoined under that name stays"
+        ]
     return [f"{_nodes(group)} removed from the swarm"]
 
 
@@ -155,22 +165,22 @@ def disconnected(group: Group[NodeDisconnected], history: History) -> list[str]:
 
 
 def elected(group: Group[BecameLeader], history: History) -> list[str]:
-    e = group.notes[-1].what
+    event = group.notes[-1].what
     if len(group.notes) > 1:
         terms = [note.what.term for note in group.notes]
         return [f"{_nodes(group)} elected {times(len(terms))}, in terms {min(terms)} to {max(terms)}{spread(group)}"]
     voters = [
         r.event.node
         for r in history.trace.of(VoteGranted)
-        if r.event.term == e.term and r.event.candidate == e.node and r.at <= group.last
+        if r.event.term == event.term and r.event.candidate == event.node and r.at <= group.last
     ]
     if not voters:
-        return [f"{e.node} becomes leader in term {e.term} without any votes{_gap(group, history)}"]
-    return [f"{e.node} elected in term {e.term} by {both(sorted(voters), 5)}{_gap(group, history)}"]
+        return [f"{event.node} becomes leader in term {event.term} without any votes{_gap(group, history)}"]
+    return [f"{event.node} elected in term {event.term} by {both(sorted(voters), 5)}{_gap(group, history)}"]
 
 
 def _gap(group: Group[BecameLeader], history: History) -> str:
-    """How long nobody led; or who still believes that it does."""
+    """Say how long the swarm had no leader, or which other managers still act as leader."""
     leader, at = history.nodes.leader, group.last
     since = next((t for t, name in reversed(list(zip(leader.times, leader.values, strict=True))) if t < at and name), 0)
     lost = next((t for t, name in zip(leader.times, leader.values, strict=True) if since < t < at and not name), None)
@@ -183,35 +193,35 @@ def _gap(group: Group[BecameLeader], history: History) -> str:
 
 def candidate(group: Group[BecameCandidate], history: History) -> list[str]:
     terms = sorted({note.what.term for note in group.notes})
-    said = f"term {terms[0]}" if len(terms) == 1 else f"terms {terms[0]} to {terms[-1]}"
+    term_text = f"term {terms[0]}" if len(terms) == 1 else f"terms {terms[0]} to {terms[-1]}"
     s = "s" if len({note.what.node for note in group.notes}) == 1 else ""
-    text = f"{_nodes(group)} ask{s} for votes in {said} but get{s} no majority{spread(group)}"
+    text = f"{_nodes(group)} ask{s} for votes in {term_text} but get{s} no majority{spread(group)}"
     return [text, *_refusals(group, history)]
 
 
 def _refusals(group: Group[BecameCandidate], history: History) -> list[str]:
-    """Who said no, and why; of many elections the first."""
-    asked = {(note.what.node, note.what.term) for note in group.notes[:1]}
+    """Describe which servers refused their vote and why, for the first election in the group."""
+    elections = {(note.what.node, note.what.term) for note in group.notes[:1]}
     reasons: dict[str, list[str]] = {}
     for r in history.trace.of(VoteRefused):
-        if (r.event.candidate, r.event.term) in asked:
+        if (r.event.candidate, r.event.term) in elections:
             reasons.setdefault(r.event.why, []).append(r.event.node)
-    said = []
+    texts = []
     for why, nodes in reasons.items():
-        one = len(nodes) == 1
+        single = len(nodes) == 1
         nodes.sort(key=natural)
-        said.append(f"{both(nodes, 5)} refuse{'s' * one}: {why if one else why.replace('itself', 'themselves')}")
-    return ["; ".join(said)] if said else []
+        texts.append(f"{both(nodes, 5)} refuse{'s' * single}: {why if single else why.replace('itself', 'themselves')}")
+    return ["; ".join(texts)] if texts else []
 
 
 def stepped_down(group: Group[SteppedDown], history: History) -> list[str]:
-    e = group.notes[-1].what
-    none = "; no leader" if not history.nodes.leader.at(group.last) else ""
+    event = group.notes[-1].what
+    no_leader = "; no leader" if not history.nodes.leader.at(group.last) else ""
     if len(group.notes) > 1:
         reasons = both(sorted({note.what.why for note in group.notes}))
-        return [f"{_nodes(group)} stepped down {times(len(group.notes))}: {reasons}{spread(group)}{none}"]
-    gone = gone_members(history.trace, group.notes[-1].seq) if none else ""
-    return [f"{e.node} steps down: {e.why}{none}", *([gone] if gone else [])]
+        return [f"{_nodes(group)} stepped down {times(len(group.notes))}: {reasons}{spread(group)}{no_leader}"]
+    gone = gone_members(history.trace, group.notes[-1].seq) if no_leader else ""
+    return [f"{event.node} steps down: {event.why}{no_leader}", *([gone] if gone else [])]
 
 
 def leaderless(group: Group[Leaderless], history: History) -> list[str]:
@@ -219,41 +229,45 @@ def leaderless(group: Group[Leaderless], history: History) -> list[str]:
 
 
 def overwritten(group: Group[Overwritten], history: History) -> list[str]:
-    """An entry in conflict with a leader's is replaced, with all that followed it (Raft section 5.3)."""
-    e = group.first
-    alone = len(group.notes) == 1
-    now = f"index {e.first + len(e.terms) - 1} of term {e.terms[-1]}"
-    whose = "its log" if alone else "their logs"
-    text = f"{_nodes(group)} overwrite{'s' * alone} {whose} from index {e.first}"
-    return [f"{text}: the last entry was index {e.before} and is now {now}"]
+    """Report that a conflicting entry and all that follow it were replaced by the leader's (Raft section 5.3)."""
+    event = group.first
+    single = len(group.notes) == 1
+    new_last = f"index {event.first + len(event.terms) - 1} of term {event.terms[-1]}"
+    logs = "its log" if single else "their logs"
+    text = f"{_nodes(group)} overwrite{'s' * single} {logs} from index {event.first}"
+    return [f"{text}: the last entry was index {event.before} and is now {new_last}"]
 
 
 def committed(group: Group[Committed], history: History) -> list[str]:
-    e, last = group.first, group.notes[-1].what.index
-    what = f"index {e.index}" if e.index == last else f"index {e.index} to {last}"
-    return [f"{e.node} commits {what} of term {e.term}{spread(group)}"]
+    event, last = group.first, group.notes[-1].what.index
+    indexes = f"index {event.index}" if event.index == last else f"index {event.index} to {last}"
+    return [f"{event.node} commits {indexes} of term {event.term}{spread(group)}"]
 
 
 def members(group: Group[MembershipChanged], history: History) -> list[str]:
-    e = group.first
-    now = f"the members are {', '.join(sorted(e.members, key=natural))}"
-    if e.outgoing:
-        now += f", in joint consensus with the old members {', '.join(sorted(e.outgoing, key=natural))}"
+    event = group.first
+    text = f"the members are {', '.join(sorted(event.members, key=natural))}"
+    if event.outgoing:
+        text += f", in joint consensus with the old members {', '.join(sorted(event.outgoing, key=natural))}"
     apply = "applies" if len({note.what.node for note in group.notes}) == 1 else "apply"
-    return [f"{_nodes(group)} {apply} index {e.index}: {now}{spread(group)}"]
+    return [f"{_nodes(group)} {apply} index {event.index}: {text}{spread(group)}"]
 
 
-# ---- managers that end, and what their disks hold ------------------------------------------------------------
+# ---- managers that stop, connections and disks ---------------------------------------------------------------
 
 
 def wedged(group: Group[StoreWedged], history: History) -> list[str]:
-    e = group.first
-    to = f"transfers leadership to {e.to}" if e.to else "cannot transfer leadership because no other manager is active"
-    return [f"{e.node}'s store was locked by one transaction for more than 30 s: {e.node} {to}"]
+    event = group.first
+    action = (
+        f"transfers leadership to {event.to}"
+        if event.to
+        else "cannot transfer leadership because no other manager is active"
+    )
+    return [f"{event.node}'s store was locked by one transaction for more than 30 s: {event.node} {action}"]
 
 
 def leader_unknown(group: Group[LeaderUnknown], history: History) -> list[str]:
-    """What it waits for, too: nothing else helps."""
+    """Report a manager that cannot catch up, and the only ways out of that state."""
     node = group.first.node
     if _has_applied_nothing(node, group.notes[0].seq, history):
         return [
@@ -267,30 +281,32 @@ def leader_unknown(group: Group[LeaderUnknown], history: History) -> list[str]:
 
 
 def _has_applied_nothing(node: str, seq: int, history: History) -> bool:
-    """Did its manager last start without a committed entry, and get none before the event `seq`?"""
+    """Return whether the manager last started without a committed entry, and applied none before the event `seq`."""
     events = history.trace.of(RaftRestarted, EntriesApplied, SnapshotInstalled)
     last = max((r for r in events if r.event.node == node and r.seq < seq), key=lambda r: r.seq, default=None)
     return last is not None and type(last.event) is RaftRestarted and not last.event.commit
 
 
 def panicked(group: Group[ProcessPanicked], history: History) -> list[str]:
-    """The reason stands on a line of its own: it is long, and the words that people search for."""
-    e = group.first
-    again = len(group.notes) - 1
-    lines = [f"{e.node}'s engine panics", f"panic: {e.why}"]
-    if again:
-        lines.append(f"restarted {times(again)} until {seconds(group.last)}, with the same error")
+    """Report a panic. The reason gets its own line, because it is long and users search for its exact text."""
+    event = group.first
+    restarts = len(group.notes) - 1
+    lines = [f"{event.node}'s engine panics", f"panic: {event.why}"]
+    if restarts:
+        lines.append(f"restarted {times(restarts)} until {seconds(group.last)}, with the same error")
     if not group.notes[-1].what.again:
         lines.append("systemd's restart limit is reached: the engine stays off")
     return lines
 
 
 def manager_stopped(group: Group[ManagerStopped], history: History) -> list[str]:
-    """What it says at the first time, and how often it was started again to say it again."""
-    e = group.first
-    again = len(group.notes) - 1
-    text = f"{e.node}'s manager stops: {e.why.removeprefix('manager stopped: ')}"
-    return [text] + ([f"restarted {times(again)} until {seconds(group.last)}, with the same error"] if again else [])
+    """Report the manager's first error, and how often it was restarted with the same error."""
+    event = group.first
+    restarts = len(group.notes) - 1
+    text = f"{event.node}'s manager stops: {event.why.removeprefix('manager stopped: ')}"
+    return [text] + (
+        [f"restarted {times(restarts)} until {seconds(group.last)}, with the same error"] if restarts else []
+    )
 
 
 def node_stopped(group: Group[NodeStopped], history: History) -> list[str]:
@@ -299,16 +315,16 @@ def node_stopped(group: Group[NodeStopped], history: History) -> list[str]:
 
 
 def forced(group: Group[NewClusterForced], history: History) -> list[str]:
-    e = group.first
-    without = f"; {both(sorted(e.former, key=natural))} must rejoin" if e.former else ""
+    event = group.first
+    without = f"; {both(sorted(event.former, key=natural))} must rejoin" if event.former else ""
     command = history.trace[group.root].event if group.root else None
     if type(command) is StepSent and command.verb == "init_swarm" and not command.detail:
-        return [f"{e.node} starts another swarm; the checks no longer follow the earlier one"]
-    return [f"{e.node} forces a new cluster from its own copy of the state{without}"]
+        return [f"{event.node} starts another swarm; the checks no longer follow the earlier one"]
+    return [f"{event.node} forces a new cluster from its own copy of the state{without}"]
 
 
 def delayed(group: Group[ConnectionDelayed], history: History) -> list[str]:
-    """Why the managers do not recover as soon as the fault is over."""
+    """Report a connection backoff, which explains why the managers do not recover as soon as a fault ends."""
     names = {name for note in group.notes for name in (note.what.node, note.what.peer)}
     longest = seconds(max(note.what.wait for note in group.notes))
     if len(group.notes) == 1:
@@ -317,7 +333,7 @@ def delayed(group: Group[ConnectionDelayed], history: History) -> list[str]:
 
 
 def refused(group: Group[ConnectionRefused], history: History) -> list[str]:
-    """Whose certificate does not pass, and with whom; the reason is what the logs say."""
+    """Report a refused certificate and the peers involved, with the reason as it appears in Docker's logs."""
     holder = group.first.holder
     others = {name for note in group.notes for name in (note.what.node, note.what.peer)} - {holder}
     return [
@@ -327,7 +343,7 @@ def refused(group: Group[ConnectionRefused], history: History) -> list[str]:
 
 
 def keys_outdated(group: Group[GossipKeysOutdated], history: History) -> list[str]:
-    """And what users see of it: published ports lead to fewer tasks."""
+    """Report outdated gossip keys and their visible effect: published ports lead to fewer tasks."""
     age = exact(round(group.first.silent, -6))
     return [
         f"{_nodes(group)} cut off from gossip: no new keys for {age}",
