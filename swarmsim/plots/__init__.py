@@ -1,21 +1,21 @@
-"""What a run looked like: matplotlib figures, drawn from the trace alone.
+"""Draws matplotlib figures of a run, from its trace alone. Read `run_figure` first: it stacks the panels.
 
     figure = plots.save_run_figure(result, "out/run.svg")       # or result.plot()
-    axes = plots.lanes(trace)                                   # one panel by itself
-    axes = plots.replicas(trace, axes, end=60)                  # into axes of your own, up to 60 s
-    axes = plots.topology(trace, at=30, port=7946)              # who can reach whom; it has no time axis
+    axes = plots.lanes(trace)                                   # a single panel
+    axes = plots.replicas(trace, axes, end=60)                  # into your own axes, up to 60 s
+    axes = plots.topology(trace, at=30, port=7946)              # reachability between hosts; it has no time axis
 
-One file a panel, and each reads the trace in its upper half and draws in its lower half (what `logs` reads, a page by
-itself, is in `log_lives`); `run_figure` puts the panels below each other. Every panel takes a trace, the axes to draw
-into (without them it makes a picture of its own) and the moment in seconds at which the picture ends. To add a figure:
-its file, and its line in `FIGURES`.
+Each panel has its own file, which first prepares the data and then draws it. A panel function takes a trace, optional
+axes (by default it creates a figure), and the time in seconds at which the plot ends. To add a panel, write its file
+and list it in `FIGURES`.
 
-Rules that all of them keep. *No fact by colour alone*: heights, hatches, signs and words say it too, so that figures
-can be read in grey and by the colour-blind (`style`). *No text over another*: a text is measured before it is set, and
-one that finds no room is shortened or left out. *Any size*: what is too many is put together and counted, what is too
-close together is thinned to what a picture can show (`steps`). *The same run gives the same bytes*: no dates, fixed
-ids, texts as outlines. matplotlib is used without pyplot: nothing here needs a window, or touches the user's own
-settings.
+All figures follow these rules:
+
+- Color is never the only signal. Heights, hatches, markers and text repeat it, for grayscale and color-blind readers.
+- Texts never overlap. Each text is measured first, and is shortened or left out if it does not fit.
+- Runs of any size fit. Excess rows are merged and counted, and dense data is thinned to the resolution (`steps`).
+- The same run gives the same bytes: files have no dates, fixed IDs, and text as outlines.
+- pyplot is not used, so nothing needs a window or changes the user's settings.
 """
 
 from collections.abc import Callable
@@ -30,7 +30,7 @@ from .style import Picture
 from .tasks_by_node import tasks_by_node
 from .topology import topology
 
-#: Every figure, the whole one first.
+#: All figures by name, starting with the combined figure of a run.
 FIGURES: dict[str, Callable[..., Any]] = {
     "run": run_figure,
     "entries": entries,

@@ -1,8 +1,8 @@
-"""A lane for each manager: its Raft role as the height of a bar, its term as a number.
+"""Draws a lane for each manager, with its Raft role as the height of a bar and its term as a number.
 
-A leader's bar is full, a candidate's half as high and hatched, a follower's thin. Grey: the host is off. Nothing: it is
-no member of the Raft group. Two full bars above each other are two leaders at once, in different terms: one of them has
-not yet noticed. A dashed line under a lane: a fault disturbs that manager's links.
+A leader's bar has full height, a candidate's is half as high and hatched, and a follower's is thin. Gray means that the
+host is off, and no bar means that it is not a Raft member. Two full bars at the same time are leaders of different
+terms, one of which has not noticed yet. A dashed line under a lane marks a fault on that manager's links.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class Shape(NamedTuple):
     hatch: str
 
 
-#: None: the host is off. Where no bar stands, the host is on and belongs to no Raft group.
+#: The bar for each role, and for None, which means that the host is off. A host that is not a member has no bar.
 SHAPES: dict[Role | None, Shape] = {
     Role.LEADER: Shape(0.8, BLUE, ""),
     Role.CANDIDATE: Shape(0.5, ORANGE, "/////"),
@@ -66,42 +66,48 @@ CUT_KEY = Key("network fault", VERMILLION, line="--")
 
 
 class Stretch(NamedTuple):
-    """A time in one role, over one term or, for a candidate without luck, several. `role` None: the host is off."""
+    """A period in one role. It covers one term, or several for a candidate that keeps failing to win."""
 
     start: Micros
     until: Micros
+    #: None while the host is off.
     role: Role | None
     first: int
     last: int
 
 
 def shown(history: History) -> list[Node]:
-    """Those that ever belonged to the Raft group."""
+    """Return the nodes that were ever Raft members."""
     return [node for node in history.nodes.by_name.values() if any(node.role.values)]
 
 
 def stretches(node: Node, end: Micros) -> list[Stretch]:
-    """The lane as bars. A candidate that tries again stays one: its bar has the first and the last of its terms."""
-    found: list[Stretch] = []
+    """Split a node's history into one period for each bar. A candidate's repeated elections form one period."""
+    periods: list[Stretch] = []
     for start, until, (on, role, term) in together(0, end, node.on, node.role, node.term):
-        shape = role if on else None
-        if shape is Role.NONE:
+        shown_role = role if on else None
+        if shown_role is Role.NONE:
             continue
-        before = found[-1] if found else None
-        if before is not None and before.until == start and before.role is shape and _goes_on(before, term):
-            found[-1] = before._replace(until=until, last=term)
+        previous = periods[-1] if periods else None
+        if (
+            previous is not None
+            and previous.until == start
+            and previous.role is shown_role
+            and _goes_on(previous, term)
+        ):
+            periods[-1] = previous._replace(until=until, last=term)
         else:
-            found.append(Stretch(start, until, shape, term, term))
-    return found
+            periods.append(Stretch(start, until, shown_role, term, term))
+    return periods
 
 
-def _goes_on(before: Stretch, term: int) -> bool:
-    """Leaders and followers get a new bar with each term."""
-    return before.role in (Role.CANDIDATE, None) or before.last == term
+def _goes_on(previous: Stretch, term: int) -> bool:
+    """Return whether a period continues in this term. Leaders and followers get a new bar with each term."""
+    return previous.role in (Role.CANDIDATE, None) or previous.last == term
 
 
 def lanes_height(managers: int) -> float:
-    """In inches."""
+    """Return the height of the panel in inches."""
     return max(1, managers) * (0.3 if managers <= 9 else max(0.12, 2.7 / managers))
 
 
@@ -110,32 +116,32 @@ def lanes_height(managers: int) -> float:
 
 @styled
 def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
-    """Managers: Raft role and term over time, one lane per manager."""
+    """Plot each manager's Raft role and term over time, in one lane per manager."""
     history = read(trace)
     until = end_of(history, end)
-    found = shown(history)
-    axes = panel(axes, lanes_height(len(found)))
-    disturbed, short = windows(history, until), short_names(history)
+    managers = shown(history)
+    axes = panel(axes, lanes_height(len(managers)))
+    spans, names = windows(history, until), short_names(history)
     time_axis(axes, history, until, labels)
-    if not found:
+    if not managers:
         nothing(axes, "no managers in this trace")
-    shade(axes, disturbed)
-    rows(axes, [short.get(node.name, node.name) for node in found]) if found else None
-    row_lines(axes, len(found))
-    bars = {node.name: stretches(node, until) for node in found}
+    shade(axes, spans)
+    rows(axes, [names.get(node.name, node.name) for node in managers]) if managers else None
+    row_lines(axes, len(managers))
+    bars = {node.name: stretches(node, until) for node in managers}
     for row, (name, lane) in enumerate(bars.items()):
         _lane(axes, row, lane, until)
-        cuts(axes, row, name, disturbed)
-    seen = {bar.role for lane in bars.values() for bar in lane}
-    hit = any(w.of_links and name in w.nodes for name in bars for w in disturbed)
-    keys = [k for k in KEYS if k.label in seen] + [OFF_KEY] * (None in seen) + [CUT_KEY] * hit
+        cuts(axes, row, name, spans)
+    roles = {bar.role for lane in bars.values() for bar in lane}
+    has_link_fault = any(w.of_links and name in w.nodes for name in bars for w in spans)
+    keys = [k for k in KEYS if k.label in roles] + [OFF_KEY] * (None in roles) + [CUT_KEY] * has_link_fault
     head(axes, "Managers: Raft role and term", keys)
     return axes
 
 
-def cuts(axes: Axes, row: int, name: str, disturbed: Sequence[Window]) -> None:
-    """A dashed line at the bottom of the row while a fault lies on the node's links."""
-    for w in disturbed:
+def cuts(axes: Axes, row: int, name: str, spans: Sequence[Window]) -> None:
+    """Draw a dashed line at the bottom of a row while a fault affects the node's links."""
+    for w in spans:
         if w.of_links and name in w.nodes and w.until is not None:
             span = [w.start / 1e6, w.until / 1e6]
             axes.plot(span, [row + 0.95] * 2, color=VERMILLION, linestyle=(0, (4, 1.5)), linewidth=1.3, zorder=2.5)
@@ -143,50 +149,59 @@ def cuts(axes: Axes, row: int, name: str, disturbed: Sequence[Window]) -> None:
 
 def _lane(axes: Axes, row: int, lane: list[Stretch], end: Micros) -> None:
     for role, shape in SHAPES.items():
-        spans = [(s.start / 1e6, (s.until - s.start) / 1e6) for s in lane if s.role is role]
+        spans = [(period.start / 1e6, (period.until - period.start) / 1e6) for period in lane if period.role is role]
         if spans:
             edge = "none" if role is None else INK
             box = (row + 0.5 - shape.height / 2, shape.height)
-            look: Look = {"facecolor": shape.colour, "edgecolor": edge, "hatch": shape.hatch or None, "linewidth": 0.5}
-            axes.broken_barh(spans, box, zorder=1.5 if role is None else 2, **look)
+            props: Look = {"facecolor": shape.colour, "edgecolor": edge, "hatch": shape.hatch or None, "linewidth": 0.5}
+            axes.broken_barh(spans, box, zorder=1.5 if role is None else 2, **props)
     _short(axes, row, lane, end)
     _numbers(axes, row, lane, end)
 
 
 def _short(axes: Axes, row: int, lane: list[Stretch], end: Micros) -> None:
-    """A candidate whose bar is too short to be seen gets a sign."""
-    dot = end / (width_of(axes) * 40)
-    brief = [s.start for s in lane if s.role is Role.CANDIDATE and s.until - s.start < dot]
+    """Draw a marker for each candidacy whose bar is too short to be visible."""
+    min_visible = end / (width_of(axes) * 40)
+    brief = [
+        period.start for period in lane if period.role is Role.CANDIDATE and period.until - period.start < min_visible
+    ]
     if brief:
         at = [t / 1e6 for t in thinned(brief, end, round(width_of(axes) * 12))]
-        look: Look = {"color": ORANGE, "markersize": 4.5, "markeredgecolor": INK, "markeredgewidth": 0.5}
-        axes.plot(at, [row + 0.68] * len(at), "^", zorder=3, **look)
+        props: Look = {"color": ORANGE, "markersize": 4.5, "markeredgecolor": INK, "markeredgewidth": 0.5}
+        axes.plot(at, [row + 0.68] * len(at), "^", zorder=3, **props)
 
 
 def _numbers(axes: Axes, row: int, lane: list[Stretch], end: Micros) -> None:
-    """Terms, where they begin and where they find room; the leader's number also says what it is."""
-    inch = end / width_of(axes)
-    busy: Micros | float = -1
-    for s in lane:
-        if s.role is None:
+    """Label each bar with its term, where there is room."""
+    us_per_inch = end / width_of(axes)
+    free_from: Micros | float = -1
+    for period in lane:
+        if period.role is None:
             continue
-        text = next((t for t in _texts(s) if text_width(t, SMALL) * inch <= s.until - s.start - 0.08 * inch), None)
-        start = s.start + 0.04 * inch
-        if text is None or start < busy:
+        text = next(
+            (
+                t
+                for t in _texts(period)
+                if text_width(t, SMALL) * us_per_inch <= period.until - period.start - 0.08 * us_per_inch
+            ),
+            None,
+        )
+        start = period.start + 0.04 * us_per_inch
+        if text is None or start < free_from:
             continue
-        busy = start + text_width(text, SMALL) * inch
-        _number(axes, start / 1e6, row, text, s.role)
+        free_from = start + text_width(text, SMALL) * us_per_inch
+        _number(axes, start / 1e6, row, text, period.role)
 
 
-def _texts(s: Stretch) -> list[str]:
-    """What may stand at the bar, the most telling first. Term 0: not told by the trace."""
-    if not s.last:
-        return ["leader"] if s.role is Role.LEADER else []
-    number = str(s.first) if s.first == s.last else f"{s.first} to {s.last}"
-    if s.role is Role.LEADER:
+def _texts(period: Stretch) -> list[str]:
+    """Return the possible labels for a bar, most informative first. Term 0 means that the trace does not record it."""
+    if not period.last:
+        return ["leader"] if period.role is Role.LEADER else []
+    number = str(period.first) if period.first == period.last else f"{period.first} to {period.last}"
+    if period.role is Role.LEADER:
         return [f"leader, term {number}", number]
-    if s.role is Role.CANDIDATE:
-        return [f"candidate, terms {number}" if s.first != s.last else f"candidate, term {number}", number]
+    if period.role is Role.CANDIDATE:
+        return [f"candidate, terms {number}" if period.first != period.last else f"candidate, term {number}", number]
     return [number]
 
 

@@ -1,12 +1,14 @@
-"""A row for each server of a Raft group: what its log holds over time, an entry above the one before it.
+"""Draws a row for each server of a Raft-only cluster, with the entries of its log stacked by index over time.
 
-An index stands at one height in all rows, so that what differs between the servers is seen across. A bar lasts from the
-moment at which the entry is durable until it is overwritten or lost; its term is a colour and a number. Pale and
-hatched: this server does not know it to be committed; solid: it has applied it. A cross: it applies another entry than
-a server before it did at that index. A triangle: its log loses an entry that some server has applied.
+An index has the same height in every row, so that logs are easy to compare. An entry's bar lasts from when the entry is
+durable until it is overwritten or lost. Its color and label give its term. The bar is pale and hatched until the server
+knows that the entry is committed, and solid once the server has applied it. A cross marks a server that applies a
+different entry than another server did at that index. A triangle marks the loss of an entry that some server has
+applied.
 
-What the servers were handed over with at 0 s is drawn only as far as the run writes to the same indices. Neighbours of
-one term and one life share a bar, and where there are more bars than a row has room for, indices are put together.
+The entries that the servers start with at 0 s are drawn only where the run writes to the same indexes. Consecutive
+entries with the same term and lifetime get one bar. A row is divided into levels. Each level shows one index, or a
+range of indexes if they are treated the same or there is not enough room.
 """
 
 from __future__ import annotations
@@ -55,14 +57,15 @@ from .style import (
 )
 from .time_axis import end_of, time_axis
 
-#: In inches: of an index, of all rows together, of the least that can be seen and of the least that holds a number.
+#: Heights in inches: of one level, of all rows together, the smallest visible one, and the smallest that fits a label.
 LEVEL, TOTAL, THINNEST, READABLE = 0.15, 4.2, 0.03, 0.105
-#: A row's share that stays free above and below its log.
+#: The fraction of a row that stays free above and below its log.
 FREE = 0.06
 SCALE = 6.0  # points
-#: The colours of terms 2, 3, 4, ...: first those that mean no role in the panel above.
+#: The colors of terms 2, 3, 4 and so on, starting with those that do not stand for a role in the panel above.
 TERMS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
-#: How much white is mixed into them: so that a text can be read, and for what is not applied. Hatches are darker.
+#: The fraction of white mixed into a term's color for applied entries (to keep labels readable) and for unapplied ones,
+#: and the factor that darkens the color for hatches.
 SOLID, FAINT, DARK = 0.3, 0.8, 0.75
 NOT_YET, SNAPSHOT = "\\\\\\\\\\", "||||"
 GREY = "#8C8C8C"
@@ -81,119 +84,124 @@ Box = list[tuple[float, float]]
 Span = tuple[Micros, Micros]
 
 
-# ---- what shares a bar ------------------------------------------------------------------------------------
+# ---- layout -----------------------------------------------------------------------------------------------
 
 
-def joined(lives: Iterable[Life], dot: Micros) -> list[Life]:
-    """Neighbours of one term whose lives look the same, as one."""
-    found: list[Life] = []
-    latest: dict[tuple[object, ...], int] = {}  # what they look like -> where in `found`
-    for life in sorted(lives):
-        applied = None if life.applied is None else life.applied // dot
-        key = (life.term, life.snapshot, life.start // dot, life.until // dot, applied)
-        at = latest.get(key)
-        if at is not None and found[at].last == life.first - 1 and not life.snapshot:
-            found[at] = found[at]._replace(last=life.last)
+def joined(spans: Iterable[Life], dot: Micros) -> list[Life]:
+    """Merge spans with consecutive indexes that have the same term, and the same times at a resolution of `dot`."""
+    merged: list[Life] = []
+    latest: dict[tuple[object, ...], int] = {}  # appearance -> position in `merged`
+    for span in sorted(spans):
+        applied = None if span.applied is None else span.applied // dot
+        key = (span.term, span.snapshot, span.start // dot, span.until // dot, applied)
+        position = latest.get(key)
+        if position is not None and merged[position].last == span.first - 1 and not span.snapshot:
+            merged[position] = merged[position]._replace(last=span.last)
         else:
-            latest[key] = len(found)
-            found.append(life)
-    return found
+            latest[key] = len(merged)
+            merged.append(span)
+    return merged
 
 
-def levels(lives: Sequence[Sequence[Life]], lowest: int, most: int) -> list[int]:
-    """The indices at which the levels end, lowest first: one level for all indices between which nothing differs.
+def levels(spans: Sequence[Sequence[Life]], lowest: int, limit: int) -> list[int]:
+    """Return the last index of each level, lowest first. Consecutive indexes that never differ get one level.
 
-    Of more than `most`, ends of terms are kept, if there are not too many of them; the others are thinned out evenly.
+    If that gives more than `limit` levels, the boundaries between terms are kept, unless there are too many of them,
+    and the other boundaries are thinned out evenly.
     """
-    ends = {life.last for server in lives for life in server} | {life.first - 1 for server in lives for life in server}
-    found = sorted(end for end in ends if end >= lowest)
-    if len(found) <= most:
-        return found
-    hard = sorted({end for server in lives for end in _ends_of_terms(server) if end >= lowest} | {found[-1]})
-    if len(hard) > most // 2:
-        return _evenly(found, most)
-    return sorted({*hard, *_evenly(found, most - len(hard))})
+    ends = {span.last for server in spans for span in server} | {span.first - 1 for server in spans for span in server}
+    all_ends = sorted(end for end in ends if end >= lowest)
+    if len(all_ends) <= limit:
+        return all_ends
+    term_ends = sorted({end for server in spans for end in _ends_of_terms(server) if end >= lowest} | {all_ends[-1]})
+    if len(term_ends) > limit // 2:
+        return _evenly(all_ends, limit)
+    return sorted({*term_ends, *_evenly(all_ends, limit - len(term_ends))})
 
 
-def _ends_of_terms(lives: Sequence[Life]) -> Iterator[int]:
-    """Where one of two neighbours is of another term: before the first index of each term, and at its last one."""
-    reach: dict[tuple[int, bool], tuple[int, int]] = {}
-    for life in lives:  # in order of their first index
-        key = (life.term, life.snapshot)
-        first, last = reach.get(key, (life.first, life.first - 1))
-        if life.first > last + 1:
+def _ends_of_terms(spans: Sequence[Life]) -> Iterator[int]:
+    """Yield the indexes at which the term changes: the one before the first index of each term, and its last one."""
+    ranges: dict[tuple[int, bool], tuple[int, int]] = {}
+    for span in spans:  # in order of their first index
+        key = (span.term, span.snapshot)
+        first, last = ranges.get(key, (span.first, span.first - 1))
+        if span.first > last + 1:
             yield from (first - 1, last)
-            first = life.first
-        reach[key] = first, max(last, life.last)
-    for first, last in reach.values():
+            first = span.first
+        ranges[key] = first, max(last, span.last)
+    for first, last in ranges.values():
         yield from (first - 1, last)
 
 
-def _evenly(ends: Sequence[int], most: int) -> list[int]:
-    """So many of them, the last one among them."""
-    return [ends[(i + 1) * len(ends) // most - 1] for i in range(most)]
+def _evenly(ends: Sequence[int], limit: int) -> list[int]:
+    """Return `limit` evenly spaced items of `ends`, including the last one."""
+    return [ends[(i + 1) * len(ends) // limit - 1] for i in range(limit)]
 
 
 class Bar(NamedTuple):
-    """A life on the levels `low` up to `high`."""
+    """A span of log entries, drawn on the levels from `low` to `high`."""
 
     low: int
     high: int
     life: Life
 
 
-def bars(lives: Sequence[Life], ends: Sequence[int], lowest: int) -> list[Bar]:
-    """A level that holds several entries shows the last of them: the log has the others, too."""
-    found = []
-    reached = 0
-    runs: dict[int, tuple[int, int]] = {}  # of each term the neighbours so far: their first and last index
-    for life in lives:  # in order of their first index
-        first, last = runs.get(life.term, (life.first, life.last))
-        first, last = (first, max(last, life.last)) if life.first <= last + 1 else (life.first, life.last)
-        runs[life.term] = first, last
-        while reached < len(ends) and ends[reached] < life.first:
-            reached += 1
-        high = bisect_right(ends, life.last, lo=reached)
-        if high > reached:
-            under = ends[reached - 1] + 1 if reached else lowest
-            found.append(Bar(reached, high - 1, life._replace(first=max(first, under))))
-    return found
+def bars(spans: Sequence[Life], ends: Sequence[int], lowest: int) -> list[Bar]:
+    """Return the bars for one log. A level with several entries shows the last one, which implies the others."""
+    result = []
+    low = 0
+    runs: dict[int, tuple[int, int]] = {}  # term -> first and last index of its current consecutive range
+    for span in spans:  # in order of their first index
+        first, last = runs.get(span.term, (span.first, span.last))
+        first, last = (first, max(last, span.last)) if span.first <= last + 1 else (span.first, span.last)
+        runs[span.term] = first, last
+        while low < len(ends) and ends[low] < span.first:
+            low += 1
+        high = bisect_right(ends, span.last, lo=low)
+        if high > low:
+            level_start = ends[low - 1] + 1 if low else lowest
+            result.append(Bar(low, high - 1, span._replace(first=max(first, level_start))))
+    return result
 
 
 class Shown(NamedTuple):
-    """All that the panel draws. `ends`: the levels' last indices; the lowest level begins at `lowest`."""
+    """Everything that the panel draws."""
 
     bars: dict[str, list[Bar]]
     marks: list[Mark]
+    #: The last index of each level.
     ends: list[int]
+    #: The first index of the lowest level.
     lowest: int
-    terms: dict[str, set[int]]  # of each server's log, also those that no bar shows
+    terms: dict[str, set[int]]  # the terms in each server's log, including those that no bar shows
 
 
 def shown(history: History, end: Micros) -> Shown:
     reader = history.logs if end == history.end else Logs(history.trace, end)
     dot = max(1, end // DOTS)
-    lives = {name: joined(log.lives, dot) for name, log in reader.logs.items()}
+    spans = {name: joined(log.lives, dot) for name, log in reader.logs.items()}
     lowest = reader.lowest
     if lowest is None:
-        return Shown({name: [] for name in lives}, [], [], 1, {})
-    most = max(4, round(_most_of_a_row(len(lives)) / THINNEST))
-    ends = levels(list(lives.values()), lowest, most)
-    drawn = {name: bars(found, ends, lowest) for name, found in lives.items()}
-    terms = {name: {life.term for life in found if life.last >= lowest} - {0} for name, found in lives.items()}
-    return Shown(drawn, reader.marks, ends, lowest, terms)
+        return Shown({name: [] for name in spans}, [], [], 1, {})
+    limit = max(4, round(_most_of_a_row(len(spans)) / THINNEST))
+    ends = levels(list(spans.values()), lowest, limit)
+    server_bars = {name: bars(server_spans, ends, lowest) for name, server_spans in spans.items()}
+    terms = {
+        name: {span.term for span in server_spans if span.last >= lowest} - {0} for name, server_spans in spans.items()
+    }
+    return Shown(server_bars, reader.marks, ends, lowest, terms)
 
 
 def _most_of_a_row(servers: int) -> float:
     return max(0.12, min(1.4, TOTAL / max(1, servers)))
 
 
-def logs_height(found: Shown) -> float:
-    """In inches."""
-    if not found.ends:
+def logs_height(layout: Shown) -> float:
+    """Return the height of the panel in inches."""
+    if not layout.ends:
         return 0.4
-    row = min(max(0.3, LEVEL * len(found.ends) + 0.04), _most_of_a_row(len(found.bars)))
-    return max(1, len(found.bars)) * row
+    row = min(max(0.3, LEVEL * len(layout.ends) + 0.04), _most_of_a_row(len(layout.bars)))
+    return max(1, len(layout.bars)) * row
 
 
 # ---- drawing ----------------------------------------------------------------------------------------------
@@ -201,50 +209,50 @@ def logs_height(found: Shown) -> float:
 
 @styled
 def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
-    """Logs: each server's entries over time, by index and term, and which of them it has applied."""
+    """Plot each server's log entries over time, by index and term, and show which of them it has applied."""
     history = read(trace)
     until = end_of(history, end)
-    found = shown(history, until)
-    axes = panel(axes, logs_height(found))
+    layout = shown(history, until)
+    axes = panel(axes, logs_height(layout))
     time_axis(axes, history, until, labels)
     shade(axes, windows(history, until))
-    if not found.ends:
+    if not layout.ends:
         nothing(axes, "no log entries in this run")
         head(axes, TITLE)
         return axes
-    short = short_names(history)
-    rows(axes, [short.get(name, name) for name in found.bars], max(_width(text) for text in _numbers(found)) + 0.06)
-    row_lines(axes, len(found.bars))
-    _bars(axes, found)
-    off = {name: _off(history, name, until) for name in found.bars}
-    for row, (name, mine) in enumerate(found.bars.items()):
-        _scale(axes, row, found)
+    names = short_names(history)
+    rows(axes, [names.get(name, name) for name in layout.bars], max(_width(text) for text in _numbers(layout)) + 0.06)
+    row_lines(axes, len(layout.bars))
+    _bars(axes, layout)
+    off = {name: _off(history, name, until) for name in layout.bars}
+    for row, (name, row_bars) in enumerate(layout.bars.items()):
+        _scale(axes, row, layout)
         _grey(axes, row, off[name])
-        signs = [sign for sign in found.marks if sign.server == name]
-        told = False
-        for bar in _grouped(mine, _level(axes, found), round(_inch(axes))):
-            near = {sign.at for sign in signs if bar.life.first <= sign.first <= bar.life.last}
-            told |= _label(axes, row, found, bar, off[name], near)
-        if not told:
-            _sum(axes, row, found, name)
-    _marks(axes, found, until)
-    head(axes, TITLE, _keys(found, any(off.values())))
+        markers = [marker for marker in layout.marks if marker.server == name]
+        labeled = False
+        for bar in _grouped(row_bars, _level(axes, layout), round(_inch(axes))):
+            near = {marker.at for marker in markers if bar.life.first <= marker.first <= bar.life.last}
+            labeled |= _label(axes, row, layout, bar, off[name], near)
+        if not labeled:
+            _sum(axes, row, layout, name)
+    _marks(axes, layout, until)
+    head(axes, TITLE, _keys(layout, any(off.values())))
     return axes
 
 
-def _keys(found: Shown, off: bool) -> list[Key]:
-    lives = [bar.life for mine in found.bars.values() for bar in mine]
-    seen = {
-        "unknown": any(not life.term for life in lives),
-        "not yet": any(life.term and life.applied != life.start for life in lives),
-        "applied": any(life.term and life.applied is not None for life in lives),
-        "snapshot": any(life.snapshot for life in lives),
+def _keys(layout: Shown, off: bool) -> list[Key]:
+    spans = [bar.life for row_bars in layout.bars.values() for bar in row_bars]
+    used = {
+        "unknown": any(not span.term for span in spans),
+        "not yet": any(span.term and span.applied != span.start for span in spans),
+        "applied": any(span.term and span.applied is not None for span in spans),
+        "snapshot": any(span.snapshot for span in spans),
     }
-    signs = {sign.kind for sign in found.marks}
+    marker_kinds = {marker.kind for marker in layout.marks}
     return [
-        *(key for kind, key in KEYS.items() if seen[kind]),
+        *(key for kind, key in KEYS.items() if used[kind]),
         *([OFF_KEY] if off else []),
-        *(key for kind, key in SIGNS.items() if kind in signs),
+        *(key for kind, key in SIGNS.items() if kind in marker_kinds),
     ]
 
 
@@ -254,7 +262,7 @@ def _off(history: History, name: str, end: Micros) -> list[Span]:
 
 
 def colour_of(term: int, solid: bool) -> str:
-    """A term's colour, the same in all pictures; paler for what is not applied."""
+    """Return a term's color, which is the same in all figures. Unless `solid`, it is the paler shade."""
     if not term:
         return PALE
     white = SOLID if solid else FAINT
@@ -262,37 +270,37 @@ def colour_of(term: int, solid: bool) -> str:
     return to_hex((red, green, blue))
 
 
-def _y(found: Shown, row: int, level: float) -> float:
-    """The lower edge of a level in a row."""
-    return row + 1 - FREE - (1 - 2 * FREE) * level / len(found.ends)
+def _y(layout: Shown, row: int, level: float) -> float:
+    """Return the y position of the lower edge of a level in a row."""
+    return row + 1 - FREE - (1 - 2 * FREE) * level / len(layout.ends)
 
 
-def _level(axes: Axes, found: Shown) -> float:
-    """How high a level is, in inches."""
-    return row_height(axes) * (1 - 2 * FREE) / len(found.ends)
+def _level(axes: Axes, layout: Shown) -> float:
+    """Return the height of one level in inches."""
+    return row_height(axes) * (1 - 2 * FREE) / len(layout.ends)
 
 
-def _bars(axes: Axes, found: Shown) -> None:
-    """What looks the same is one collection: a hatch has one colour in each."""
+def _bars(axes: Axes, layout: Shown) -> None:
+    """Draw the bars as one collection for each style, because a collection has only one hatch color."""
     shapes: dict[tuple[str, str, str], list[Box]] = {}
-    for row, mine in enumerate(found.bars.values()):
-        for low, high, life in mine:
-            bottom, top = _y(found, row, low), _y(found, row, high + 1)
-            for solid, start, until in life.parts:
+    for row, row_bars in enumerate(layout.bars.values()):
+        for low, high, span in row_bars:
+            bottom, top = _y(layout, row, low), _y(layout, row, high + 1)
+            for solid, start, until in span.parts:
                 if start < until:
-                    shapes.setdefault(_look(life, solid), []).append(_box(start, until, bottom, top))
-    width = 0.6 if _level(axes, found) >= READABLE else 0.0  # a line would cross the texts
+                    shapes.setdefault(_look(span, solid), []).append(_box(start, until, bottom, top))
+    width = 0.6 if _level(axes, layout) >= READABLE else 0.0  # on thin levels, edges would cross the labels
     for (face, edge, hatch), boxes in shapes.items():
-        look: Look = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": width}
-        axes.add_collection(PolyCollection(boxes, zorder=2, **look), autolim=False)
+        props: Look = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": width}
+        axes.add_collection(PolyCollection(boxes, zorder=2, **props), autolim=False)
 
 
-def _look(life: Life, solid: bool) -> tuple[str, str, str]:
-    """Its face, edge and hatch."""
-    face = colour_of(life.term, solid)
-    if solid or not life.term:
-        return face, INK, SNAPSHOT if life.snapshot else ""
-    red, green, blue = to_rgb(TERMS[(life.term - 2) % len(TERMS)])
+def _look(span: Life, solid: bool) -> tuple[str, str, str]:
+    """Return the face color, edge color and hatch of a bar."""
+    face = colour_of(span.term, solid)
+    if solid or not span.term:
+        return face, INK, SNAPSHOT if span.snapshot else ""
+    red, green, blue = to_rgb(TERMS[(span.term - 2) % len(TERMS)])
     return face, to_hex((DARK * red, DARK * green, DARK * blue)), NOT_YET
 
 
@@ -301,148 +309,165 @@ def _box(start: Micros, until: Micros, bottom: float, top: float) -> Box:
 
 
 def _grey(axes: Axes, row: int, off: Sequence[Span]) -> None:
-    """Over the log of a host that is off: it is on the disk, and nobody reads it."""
+    """Gray out a log while its host is off: the log is on the disk, but nothing reads it."""
     spans = [(start / 1e6, (until - start) / 1e6) for start, until in off]
     if spans:
         axes.broken_barh(spans, (row, 1), facecolor=OFF, alpha=0.75, linewidth=0, zorder=3)
 
 
-def _numbers(found: Shown) -> list[str]:
-    """Of each level, lowest first."""
-    firsts = [found.lowest, *(end + 1 for end in found.ends[:-1])]
-    return [str(a) if a == b else f"{a}–{b}" for a, b in zip(firsts, found.ends, strict=True)]
+def _numbers(layout: Shown) -> list[str]:
+    """Return the index or range of indexes of each level, lowest first."""
+    firsts = [layout.lowest, *(end + 1 for end in layout.ends[:-1])]
+    return [str(a) if a == b else f"{a}–{b}" for a, b in zip(firsts, layout.ends, strict=True)]
 
 
 def _width(number: str) -> float:
     return text_width(number, SCALE)
 
 
-def _scale(axes: Axes, row: int, found: Shown) -> None:
-    """Indices at the left edge: all, or the lowest and the highest."""
-    said = dict(enumerate(_numbers(found)))
-    if _level(axes, found) < READABLE * 0.9:
-        low, high = str(found.lowest), str(found.ends[-1])
-        said = {0: low, len(said) - 1: high} if row_height(axes) > 2.2 * READABLE else {}
-    look: Look = {"transform": axes.get_yaxis_transform(), "size": SCALE, "color": SOFT, "ha": "right", "va": "center"}
-    for level, number in said.items():
-        axes.text(-0.006, _y(found, row, level + 0.5), number, **look)
+def _scale(axes: Axes, row: int, layout: Shown) -> None:
+    """Label the left edge with all indexes, or with the lowest and the highest if the levels are thin."""
+    labels = dict(enumerate(_numbers(layout)))
+    if _level(axes, layout) < READABLE * 0.9:
+        low, high = str(layout.lowest), str(layout.ends[-1])
+        labels = {0: low, len(labels) - 1: high} if row_height(axes) > 2.2 * READABLE else {}
+    props: Look = {"transform": axes.get_yaxis_transform(), "size": SCALE, "color": SOFT, "ha": "right", "va": "center"}
+    for level, number in labels.items():
+        axes.text(-0.006, _y(layout, row, level + 0.5), number, **props)
 
 
-# ---- numbers on bars --------------------------------------------------------------------------------------
+# ---- labels on bars ---------------------------------------------------------------------------------------
 
 
-def _grouped(mine: Sequence[Bar], level: float, least: Micros) -> list[Bar]:
-    """Bars that have room for a text; where levels are thin, those of one term above each other."""
-    if level >= READABLE:
-        return list(mine)
-    found: list[Bar] = []
-    for bar in sorted(mine, key=lambda bar: (bar.life.term, bar.low, bar.life.start)):
-        both = _both(found[-1], bar, least) if found else None
-        found[-1:] = [both] if both is not None else [*found[-1:], bar]
-    return [bar for bar in found if (bar.high - bar.low + 1) * level >= READABLE]
+def _grouped(row_bars: Sequence[Bar], level_height: float, min_duration: Micros) -> list[Bar]:
+    """Return the bars that are high enough for a label. Thin bars of one term are stacked to make room."""
+    if level_height >= READABLE:
+        return list(row_bars)
+    stacks: list[Bar] = []
+    for bar in sorted(row_bars, key=lambda bar: (bar.life.term, bar.low, bar.life.start)):
+        stacked = _both(stacks[-1], bar, min_duration) if stacks else None
+        stacks[-1:] = [stacked] if stacked is not None else [*stacks[-1:], bar]
+    return [bar for bar in stacks if (bar.high - bar.low + 1) * level_height >= READABLE]
 
 
-def _both(a: Bar, b: Bar, least: Micros) -> Bar | None:
-    """The two above each other, in the time in which both are there: as good as all of it, and not too short."""
-    p, q = a.life, b.life
-    start, until = max(p.start, q.start), min(p.until, q.until)
-    alike = p.term == q.term and not p.snapshot and not q.snapshot and (p.applied is None) == (q.applied is None)
-    long = until - start >= max(least, (p.until - p.start) / 2, (q.until - q.start) / 2)
-    if not alike or not long or b.low != a.high + 1:
+def _both(a: Bar, b: Bar, min_duration: Micros) -> Bar | None:
+    """Combine two adjacent, similar bars over the time they have in common, or return None.
+
+    That time must be at least `min_duration`, and at least half the length of each bar.
+    """
+    lower, upper = a.life, b.life
+    start, until = max(lower.start, upper.start), min(lower.until, upper.until)
+    similar = (
+        lower.term == upper.term
+        and not lower.snapshot
+        and not upper.snapshot
+        and (lower.applied is None) == (upper.applied is None)
+    )
+    long_enough = until - start >= max(min_duration, (lower.until - lower.start) / 2, (upper.until - upper.start) / 2)
+    if not similar or not long_enough or b.low != a.high + 1:
         return None
-    applied = None if p.applied is None or q.applied is None else max(p.applied, q.applied, start)
-    return Bar(a.low, b.high, Life(p.first, q.last, p.term, start, until, applied))
+    applied = None if lower.applied is None or upper.applied is None else max(lower.applied, upper.applied, start)
+    return Bar(a.low, b.high, Life(lower.first, upper.last, lower.term, start, until, applied))
 
 
-def _label(axes: Axes, row: int, found: Shown, bar: Bar, off: Sequence[Span], signs: Collection[Micros]) -> bool:
-    """What it is, once while it is not applied and once from then on; a bare number only if no more has room."""
-    middle = _y(found, row, (bar.low + bar.high + 1) / 2)
+def _label(
+    axes: Axes, row: int, layout: Shown, bar: Bar, off: Sequence[Span], marker_times: Collection[Micros]
+) -> bool:
+    """Label the unapplied and the applied part of a bar, and return whether any label fit.
+
+    The bare term number is used only if no longer label fits.
+    """
+    middle = _y(layout, row, (bar.low + bar.high + 1) / 2)
     for texts in (_texts(bar.life), [str(bar.life.term)] if bar.life.term else []):
-        told = False
+        labeled = False
         for solid, start, until in bar.life.parts:
-            spot = _spot(axes, texts, (start, until), off, signs)
+            spot = _spot(axes, texts, (start, until), off, marker_times)
             if spot is not None:
-                told = True
+                labeled = True
                 axes.text(spot.x, middle, spot.text, **_type(bar.life, solid, spot.on))
-        if told:
+        if labeled:
             return True
     return False
 
 
-def _sum(axes: Axes, row: int, found: Shown, name: str) -> None:
-    """Of a log in which no bar has room for a text: its terms, at the top of the row before anything is so high."""
-    terms = found.terms[name]
+def _sum(axes: Axes, row: int, layout: Shown, name: str) -> None:
+    """Write the range of terms in the empty top left corner of a row, for a log whose bars have no room for labels."""
+    terms = layout.terms[name]
     height = 1.3 * READABLE / row_height(axes)
     if not terms or height > 1 - FREE:
         return
     text = f"terms {min(terms)} to {max(terms)}" if len(terms) > 1 else f"term {min(terms)}"
-    high = [bar.life.start for bar in found.bars[name] if _y(found, row, bar.high + 1) < row + FREE + height]
-    if text_width(text, SMALL) + 0.1 < min(high, default=0) / _inch(axes):
+    top_starts = [bar.life.start for bar in layout.bars[name] if _y(layout, row, bar.high + 1) < row + FREE + height]
+    if text_width(text, SMALL) + 0.1 < min(top_starts, default=0) / _inch(axes):
         axes.text(0.05 * _inch(axes) / 1e6, row + FREE + height / 2, text, size=SMALL, va="center", color=INK)
 
 
-def _type(life: Life, solid: bool, on: bool) -> Look:
-    look: Look = {"size": SMALL, "va": "center", "zorder": 4, "color": INK}
-    if life.snapshot or not solid or not on:  # or a hatch would run through it
-        look["bbox"] = {"facecolor": colour_of(life.term, solid) if on else OFF, "edgecolor": "none", "pad": 0.4}
-    return look
+def _type(span: Life, solid: bool, on: bool) -> Look:
+    props: Look = {"size": SMALL, "va": "center", "zorder": 4, "color": INK}
+    if span.snapshot or not solid or not on:  # keep hatches from running through the text
+        props["bbox"] = {"facecolor": colour_of(span.term, solid) if on else OFF, "edgecolor": "none", "pad": 0.4}
+    return props
 
 
 class Spot(NamedTuple):
-    """Where a text stands; `on`: the host is."""
+    """The position and text of a label, and whether the host is on at that position."""
 
     x: float
     text: str
     on: bool
 
 
-def _spot(axes: Axes, texts: Sequence[str], span: Span, off: Sequence[Span], signs: Collection[Micros]) -> Spot | None:
-    """The longest text for which there is room, as early as there is; where the host is off only if need be."""
+def _spot(
+    axes: Axes, texts: Sequence[str], span: Span, off: Sequence[Span], marker_times: Collection[Micros]
+) -> Spot | None:
+    """Return the longest label that fits, at its earliest position. Prefer the periods in which the host is on."""
     inch = _inch(axes)
-    on, gone = _parts(span, off)
-    for parts in (on, gone):
+    on_parts, off_parts = _parts(span, off)
+    for parts in (on_parts, off_parts):
         for text in texts:
             for start, until in parts:
-                left, right = ((0.1 if edge in signs else 0.04) * inch for edge in (start, until))
+                left, right = ((0.1 if edge in marker_times else 0.04) * inch for edge in (start, until))
                 if until - start >= left + text_width(text, SMALL) * inch + right:
-                    return Spot((start + left) / 1e6, text, parts is on)
+                    return Spot((start + left) / 1e6, text, parts is on_parts)
     return None
 
 
 def _inch(axes: Axes) -> float:
-    """How long an inch lasts."""
+    """Return the number of microseconds that one inch of the time axis covers."""
     return round(axes.get_xlim()[1] * 1e6) / width_of(axes)
 
 
-def _texts(life: Life) -> list[str]:
-    """The most telling first."""
-    if not life.term:
+def _texts(span: Life) -> list[str]:
+    """Return the possible labels for a span of entries, most informative first."""
+    if not span.term:
         return []
-    if life.snapshot:
-        return [f"snapshot to {life.last}: term {life.term}", f"snapshot to {life.last}", f"to {life.last}"]
-    indices = f"{life.first} to {life.last}" if life.last > life.first else str(life.first)
-    return [f"index {indices}, term {life.term}", f"{indices}: term {life.term}", f"term {life.term}"]
+    if span.snapshot:
+        return [f"snapshot to {span.last}: term {span.term}", f"snapshot to {span.last}", f"to {span.last}"]
+    indices = f"{span.first} to {span.last}" if span.last > span.first else str(span.first)
+    return [f"index {indices}, term {span.term}", f"{indices}: term {span.term}", f"term {span.term}"]
 
 
 def _parts(span: Span, off: Sequence[Span]) -> tuple[list[Span], list[Span]]:
-    """The span's parts in which the host is on, and those in which it is off."""
+    """Split a span of time into the parts in which the host is on, and those in which it is off."""
     start, until = span
-    on, gone = [], []
-    for begin, back in off:
-        if begin < until and start < back:
-            on.append((start, begin))
-            gone.append((max(start, begin), min(until, back)))
-            start = back
-    return [*on, (start, until)], gone
+    on_parts, off_parts = [], []
+    for off_start, off_end in off:
+        if off_start < until and start < off_end:
+            on_parts.append((start, off_start))
+            off_parts.append((max(start, off_start), min(until, off_end)))
+            start = off_end
+    return [*on_parts, (start, until)], off_parts
 
 
-def _marks(axes: Axes, found: Shown, end: Micros) -> None:
-    """One sign of a kind at each place that can be told apart."""
-    order = list(found.bars)
+def _marks(axes: Axes, layout: Shown, end: Micros) -> None:
+    """Draw the markers for conflicts and lost entries, skipping those that would be too close together."""
+    order = list(layout.bars)
     for kind, key in SIGNS.items():
         for row, name in enumerate(order):
-            mine = {sign.at: sign for sign in reversed(found.marks) if (sign.server, sign.kind) == (name, kind)}
-            for at in thinned(sorted(mine), end, round(width_of(axes) * 12)):
-                level = bisect_left(found.ends, mine[at].first)
-                y = _y(found, row, min(level, len(found.ends) - 1) + 0.5)
+            by_time = {
+                marker.at: marker for marker in reversed(layout.marks) if (marker.server, marker.kind) == (name, kind)
+            }
+            for at in thinned(sorted(by_time), end, round(width_of(axes) * 12)):
+                level = bisect_left(layout.ends, by_time[at].first)
+                y = _y(layout, row, min(level, len(layout.ends) - 1) + 0.5)
                 axes.plot([at / 1e6], [y], linestyle="", clip_on=False, zorder=5, **mark(key))

@@ -1,4 +1,4 @@
-"""Names as a picture has room for them: of hosts without the domain they share, of many the first and how many more."""
+"""Shortens host names and lists of hosts so that they fit into a figure."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from collections.abc import Mapping, Sequence
 
 from ..history import History
 
-LONG = 12  # letters; shorter names stay as they are
+LONG = 12  # Domains are dropped only if a name is longer than this.
 TOLD = 3
 
 
 def short_names(history: History) -> Mapping[str, str]:
-    """Each node's name, without its domain if all names are told apart by what is left."""
+    """Map each node to its label: its name without the domain, if the names are long and remain unique."""
     names = list(history.nodes.by_name)
     if max(map(len, names), default=0) <= LONG:
         return {name: name for name in names}
@@ -20,7 +20,7 @@ def short_names(history: History) -> Mapping[str, str]:
 
 
 def listed(nodes: Sequence[str], short: Mapping[str, str]) -> str:
-    """`w1, w2`; of many the first ones and how many more."""
+    """Join the nodes' short names as `w1, w2`. A long list is cut, and ends with the number of further nodes."""
     names = [short.get(node, node) for node in nodes]
     if len(names) <= TOLD + 1:
         return ", ".join(names)

@@ -1,4 +1,4 @@
-"""The figure of one run: what was done, who led, what ran, where; one moment stands at one place in all panels."""
+"""Draws the figure of one run: a heading, and panels for faults, managers, services and nodes on one time axis."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ from .time_axis import end_of, said
 from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
 
-#: In inches: between the panels (with their heads), below the last, at the edges.
+#: In inches: the space above each panel for its header, the space below the last panel, and the page margin.
 HEAD, FOOT, EDGE = 0.36, 0.42, 0.12
 MAX_REASONS = 3
-STATE_COLOURS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to be read on white
+STATE_COLOURS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
 
 
 class Run(Protocol):
-    """What is needed of `swarmsim.Result`."""
+    """The part of `swarmsim.Result` that the figure needs."""
 
     scenario: Any
     seed: int
@@ -65,11 +65,13 @@ class Run(Protocol):
 
 
 class Heading(NamedTuple):
-    """What stands above the panels. `state` PASS, FAIL, UNKNOWN or nothing; `reasons`: what did not pass."""
+    """The text above the panels."""
 
     question: str = ""
     facts: tuple[str, ...] = ()
+    #: PASS, FAIL, UNKNOWN or "". The fact that equals it is highlighted.
     state: str = ""
+    #: One line for each check that did not pass.
     reasons: tuple[str, ...] = ()
 
 
@@ -79,7 +81,7 @@ class Panel(NamedTuple):
 
 
 def save_run_figure(result: Run, path: str | PathLike[str] | None = None) -> Picture:
-    """Draw the run, and save it where a path is given (.svg, .png, .pdf); the same run gives the same bytes."""
+    """Draw the run, and save it if a path is given (.svg, .png or .pdf). The same run gives the same bytes."""
     figure = run_figure(result.history, heading(result), end=result.ended_at / 1e6)
     if path is not None:
         figure.savefig(path)
@@ -87,7 +89,7 @@ def save_run_figure(result: Run, path: str | PathLike[str] | None = None) -> Pic
 
 
 def heading(result: Run) -> Heading:
-    """The scenario's question, and by what one knows the run again."""
+    """Return a heading with the scenario's question, the facts that identify the run, and its failed checks."""
     name, question = result.scenario.name, result.scenario.question
     verdicts = list(result.verdicts)
     failed = [v for v in verdicts if str(v.state) != "PASS"]
@@ -99,7 +101,7 @@ def heading(result: Run) -> Heading:
 
 @styled
 def run_figure(trace: Trace | History, heading: Heading | None = None, end: float | None = None) -> Picture:
-    """The whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster."""
+    """Plot the whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster."""
     history = read(trace)
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = end_of(history, end)
@@ -111,10 +113,10 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     figure.said = _in_words(heading, until)
     _draw_heading(figure, heading, total)
     y = total - top
-    for i, one in enumerate(panels):
-        y -= HEAD + one.height
-        axes = figure.add_axes((LEFT / WIDTH, y / total, 1 - (LEFT + RIGHT) / WIDTH, one.height / total))
-        one.draw(history, axes, until / 1e6, labels=i == len(panels) - 1)
+    for i, panel in enumerate(panels):
+        y -= HEAD + panel.height
+        axes = figure.add_axes((LEFT / WIDTH, y / total, 1 - (LEFT + RIGHT) / WIDTH, panel.height / total))
+        panel.draw(history, axes, until / 1e6, labels=i == len(panels) - 1)
     if partitioned:
         box = (LEFT / WIDTH, 0, 1 - (LEFT + RIGHT) / WIDTH, TOPOLOGY_HEIGHT / total)
         topology(history, figure.add_axes(box), until / 1e6)
@@ -122,10 +124,10 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
 
 
 def _panels(history: History, until: Micros) -> list[Panel]:
-    found = windows(history, until)
-    done = Panel(entries, strip_height(found, until, WIDTH - LEFT - RIGHT))
+    entry_windows = windows(history, until)
+    faults = Panel(entries, strip_height(entry_windows, until, WIDTH - LEFT - RIGHT))
     managers = Panel(lanes, lanes_height(len(shown_lanes(history))))
-    upper = [done, managers] if found else [managers]
+    upper = [faults, managers] if entry_windows else [managers]
     if history.only_raft:
         return [*upper, Panel(logs, logs_height(shown_logs(history, until)))]
     return [
@@ -162,9 +164,9 @@ def _draw_heading(figure: Picture, heading: Heading, total: float) -> None:
     x = EDGE
     for fact in heading.facts:
         is_state = fact == heading.state
-        weight, colour = ("bold", STATE_COLOURS.get(fact, INK)) if is_state else ("normal", SOFT)
+        weight, color = ("bold", STATE_COLOURS.get(fact, INK)) if is_state else ("normal", SOFT)
         text = fitted(fact, WIDTH / 2, NORMAL, weight)
-        figure.text(x / WIDTH, y / total, text, size=NORMAL, weight=weight, color=colour, va="top")
+        figure.text(x / WIDTH, y / total, text, size=NORMAL, weight=weight, color=color, va="top")
         x += text_width(text, NORMAL, weight) + 0.2
     y -= bool(heading.facts) * 0.19
     for reason in _reasons(heading):

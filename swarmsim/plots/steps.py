@@ -1,7 +1,7 @@
-"""The staircase that a value over time draws.
+"""Reduces step functions (values that change at discrete times) to a figure's resolution, and outlines them.
 
-Panels draw the spans of a value over time. A picture is 1,000 dots wide: `coarse` leaves out what lies
-closer together than a dot, so that a crash loop of three hours costs no more ink than one of three minutes.
+A figure is about 1,000 dots wide. `downsample` drops changes that are less than one dot apart, so a crash loop of three
+hours costs no more to draw than one of three minutes.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from ..api.values import Micros
 
 T = TypeVar("T")
 
-#: How many steps a panel shows at most: a dot each at 120 dots per inch.
+#: The maximum number of steps in a panel: one per dot, at 120 dots per inch.
 DOTS = 1000
 
 
 def coarse(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple[Micros, Micros, T]]:
-    """One change for each dot, the last one: what is closer together cannot be told apart."""
+    """Merge the (start, end, value) spans that start within the same dot, keeping the last value."""
     width = max(1, end // DOTS)
     kept: list[tuple[Micros, Micros, T]] = []
     for start, until, value in spans:
@@ -29,7 +29,7 @@ def coarse(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple
 
 
 def thinned(times: Iterable[Micros], end: Micros, dots: int) -> list[Micros]:
-    """Moments to mark: of those that fall on one of `dots` places, the first."""
+    """Divide the time axis into `dots` parts, and keep only the first of the times in each part."""
     kept: dict[int, Micros] = {}
     for at in times:
         kept.setdefault(at * dots // end, at)
@@ -37,17 +37,17 @@ def thinned(times: Iterable[Micros], end: Micros, dots: int) -> list[Micros]:
 
 
 def fine(width: float, steps: int, dots: int = DOTS) -> float:
-    """The width of a line that has so many steps: thinner where they crowd, else it would cover all."""
+    """Return the width for a line with this many steps. A dense line is thinner, or it would cover the panel."""
     return width if steps < dots / 4 else width / 4
 
 
 def briefest(end: Micros) -> Micros:
-    """What lasts no longer cannot be seen."""
+    """Return the duration that a state must exceed to be visible in a plot that ends at `end`."""
     return end // 200
 
 
 class Slab(NamedTuple):
-    """One step of a staircase: from `low` to `high` over a time."""
+    """One rectangle of a filled step plot: from `low` to `high` during a span of time."""
 
     start: Micros
     until: Micros
@@ -56,20 +56,23 @@ class Slab(NamedTuple):
 
 
 def staircases(slabs: Iterable[Slab]) -> list[list[tuple[float, float]]]:
-    """Polygons (in seconds) of slabs in order of time; slabs that touch and have a height join in one."""
-    found: list[list[Slab]] = []
+    """Convert slabs, in order of time, to polygons with x in seconds.
+
+    Adjacent slabs are merged, and flat ones dropped.
+    """
+    groups: list[list[Slab]] = []
     for slab in slabs:
         if slab.low == slab.high:
             continue
-        if found and found[-1][-1].until == slab.start and _overlap(found[-1][-1], slab):
-            found[-1].append(slab)
+        if groups and groups[-1][-1].until == slab.start and _overlap(groups[-1][-1], slab):
+            groups[-1].append(slab)
         else:
-            found.append([slab])
-    return [_outline(group) for group in found]
+            groups.append([slab])
+    return [_outline(group) for group in groups]
 
 
 def _overlap(a: Slab, b: Slab) -> bool:
-    """Do the two share a side? Slabs that only touch at a corner would make a bow tie."""
+    """Return whether the slabs overlap vertically. Merging slabs that touch only at a corner would give a bow tie."""
     (a_low, a_high), (b_low, b_high) = sorted(a[2:]), sorted(b[2:])
     return a_low < b_high and b_low < a_high
 

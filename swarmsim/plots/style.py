@@ -1,8 +1,8 @@
-"""How all figures look: colours that the colour-blind can tell apart, shapes that remain in grey, one font everywhere.
+"""Defines the colors, font and layout that all figures use, and fits text into the available space.
 
-The palette is Okabe and Ito's (Wong, Nature Methods 8:441, 2011). No fact is told by colour alone: a height, a hatch, a
-word or a sign says it too. The font is matplotlib's own DejaVu Sans, and texts become outlines in an SVG, so that a
-picture looks the same (and is the same, byte for byte) on every computer.
+The color-blind-safe palette is Okabe and Ito's (Wong, Nature Methods 8:441, 2011). Color is never the only signal: a
+height, hatch, word or marker repeats it. The font is matplotlib's bundled DejaVu Sans, and text in an SVG is stored as
+outlines, so a figure is byte-for-byte the same on every computer.
 """
 
 from __future__ import annotations
@@ -28,25 +28,26 @@ from ..errors import printable
 
 P = ParamSpec("P")
 R = TypeVar("R")
-Look = dict[str, Any]  # of an artist, in matplotlib's words
+Look = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
 
 ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
 BLUE, VERMILLION, PURPLE, BLACK = "#0072B2", "#D55E00", "#CC79A7", "#000000"
 INK, SOFT, PALE, OFF = "#222222", "#595959", "#E6E6E6", "#C4C4C4"
 
 FONT = "DejaVu Sans"
-MISSING = "(?s)Glyph .* missing"  # a warning: a question in a script that the font lacks
+MISSING = "(?s)Glyph .* missing"  # matplotlib's warning for a character that the font lacks
+#: Font sizes in points. Text is measured at the last size, and the result is scaled.
 SMALL, NORMAL, LARGE, MEASURED = 7.0, 8.5, 12.0, 100.0
 
-#: In inches. Every panel has the same left edge, so that a moment stands at one place in all of them.
+#: The width and margins of a figure, in inches. All panels have the same margins, so their time axes line up.
 WIDTH, LEFT, RIGHT = 9.6, 1.2, 0.2
 
 STYLE: Look = {
     "font.family": [FONT],
     "font.size": NORMAL,
     "text.color": INK,
-    "text.hinting": "none",  # so that a text is as wide in every format
-    "text.parse_math": False,  # a question may hold a $
+    "text.hinting": "none",  # keeps text widths the same in every file format
+    "text.parse_math": False,  # a scenario's question may contain a $
     "axes.edgecolor": SOFT,
     "axes.labelcolor": INK,
     "axes.linewidth": 0.6,
@@ -67,27 +68,27 @@ STYLE: Look = {
 
 
 def styled(draw: Callable[P, R]) -> Callable[P, R]:
-    """Draw in this style whatever the user's own settings are, and leave those as they were."""
+    """Decorate a function so that it draws in swarmsim's style, without using or changing the user's settings."""
 
     @wraps(draw)
-    def drawn(*args: P.args, **kwargs: P.kwargs) -> R:
+    def wrapper(*args: P.args, **kwargs: P.kwargs) -> R:
         with style.context(["default", STYLE]):
             return draw(*args, **kwargs)
 
-    return drawn
+    return wrapper
 
 
 class Picture(Figure):
-    """A figure that shows itself in a notebook and saves to the same bytes each time; no window, no pyplot."""
+    """A figure that displays in a notebook and always saves to the same bytes. It needs no window and no pyplot."""
 
-    said = ""  # what it shows, in words: for those who cannot see it
+    said = ""  # a description of the figure, for readers who cannot see it
 
     @styled
     def savefig(self, fname: Any, *, transparent: bool | None = None, **settings: Any) -> None:
-        """As matplotlib's, in this style, and with nothing in the file that differs from run to run."""
+        """Save the figure as matplotlib does, in swarmsim's style and without metadata that varies between runs."""
         kind = settings.pop("format", None) or Path(str(fname)).suffix.lstrip(".").lower() or "svg"
         settings.setdefault("metadata", _metadata(kind, printable(self.said)))
-        for text in self.findobj(Text):  # a comment of an SVG file repeats it
+        for text in self.findobj(Text):  # an SVG file repeats each text in a comment
             text.set_text(printable(text.get_text()))
         with warnings.catch_warnings():
             warnings.filterwarnings("ignore", MISSING)
@@ -102,19 +103,19 @@ class Picture(Figure):
         return f"<{self.said or 'a figure'}>"
 
 
-def _metadata(kind: str, said: str) -> dict[str, Any]:
-    """Nothing that differs from run to run: no dates, no versions."""
+def _metadata(kind: str, title: str) -> dict[str, Any]:
+    """Return the file metadata for a format, without the dates and versions that would vary between runs."""
     if kind == "svg":
-        return {"Date": None, "Creator": "swarmsim", "Title": said}
+        return {"Date": None, "Creator": "swarmsim", "Title": title}
     if kind == "png":
-        return {"Software": "swarmsim", "Title": said}
+        return {"Software": "swarmsim", "Title": title}
     if kind == "pdf":
-        return {"CreationDate": None, "Creator": "swarmsim", "Producer": None, "Title": said}
+        return {"CreationDate": None, "Creator": "swarmsim", "Producer": None, "Title": title}
     return {}
 
 
 def panel(axes: Axes | None, height: float) -> Axes:
-    """The axes that were given, else those of a new picture with `height` inches for the panel."""
+    """Return `axes`, or if it is None, the axes of a new figure with a panel that is `height` inches high."""
     if axes is not None:
         return axes
     above, below = 0.35, 0.45
@@ -124,17 +125,17 @@ def panel(axes: Axes | None, height: float) -> Axes:
     return figure.add_axes(box)
 
 
-# ---- texts that fit ---------------------------------------------------------------------------------------
+# ---- fitting text -----------------------------------------------------------------------------------------
 
 
 def text_width(text: str, size: float = NORMAL, weight: str = "normal") -> float:
-    """In inches: the sum of its letters, so that it is quick; kerning makes some texts a little narrower."""
+    """Estimate a text's width in inches. For speed, this ignores kerning, which makes some texts a little narrower."""
     return sum(_advance(letter, weight) for letter in text) * size / 72
 
 
 @cache
 def _advance(letter: str, weight: str) -> float:
-    """How far a letter moves the pen, in sizes of the font; no letter is kerned beside a bar."""
+    """Return a character's width as a multiple of the font size, measured between bars because they have no kerning."""
     return (_measured(f"|{letter}|", weight) - _measured("||", weight)) / MEASURED
 
 
@@ -146,69 +147,71 @@ def _measured(text: str, weight: str) -> float:
     return float(width)
 
 
-def fitted(text: str, room: float, size: float = NORMAL, weight: str = "normal") -> str:
-    """The text, or as much of its beginning as fits into `room` inches, with an ellipsis."""
-    if text_width(text, size, weight) <= room:
+def fitted(text: str, max_width: float, size: float = NORMAL, weight: str = "normal") -> str:
+    """Shorten a text to `max_width` inches, replacing its end with an ellipsis."""
+    if text_width(text, size, weight) <= max_width:
         return text
     kept = text
-    while kept and text_width(kept + "…", size, weight) > room:
+    while kept and text_width(kept + "…", size, weight) > max_width:
         kept = kept[:-1]
     return kept.rstrip() + "…"
 
 
-def fitted_end(text: str, room: float, size: float = NORMAL) -> str:
-    """The text, or as much of its end: names that are long often differ only there."""
+def fitted_end(text: str, max_width: float, size: float = NORMAL) -> str:
+    """Shorten a text to `max_width` inches, keeping its end, because long names often differ only there."""
     kept = text
-    while text_width(kept if kept == text else "…" + kept, size) > room and len(kept) > 1:
+    while text_width(kept if kept == text else "…" + kept, size) > max_width and len(kept) > 1:
         kept = kept[1:]
     return kept if kept == text else "…" + kept
 
 
-def broken(text: str, room: float, lines: int, size: float = NORMAL) -> str:
-    """A long name in at most so many lines, broken after a hyphen or its like where it has one."""
+def broken(text: str, max_width: float, max_lines: int, size: float = NORMAL) -> str:
+    """Wrap a long name into at most `max_lines` lines, breaking after a hyphen or similar character if possible."""
     out: list[str] = []
-    while text and len(out) < lines - 1:
-        most = next((n for n in range(len(text), 1, -1) if text_width(text[:n], size) <= room), 1)
-        breaks = [i + 1 for i, letter in enumerate(text[:most]) if letter in "-_. "]
-        most = breaks[-1] if breaks and most < len(text) else most
-        out.append(text[:most])
-        text = text[most:]
-    return "\n".join([*out, fitted_end(text, room, size)] if text else out)
+    while text and len(out) < max_lines - 1:
+        length = next((n for n in range(len(text), 1, -1) if text_width(text[:n], size) <= max_width), 1)
+        breaks = [i + 1 for i, letter in enumerate(text[:length]) if letter in "-_. "]
+        length = breaks[-1] if breaks and length < len(text) else length
+        out.append(text[:length])
+        text = text[length:]
+    return "\n".join([*out, fitted_end(text, max_width, size)] if text else out)
 
 
-def wrapped(text: str, room: float, lines: int, size: float = NORMAL, weight: str = "normal") -> list[str]:
-    """The text in at most so many lines; what does not fit ends in an ellipsis."""
+def wrapped(text: str, max_width: float, max_lines: int, size: float = NORMAL, weight: str = "normal") -> list[str]:
+    """Wrap a text into at most `max_lines` lines. If it does not fit, the last line ends in an ellipsis."""
     out: list[str] = []
-    words = text.split()
-    while words and len(out) < lines - 1:
-        n = next((i for i in range(len(words), 0, -1) if text_width(" ".join(words[:i]), size, weight) <= room), 0)
+    tokens = text.split()
+    while tokens and len(out) < max_lines - 1:
+        n = next(
+            (i for i in range(len(tokens), 0, -1) if text_width(" ".join(tokens[:i]), size, weight) <= max_width), 0
+        )
         if not n:
             break
-        out.append(" ".join(words[:n]))
-        words = words[n:]
-    return [*out, fitted(" ".join(words), room, size, weight)] if words else out
+        out.append(" ".join(tokens[:n]))
+        tokens = tokens[n:]
+    return [*out, fitted(" ".join(tokens), max_width, size, weight)] if tokens else out
 
 
 def width_of(axes: Axes) -> float:
-    """Of the axes, in inches."""
+    """Return the width of the axes in inches."""
     figure = axes.get_figure(root=True)
     assert figure is not None, "axes without a figure"
     return float(axes.get_position().width * figure.get_figwidth())
 
 
 def row_height(axes: Axes) -> float:
-    """Of a row of the panel, in inches."""
+    """Return the height of one row of the panel in inches."""
     figure = axes.get_figure(root=True)
     assert figure is not None, "axes without a figure"
     low, high = sorted(axes.get_ylim())
     return float(axes.get_position().height * figure.get_figheight() / (high - low))
 
 
-# ---- heads, rows, keys ------------------------------------------------------------------------------------
+# ---- headers, rows and legends ----------------------------------------------------------------------------
 
 
 class Key(NamedTuple):
-    """One entry of a panel's legend: a patch, or a line where it has a `line` style or a `marker`."""
+    """One entry of a panel's legend. It is drawn as a patch, unless it has a `line` style or a `marker`."""
 
     label: str
     colour: str
@@ -220,27 +223,28 @@ class Key(NamedTuple):
 
 
 def head(axes: Axes, title: str, keys: Sequence[Key] = ()) -> None:
-    """The panel's title, and its legend at the right of the same line; keys that find no room are left out."""
-    inch = 1 / width_of(axes)
+    """Draw the panel's title, with the legend to its right. Legend entries that do not fit are left out."""
+    # `inch_x` and `inch_y` are one inch in axes coordinates.
+    inch_x = 1 / width_of(axes)
     figure = axes.get_figure(root=True)
     assert figure is not None
-    up = 1 / (axes.get_position().height * figure.get_figheight())
-    y = 1 + 0.13 * up
-    own: Look = {"transform": axes.transAxes, "clip_on": False}
-    axes.text(0, y, title, weight="bold", va="center", **own)
+    inch_y = 1 / (axes.get_position().height * figure.get_figheight())
+    y = 1 + 0.13 * inch_y
+    placement: Look = {"transform": axes.transAxes, "clip_on": False}
+    axes.text(0, y, title, weight="bold", va="center", **placement)
     x = 1.0
     for key in reversed(keys):
-        x -= text_width(key.label, SMALL + 0.5) * inch
-        if x - 0.3 * inch < text_width(title, NORMAL, "bold") * inch + 0.15 * inch:
+        x -= text_width(key.label, SMALL + 0.5) * inch_x
+        if x - 0.3 * inch_x < text_width(title, NORMAL, "bold") * inch_x + 0.15 * inch_x:
             break
-        axes.text(x, y, key.label, size=SMALL + 0.5, va="center", **own)
-        x -= 0.3 * inch
-        axes.add_artist(_sample(key, x, y, inch, up, axes))
-        x -= 0.14 * inch
+        axes.text(x, y, key.label, size=SMALL + 0.5, va="center", **placement)
+        x -= 0.3 * inch_x
+        axes.add_artist(_sample(key, x, y, inch_x, inch_y, axes))
+        x -= 0.14 * inch_x
 
 
 def mark(key: Key) -> Look:
-    """The look of a sign: filled, with a dark edge, so that it stands out from any ground and in grey."""
+    """Return the properties of a marker. Its dark edge keeps it visible on any background and in grayscale."""
     return {
         "marker": key.marker,
         "markersize": 5.0,
@@ -250,44 +254,44 @@ def mark(key: Key) -> Look:
     }
 
 
-def _sample(key: Key, x: float, y: float, inch: float, up: float, axes: Axes) -> Artist:
-    own: Look = {"transform": axes.transAxes, "clip_on": False}
+def _sample(key: Key, x: float, y: float, inch_x: float, inch_y: float, axes: Axes) -> Artist:
+    placement: Look = {"transform": axes.transAxes, "clip_on": False}
     if key.marker:
-        return Line2D([x + 0.17 * inch], [y], linestyle="", **mark(key), **own)
+        return Line2D([x + 0.17 * inch_x], [y], linestyle="", **mark(key), **placement)
     if key.line:
-        return Line2D([x, x + 0.25 * inch], [y, y], color=key.colour, linestyle=key.line, linewidth=1.3, **own)
-    tall = 0.11 * up * key.height
-    look: Look = {
+        return Line2D([x, x + 0.25 * inch_x], [y, y], color=key.colour, linestyle=key.line, linewidth=1.3, **placement)
+    height = 0.11 * inch_y * key.height
+    props: Look = {
         "facecolor": key.colour,
         "edgecolor": key.edge,
         "hatch": key.hatch or None,
         "linewidth": 0.5,
     }
-    return Rectangle((x, y - tall / 2), 0.25 * inch, tall, **look, **own)
+    return Rectangle((x, y - height / 2), 0.25 * inch_x, height, **props, **placement)
 
 
-def rows(axes: Axes, names: Sequence[str], scale: float = 0.0) -> None:
-    """One row below the other, the first on top: row `i` reaches from y = i down to i + 1.
+def rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> None:
+    """Set up one labeled row for each name, from the top down: row `i` reaches from y = i to y = i + 1.
 
-    `scale`: inches that stay free between the names and the axes.
+    `scale_width` inches are left free between the labels and the axes.
     """
     axes.set_ylim(max(len(names), 1), 0)
     size = min(NORMAL, row_height(axes) * 72 * 0.8)
-    lines = 1 if row_height(axes) < 0.5 else 3
-    shown = [broken(name, LEFT - 0.2 - scale, lines, size) for name in names]
+    max_lines = 1 if row_height(axes) < 0.5 else 3
+    shown = [broken(name, LEFT - 0.2 - scale_width, max_lines, size) for name in names]
     axes.set_yticks([i + 0.5 for i in range(len(names))], shown, size=size)
-    axes.tick_params(axis="y", length=0, pad=4 + scale * 72)
+    axes.tick_params(axis="y", length=0, pad=4 + scale_width * 72)
     axes.spines["left"].set_visible(False)
 
 
 def row_lines(axes: Axes, count: int) -> None:
-    """Thin lines between the rows."""
+    """Draw thin lines between the rows."""
     for i in range(1, count):
         axes.axhline(i, color=PALE, linewidth=0.6, zorder=0.6)
 
 
 def nothing(axes: Axes, text: str) -> None:
-    """Said in the middle of a panel that has nothing to show."""
+    """Show a message in the middle of a panel that has no data."""
     axes.set_ylim(1, 0)
     axes.set_yticks([])
     axes.spines["left"].set_visible(False)

@@ -1,7 +1,8 @@
-"""The figure of a parameter sweep: one panel for each measure, in a form that fits the axes (docs/sweeps.md#output).
+"""Draws the figure of a parameter sweep, with one panel for each measure (docs/sweeps.md#output).
 
-One axis of numbers gives a line with a band, and other values give distributions. A second axis gives several lines,
-or a heat map if both axes have at least three values. Runs that never recover are counted in words on every form.
+One numeric dimension gives a line with a confidence band, and other values give distributions. A second dimension gives
+several lines, or a heat map if both dimensions have at least three values. Every kind of plot states the number of runs
+that never recovered.
 """
 
 from __future__ import annotations
@@ -37,20 +38,20 @@ from .style import (
 #: A value with the bounds of its confidence interval, which are None if unknown.
 Estimate = tuple[float, float | None, float | None]
 
-#: At most so many rows, columns or ticks get a label.
+#: The maximum number of rows, columns or ticks that get a label.
 MAX_LABELS = 24
-#: At most so many runs of a variant are drawn as dots; they are evenly spaced in rank and include the extremes.
+#: The maximum number of a variant's runs drawn as dots. They are evenly spaced in rank and include the extremes.
 MAX_DOTS = 200
 
 
 class Dimension(NamedTuple):
     name: str
     labels: Sequence[str]
-    positions: Sequence[float] | None  # None: the values are not numbers
+    positions: Sequence[float] | None  # None if the values are not numbers
 
 
 class Panel(NamedTuple):
-    """One measure. Both lists follow the product of the dimensions."""
+    """The data for one measure. Both sequences are in the order of the Cartesian product of the dimensions."""
 
     title: str
     estimates: Sequence[tuple[Estimate, Estimate]]  # the median and the 95th percentile
@@ -58,26 +59,26 @@ class Panel(NamedTuple):
 
     @classmethod
     def of_rates(cls, title: str, rates: Sequence[Estimate]) -> Panel:
-        """A rate takes the place of the median. It has no percentile and no values of single runs."""
+        """Return a panel of rates. A rate takes the place of the median, and has no percentile and no samples."""
         return cls(title, [(rate, (nan, None, None)) for rate in rates], [()] * len(rates))
 
 
 @styled
 def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence[Panel]) -> Picture:
-    """Two panels side by side, and as many rows as needed."""
+    """Draw the panels in two columns, with as many rows as needed."""
     variants = len(panels[0].samples)
-    long = [one for one in dimensions if len(one.labels) > 2]
-    if len(long) == 1 and long[0].positions and variants <= 2 * len(long[0].labels):
+    long_dimensions = [dimension for dimension in dimensions if len(dimension.labels) > 2]
+    if len(long_dimensions) == 1 and long_dimensions[0].positions and variants <= 2 * len(long_dimensions[0].labels):
         draw, height = _lines, 2.7
-        key = "solid: median, with its 95% confidence interval · dashed: 95th percentile"
+        caption = "solid: median, with its 95% confidence interval · dashed: 95th percentile"
     elif len(dimensions) > 1 and variants > 8:
         draw, height = _heat_map, 1.1 + 0.38 * min(variants / len(dimensions[-1].labels), MAX_LABELS)
-        key = "each cell: the median, and the 95th percentile in brackets"
+        caption = "each cell: the median, and the 95th percentile in brackets"
     else:
         draw, height = _distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
-        key = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
+        caption = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
     if not panels[-1].samples[0]:
-        key = key.replace("median", "median or rate")
+        caption = caption.replace("median", "median or rate")
     columns = min(2, len(panels))
     rows = ceil(len(panels) / columns)
     figure = Picture(
@@ -85,43 +86,43 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     )
     figure.said = f"{heading}: {', '.join(panel.title for panel in panels)}"
     figure.suptitle(fitted_end(heading, 4), size=LARGE, weight="bold")
-    figure.supxlabel(key, size=SMALL + 1, color=SOFT)
+    figure.supxlabel(caption, size=SMALL + 1, color=SOFT)
     for n, panel in enumerate(panels, 1):
         axes = figure.add_subplot(rows, columns, n)
         axes.set_title(panel.title, loc="left", weight="bold", size=9.5)
         draw(axes, dimensions, panel)
-        if draw is not _lines and n % 2 == 0:  # the rows are those of the panel on the left
+        if draw is not _lines and n % 2 == 0:  # the panel on the left already labels the rows
             axes.set_ylabel("")
             axes.tick_params(labelleft=False)
     return figure
 
 
 def _lines(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
-    along = max(dimensions, key=lambda one: len(one.labels))
-    other = next((one for one in dimensions if one is not along), Dimension("", [""], None))
-    positions = along.positions or []
+    x_dimension = max(dimensions, key=lambda dimension: len(dimension.labels))
+    other = next((dimension for dimension in dimensions if dimension is not x_dimension), Dimension("", [""], None))
+    positions = x_dimension.positions or []
     order = sorted(range(len(positions)), key=positions.__getitem__)
     x = [positions[n] for n in order]
-    for series, (label, colour, marker) in enumerate(zip(other.labels, (BLUE, VERMILLION), "os", strict=False)):
-        cells = [n * len(other.labels) + series if along is dimensions[0] else series * len(x) + n for n in order]
+    for series, (label, color, marker) in enumerate(zip(other.labels, (BLUE, VERMILLION), "os", strict=False)):
+        cells = [n * len(other.labels) + series if x_dimension is dimensions[0] else series * len(x) + n for n in order]
         medians, p95 = zip(*(panel.estimates[cell] for cell in cells), strict=True)
-        middle, low, high = ([_finite(one[part]) for one in medians] for part in range(3))
-        axes.fill_between(x, low, high, color=colour, alpha=0.2, linewidth=0)
-        axes.plot(x, middle, color=colour, marker=marker, markersize=4, label=fitted_end(label, 2), clip_on=False)
-        axes.plot(x, [_finite(one[0]) for one in p95], color=colour, linestyle="--", linewidth=1, marker="_")
+        middle, low, high = ([_finite(estimate[part]) for estimate in medians] for part in range(3))
+        axes.fill_between(x, low, high, color=color, alpha=0.2, linewidth=0)
+        axes.plot(x, middle, color=color, marker=marker, markersize=4, label=fitted_end(label, 2), clip_on=False)
+        axes.plot(x, [_finite(estimate[0]) for estimate in p95], color=color, linestyle="--", linewidth=1, marker="_")
         for at, cell in zip(x, cells, strict=True) if len(x) <= MAX_LABELS else ():
-            place: Look = {"transform": axes.get_xaxis_transform(), "ha": "center", "va": "top"}
-            axes.text(at, 1 - 0.12 * series, _never(panel.samples[cell], "\n"), color=colour, size=SMALL, **place)
+            placement: Look = {"transform": axes.get_xaxis_transform(), "ha": "center", "va": "top"}
+            axes.text(at, 1 - 0.12 * series, _never(panel.samples[cell], "\n"), color=color, size=SMALL, **placement)
     if x[0] > 0 and x[-1] / x[0] >= 16 and x[len(x) // 2] < x[-1] / 3:
         axes.set_xscale("log")
         axes.minorticks_off()
     step = ceil(len(x) / 12)
-    axes.set_xticks(x[::step], [along.labels[n] for n in order][::step])
+    axes.set_xticks(x[::step], [x_dimension.labels[n] for n in order][::step])
     axes.update_datalim([(x[0], 0), (x[-1], 0)])
     axes.margins(x=0.08, y=0.2 + 0.2 * len(other.labels) if any(map(_never, panel.samples)) else 0.08)
     axes.set_ylim(bottom=min(0, axes.dataLim.y0))
     axes.yaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
-    axes.set_xlabel(fitted_end(along.name, 4))
+    axes.set_xlabel(fitted_end(x_dimension.name, 4))
     axes.grid(axis="y", color=PALE, linewidth=0.6)
     if other.name:
         axes.legend(title=fitted_end(other.name, 3.8), frameon=False, ncols=2)
@@ -139,36 +140,36 @@ def _distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) ->
         axes.plot([_finite(median[1]), _finite(median[2])], [y, y], color=INK, linewidth=2)
         axes.plot([_finite(median[0])], [y], "D", color="white", markeredgecolor=INK, markersize=5)
         axes.plot([_finite(p95[0])], [y], "|", color=INK, markersize=14, markeredgewidth=1.2)
-        labelled: list[float] = []
+        labeled: list[float] = []
         for value, count in Counter(values).most_common(2):  # equal values hide each other
-            if count > max(1, len(sample) / 10) and all(abs(value - other) > width / 7 for other in labelled):
+            if count > max(1, len(sample) / 10) and all(abs(value - other) > width / 7 for other in labeled):
                 axes.annotate(f"{count} runs", (value, y + 0.27), ha="center", va="top", color=SOFT, size=SMALL)
-                labelled.append(value)
-        place: Look = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
-        axes.text(0.99, y, _never(sample, "\n"), color=VERMILLION, size=SMALL, **place)
-    room = 0.3 if any(map(_never, panel.samples)) else 0.08  # on the right, for the count of those runs
-    axes.set_xlim(low - 0.08 * width, low + (1 + room) * width)
+                labeled.append(value)
+        placement: Look = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
+        axes.text(0.99, y, _never(sample, "\n"), color=VERMILLION, size=SMALL, **placement)
+    right_margin = 0.3 if any(map(_never, panel.samples)) else 0.08  # for the count of unfinished runs
+    axes.set_xlim(low - 0.08 * width, low + (1 + right_margin) * width)
     axes.xaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
 
 
 def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
-    *others, across = dimensions
-    width = len(across.labels)
+    *others, x_dimension = dimensions
+    width = len(x_dimension.labels)
     medians = [_finite(median[0]) for median, _ in panel.estimates]
     known = [0, *filter(isfinite, medians)]
     low, high = min(known), max(known) or 1
     cells = [medians[n : n + width] for n in range(0, len(medians), width)]
-    colours = colormaps["Blues"].with_extremes(bad="#F6C9A8")
-    image = axes.imshow(cells, cmap=colours, vmin=low, vmax=high, aspect="auto", interpolation="none")
+    colors = colormaps["Blues"].with_extremes(bad="#F6C9A8")
+    image = axes.imshow(cells, cmap=colors, vmin=low, vmax=high, aspect="auto", interpolation="none")
     if width <= 8 and len(cells) <= MAX_LABELS:
         for n, (median, p95) in enumerate(panel.estimates):
             text = _number(median[0]) + ("" if isnan(p95[0]) or median[0] == inf else f" [{_number(p95[0])}]")
             lines = [text.replace(" ", "\n") if width > 4 else text, _never(panel.samples[n])]
-            look: Look = {"color": "white" if medians[n] - low > 0.55 * (high - low) else INK}
-            look["size"] = NORMAL if width <= 4 and not lines[1] else SMALL
-            axes.text(n % width, n // width, "\n".join(filter(None, lines)), ha="center", va="center", **look)
+            props: Look = {"color": "white" if medians[n] - low > 0.55 * (high - low) else INK}
+            props["size"] = NORMAL if width <= 4 and not lines[1] else SMALL
+            axes.text(n % width, n // width, "\n".join(filter(None, lines)), ha="center", va="center", **props)
     else:
         never = any(map(_never, panel.samples))
         axes.figure.colorbar(
@@ -177,18 +178,20 @@ def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
         axes.plot([n % width for n in marked], [n // width for n in marked], "x", color=VERMILLION, markersize=3)
     step = ceil(width / 10)
-    axes.set_xticks(range(0, width, step), [fitted_end(label, 3.2 * step / width) for label in across.labels[::step]])
-    axes.set_xlabel(fitted_end(across.name, 4))
+    axes.set_xticks(
+        range(0, width, step), [fitted_end(label, 3.2 * step / width) for label in x_dimension.labels[::step]]
+    )
+    axes.set_xlabel(fitted_end(x_dimension.name, 4))
     _label_rows(axes, others)
 
 
 def _label_rows(axes: Axes, dimensions: Sequence[Dimension]) -> None:
-    labels = [", ".join(labels) for labels in product(*(one.labels for one in dimensions))]
+    labels = [", ".join(labels) for labels in product(*(dimension.labels for dimension in dimensions))]
     step = ceil(len(labels) / MAX_LABELS)
     axes.set_yticks(range(0, len(labels), step), [fitted_end(label, 1.8) for label in labels[::step]])
     axes.set_ylim(len(labels) - 0.5, -0.5)
     room = 0.6 + 0.38 * min(len(labels), MAX_LABELS)
-    axes.set_ylabel("\n".join(broken(one.name, room, 2) for one in dimensions))
+    axes.set_ylabel("\n".join(broken(dimension.name, room, 2) for dimension in dimensions))
 
 
 def _finite(value: float | None) -> float:
@@ -203,7 +206,7 @@ def _number(value: float) -> str:
 
 def _never(sample: Sequence[float], space: str = " ") -> str:
     counts = {"recovered": sample.count(inf), "measured": sum(map(isnan, sample))}
-    return "\n".join(f"{count} not{space}{what}" for what, count in counts.items() if count)
+    return "\n".join(f"{count} not{space}{outcome}" for outcome, count in counts.items() if count)
 
 
 __all__ = ["Dimension", "Panel", "sweep_figure"]

@@ -1,4 +1,4 @@
-"""The time axis: seconds, or minutes, hours and days where a run is long; and how a duration is said."""
+"""Draws the time axis, in seconds or, for long runs, in minutes, hours or days. Also formats durations."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from .style import PALE
 
 SECOND: Micros = 1_000_000
 MINUTE, HOUR, DAY = 60, 3_600, 86_400
-#: Steps between ticks, in seconds; below the first, 1, 2 and 5 of a power of ten.
+#: The possible intervals between ticks, in seconds. Shorter intervals are 1, 2 or 5 times a power of ten.
 STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, HOUR, 2 * HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR]
 STEPS += [days * DAY for days in (1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000)]
-TICKS = 12  # at most
+TICKS = 12
 
 
 def end_of(history: History, end: float | None = None) -> Micros:
-    """When the picture ends: `end` (seconds) if given, else with the last event; never at 0 s."""
+    """Return the time at which a plot ends: `end` (in seconds) if given, or else the last event. Never returns 0."""
     return (history.end if end is None else round(end * 1e6)) or SECOND
 
 
 def time_axis(axes: Axes, history: History, end: Micros, labels: bool = True) -> None:
-    """From 0 s to the end; with `labels` the numbers and their unit, else only faint lines."""
+    """Set up the x-axis from 0 s to `end`. Without `labels`, draw only the grid lines."""
     seconds = end / 1e6
     axes.set_xlim(0, seconds)
     step = step_of(seconds)
@@ -38,7 +38,7 @@ def time_axis(axes: Axes, history: History, end: Micros, labels: bool = True) ->
 
 
 def step_of(seconds: float) -> float:
-    """The smallest good step that needs at most `TICKS` of them."""
+    """Return the smallest round interval that divides the axis into at most `MAX_TICKS` parts."""
     small = [m * 10.0**p for p in range(-6, 0) for m in (1, 2, 5)]
     return next((s for s in [*small, *map(float, STEPS)] if seconds / s <= TICKS), STEPS[-1] * 10)
 
@@ -52,7 +52,7 @@ def unit(seconds: float) -> str:
 
 
 def clock(at: float, step: float, seconds: float) -> str:
-    """A tick's label in the axis's unit."""
+    """Return the label of the tick at `at`, in the unit of an axis that is `seconds` long."""
     kind = unit(seconds)
     if kind == "seconds":
         return f"{at:g}" if step < 1 else f"{at:.0f}"
@@ -64,7 +64,7 @@ def clock(at: float, step: float, seconds: float) -> str:
 
 
 def said(time: Micros) -> str:
-    """`0.3 s`, `16.4 s`, `12 min 5 s`, `2 h 3 min`, `40 d 1 h`."""
+    """Format a duration: `0.3 s`, `16.4 s`, `12 min 5 s`, `2 h 3 min` or `40 d 1 h`."""
     seconds = time / 1e6
     if seconds < 100:
         return f"{seconds:.3g} s" if seconds < 0.1 else f"{seconds:.1f} s"

@@ -1,7 +1,7 @@
-"""The reachability graph as a picture: hosts on a circle, and a line for each link that works.
+"""Draws the reachability graph: hosts on a circle, with a line for each link that works.
 
-A plain line works in both directions, an arrow only in its own. Managers are squares and all other hosts circles.
-In a large cluster, hosts that the partitions treat alike share one symbol.
+A plain line works in both directions, and an arrow in one direction only. Managers are squares, and all other hosts are
+circles. In a large cluster, hosts that the partitions affect in the same way are drawn as one symbol.
 """
 
 from __future__ import annotations
@@ -34,6 +34,8 @@ LINK = Key("working link", SOFT, line="-")
 
 
 class Snapshot(NamedTuple):
+    """The time and the port for which one graph is drawn."""
+
     at: Micros
     port: str
 
@@ -45,7 +47,7 @@ class Symbol(NamedTuple):
 
 
 def snapshots(history: History, until: Micros) -> list[Snapshot]:
-    """The times at which the active partitions change, once for each port that they affect."""
+    """Return each time at which the active partitions change, once for each port that they affect."""
     reachability = history.reachability
     times = [at for at in reachability.blocks.times if at <= until]
     return [Snapshot(at, split.port) for at in times for split in reachability.splits(at)]
@@ -60,62 +62,69 @@ def topology(
     at: float | None = None,
     port: int | str | None = None,
 ) -> Axes:
-    """Which hosts can reach each other during each partition.
+    """Plot which hosts can reach each other during each partition.
 
-    `at` (in seconds) and `port` select one time and one port. Without a partition the graph is that of the end.
+    `at` (in seconds) and `port` select one time and one port. If there is no partition, the graph shows the end of the
+    run.
     """
     history = read(trace)
     until = history.end if end is None else round(end * 1e6)
-    chosen = None if port is None else checked_port(port)
+    chosen_port = None if port is None else checked_port(port)
     if at is None:
-        found = list(dict.fromkeys(Snapshot(one.at, chosen or one.port) for one in snapshots(history, until)))
+        choices = list(
+            dict.fromkeys(Snapshot(choice.at, chosen_port or choice.port) for choice in snapshots(history, until))
+        )
     else:
         until = round(at * 1e6)
-        found = [] if chosen else [Snapshot(until, split.port) for split in history.reachability.splits(until)]
-    found = found or [Snapshot(until, chosen or CONTROL)]
-    shown = found[:MAX_GRAPHS]
+        choices = [] if chosen_port else [Snapshot(until, split.port) for split in history.reachability.splits(until)]
+    choices = choices or [Snapshot(until, chosen_port or CONTROL)]
+    shown = choices[:MAX_GRAPHS]
     axes = panel(axes, HEIGHT)
     width = width_of(axes)
     axes.set(xlim=(0, width), ylim=(HEIGHT, 0))
     axes.set_axis_off()
-    room = width / len(shown)
-    used = [key for i, one in enumerate(shown) for key in _graph(axes, history, one, (i + 0.5) * room, room)]
-    more = f" (first {len(shown)} of {len(found)})" if len(found) > len(shown) else ""
+    graph_width = width / len(shown)
+    used = [
+        key
+        for i, choice in enumerate(shown)
+        for key in _graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
+    ]
+    more = f" (first {len(shown)} of {len(choices)})" if len(choices) > len(shown) else ""
     keys = [key for key in (QUORUM, NO_QUORUM, CONNECTED, CUT_OFF, DOWN) if key in used]
     head(axes, f"Reachability{more}", [*keys, LINK])
     return axes
 
 
-def _graph(axes: Axes, history: History, snapshot: Snapshot, middle: float, room: float) -> list[Key]:
+def _graph(axes: Axes, history: History, choice: Snapshot, middle: float, width: float) -> list[Key]:
     """Draw one graph, and return the keys that it uses."""
-    at, port = snapshot
+    at, port = choice
     symbols = _symbols(history, history.reachability.split(at, port), at)
     hidden = sum(len(symbol.hosts) for symbol in symbols[MAX_SYMBOLS:])
     symbols = symbols[:MAX_SYMBOLS]
-    angles = {one.hosts[0]: 2 * pi * (i + 0.5) / len(symbols) for i, one in enumerate(symbols)}
-    centre = 0.26 + RADIUS + 0.1
-    places = {name: (middle - RADIUS * sin(angle), centre - RADIUS * cos(angle)) for name, angle in angles.items()}
+    angles = {symbol.hosts[0]: 2 * pi * (i + 0.5) / len(symbols) for i, symbol in enumerate(symbols)}
+    center = 0.26 + RADIUS + 0.1
+    places = {name: (middle - RADIUS * sin(angle), center - RADIUS * cos(angle)) for name, angle in angles.items()}
     graph = history.reachability.graph(at, port, places)
     for a, b in graph.edges:
         if not graph.has_edge(b, a):
-            look: Look = {"mutation_scale": 8, "shrinkA": 7, "shrinkB": 7, "color": INK, "linewidth": 0.8}
-            axes.add_patch(FancyArrowPatch(places[a], places[b], arrowstyle="-|>", **look))
+            props: Look = {"mutation_scale": 8, "shrinkA": 7, "shrinkB": 7, "color": INK, "linewidth": 0.8}
+            axes.add_patch(FancyArrowPatch(places[a], places[b], arrowstyle="-|>", **props))
         elif a < b:
             axes.plot(*zip(places[a], places[b], strict=True), color=SOFT, linewidth=0.7, zorder=1)
-    short = short_names(history)
+    names = short_names(history)
     for symbol in symbols:
         name = symbol.hosts[0]
-        _symbol(axes, symbol, places[name], angles[name], _label(symbol, short, room / 2 - RADIUS - 0.2))
+        _symbol(axes, symbol, places[name], angles[name], _label(symbol, names, width / 2 - RADIUS - 0.2))
     used_by = "Raft" if history.only_raft and port == CONTROL else PORTS[port]
     caption = f"at {said(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
-    axes.text(middle, HEIGHT - 0.2, fitted(caption, room - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
+    axes.text(middle, HEIGHT - 0.2, fitted(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
     if hidden:
         axes.text(middle, HEIGHT - 0.06, f"{hidden} more hosts are not shown", size=SMALL, ha="center", color=SOFT)
     return [symbol.key for symbol in symbols]
 
 
 def _symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
-    """In the order of the circle: hosts on the same side of a partition are neighbours."""
+    """Return the symbols in their order on the circle, in which hosts on the same side of a partition are adjacent."""
     reachability = history.reachability
     members = reachability.membership.at(at).members
     cut_off = set(split.cut_off)
@@ -129,30 +138,30 @@ def _symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
             return QUORUM if split.quorum else NO_QUORUM
         return CONNECTED
 
-    alike: dict[tuple[int, Key, bool], list[str]] = {}
+    similar: dict[tuple[int, Key, bool], list[str]] = {}
     for i, group in enumerate(reachability.groups(reachability.hosts(at), at)):
         for name in group:
-            alike.setdefault((i, key(name), name in members), []).append(name)
-    grouped = [Symbol(names, look, manager) for (_, look, manager), names in alike.items()]
-    everyone = [one._replace(hosts=[name]) for one in grouped for name in one.hosts]
-    managers = [
-        one._replace(hosts=hosts)
-        for one in grouped
-        for hosts in ([[name] for name in one.hosts] if one.manager else [one.hosts])
+            similar.setdefault((i, key(name), name in members), []).append(name)
+    grouped = [Symbol(names, legend_key, manager) for (_, legend_key, manager), names in similar.items()]
+    all_separate = [symbol._replace(hosts=[name]) for symbol in grouped for name in symbol.hosts]
+    managers_separate = [
+        symbol._replace(hosts=hosts)
+        for symbol in grouped
+        for hosts in ([[name] for name in symbol.hosts] if symbol.manager else [symbol.hosts])
     ]
-    return next((symbols for symbols in (everyone, managers) if len(symbols) <= MAX_SYMBOLS), grouped)
+    return next((symbols for symbols in (all_separate, managers_separate) if len(symbols) <= MAX_SYMBOLS), grouped)
 
 
-def _label(symbol: Symbol, short: Mapping[str, str], room: float) -> str:
+def _label(symbol: Symbol, names: Mapping[str, str], max_width: float) -> str:
     more = f"\n+ {len(symbol.hosts) - 1}" if len(symbol.hosts) > 1 else ""
-    return fitted_end(short[symbol.hosts[0]], room, SMALL + 0.5) + more
+    return fitted_end(names[symbol.hosts[0]], max_width, SMALL + 0.5) + more
 
 
 def _symbol(axes: Axes, symbol: Symbol, place: tuple[float, float], angle: float, label: str) -> None:
     (x, y), key = place, symbol.key
-    look: Look = {"facecolor": key.colour, "edgecolor": key.edge, "hatch": key.hatch or None, "linewidth": 0.6}
-    square = Rectangle((x - SYMBOL, y - SYMBOL), 2 * SYMBOL, 2 * SYMBOL, zorder=2, **look)
-    axes.add_patch(square if symbol.manager else Circle(place, SYMBOL, zorder=2, **look))
+    props: Look = {"facecolor": key.colour, "edgecolor": key.edge, "hatch": key.hatch or None, "linewidth": 0.6}
+    square = Rectangle((x - SYMBOL, y - SYMBOL), 2 * SYMBOL, 2 * SYMBOL, zorder=2, **props)
+    axes.add_patch(square if symbol.manager else Circle(place, SYMBOL, zorder=2, **props))
     right, down = -sin(angle), -cos(angle)
     align = "center" if abs(right) < 0.1 else "left" if right > 0 else "right"
     axes.text(
