@@ -1,7 +1,8 @@
-"""What the history knows of a run, as plain values for the browser: compact, and the same bytes for the same run.
+"""Converts the history of a run to compact JSON values for the viewer. The same run gives the same bytes.
 
-A value over time is `[times, values]`; times are microseconds, each counted from the one before. Texts that come often
-stand once, in `strings`, and are named by their number.
+A value that changes over time is encoded as `[times, values]`, where each time is the number of microseconds since the
+previous one. Frequent texts are stored once, in `strings`, and referred to by index. The "picture" is the viewer's
+animated view of the cluster.
 """
 
 from __future__ import annotations
@@ -52,10 +53,10 @@ from ..trace.recorder import Recorded, Trace
 T = TypeVar("T")
 Plain = dict[str, Any]
 
-#: How many violations of one check the picture can name.
+#: The maximum number of violations of one check that the picture can show.
 MAX_BROKEN = 20
 
-#: Fields that the picture needs besides those in an event's sentence.
+#: Fields that the picture needs in addition to those in an event's sentence.
 _PICTURED: Mapping[type, tuple[str, ...]] = {
     ev.TaskChanged: ("template",),
     ev.ServiceChanged: ("template", "image", "service"),
@@ -72,20 +73,20 @@ _PICTURED: Mapping[type, tuple[str, ...]] = {
 
 
 class Strings(dict[str, int]):
-    """Each text once; `strings[text]` is its number."""
+    """A table of interned strings. `strings[text]` returns the index of a text, and adds the text if it is new."""
 
     def __missing__(self, text: str) -> int:
         number = self[text] = len(self)
         return number
 
 
-@lru_cache(typed=True)  # enums of different classes are equal where their numbers are
+@lru_cache(typed=True)  # enums of different classes compare equal if their numbers do
 def named(value: IntEnum) -> str:
     return value.name
 
 
 def said(value: Any) -> str:
-    """A field's value in words: `RUNNING`, `w1, w2`; nothing for None. A table becomes JSON."""
+    """Format an event's field as `RUNNING` or `w1, w2`. None becomes "", and a tuple of tuples becomes JSON."""
     if value is None:
         return ""
     if isinstance(value, IntEnum):
@@ -96,15 +97,15 @@ def said(value: Any) -> str:
 
 
 def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None) -> Plain:
-    """All that the page shows beside its head."""
+    """Return all data that the page shows, apart from its header."""
     strings = Strings()
-    alone = history.only_raft
+    raft_only = history.only_raft
     order = {name: i for i, name in enumerate(urgent(history, scenario))}
     nodes = sorted(history.nodes.by_name.values(), key=lambda node: order[node.name])
-    listed = {} if alone else store_nodes(history.trace)
+    listed = {} if raft_only else store_nodes(history.trace)
     return {
         "end": history.end,
-        "raft": alone,
+        "raft": raft_only,
         "leader": steps(history.nodes.leader),
         "nodes": [node_data(node) | _node_details(history, node) for node in nodes],
         "listed": {
@@ -113,8 +114,8 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.marks],
         "services": [
-            service_data(one, history.downtime[name].outages, history.unreachable[name])
-            for name, one in history.services.by_name.items()
+            service_data(service, history.downtime[name].outages, history.unreachable[name])
+            for name, service in history.services.by_name.items()
         ],
         "clients": [_client(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
@@ -123,7 +124,7 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         "verdicts": _verdicts(verdicts),
         "events": events_data(history.trace.events, history.actions, strings),
         "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
-        "timeouts": {seq: strings[timeout_text(one)] for seq, one in history.election_timeouts.items()},
+        "timeouts": {seq: strings[timeout_text(timeout)] for seq, timeout in history.election_timeouts.items()},
         "effects": {act.seq: texts for act in history.entries.acts if (texts := partition_effects(history, act.seq))},
         "network": _network(history),
         **links_data(history.reachability),
@@ -132,15 +133,15 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
     }
 
 
-def steps(function: StepFunction[T], plain: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
-    """With `since`, it begins with the last value before that time."""
+def steps(function: StepFunction[T], convert: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
+    """Encode a value over time as `[times, values]`, starting with the last value before the time `since`."""
     first = max(0, bisect_left(function.times, since) - 1)
     values = function.values[first:]
-    return [deltas(function.times[first:]), values if plain is None else list(map(plain, values))]
+    return [deltas(function.times[first:]), values if convert is None else list(map(convert, values))]
 
 
 def deltas(numbers: Sequence[int]) -> list[int]:
-    """Each as counted from the one before, the first from 0."""
+    """Return the first number, followed by the difference between each number and the previous one."""
     return [*numbers[:1], *map(sub, numbers[1:], numbers)]
 
 
@@ -166,8 +167,8 @@ def _node_details(history: History, node: Node) -> Plain:
     log = history.logs.logs.get(node.name)
     return {
         "log": [
-            [life.first, life.last, life.term, life.start, life.until, life.applied, int(life.snapshot)]
-            for life in sorted(log.lives)
+            [span.first, span.last, span.term, span.start, span.until, span.applied, int(span.snapshot)]
+            for span in sorted(log.lives)
         ]
         if log is not None
         else [],
@@ -175,18 +176,18 @@ def _node_details(history: History, node: Node) -> Plain:
 
 
 def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
-    """By host: the node objects that the store has of it, the present one first, then what it was before."""
+    """Map each host to its node objects in the store over time: the current object first, then any former ones."""
     nodes = Nodes()
-    found: dict[str, StepFunction[Any]] = {}
+    by_host: dict[str, StepFunction[Any]] = {}
     for recorded in trace.of(*nodes.handlers):
         e = recorded.event
         nodes.handlers[type(e)](recorded)
-        everyone = type(e) in (SwarmReady, MembershipChanged, NewClusterForced)
-        for name in list(found) if everyone else (e.node, e.id) if type(e) is NodeChanged else ():
+        affects_all = type(e) in (SwarmReady, MembershipChanged, NewClusterForced)
+        for name in list(by_host) if affects_all else (e.node, e.id) if type(e) is NodeChanged else ():
             rows = _objects(nodes, name)
-            if rows or name in found:
-                found.setdefault(name, StepFunction([])).put(recorded.at, rows)
-    return found
+            if rows or name in by_host:
+                by_host.setdefault(name, StepFunction([])).put(recorded.at, rows)
+    return by_host
 
 
 def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
@@ -209,23 +210,25 @@ def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
 
 
 def _network(history: History) -> list[Any]:
-    """Over time: what the partitions mean, in sentences."""
-    found = StepFunction[Any]([])
+    """Return the sentences that describe the partitions over time."""
+    texts = StepFunction[Any]([])
     for at in history.reachability.changes():
-        found.put(at, explain_partitions(history, at))
-    return steps(found)
+        texts.put(at, explain_partitions(history, at))
+    return steps(texts)
 
 
 def links_data(reachability: Reachability, since: int = 0) -> Plain:
-    """Over time: the active partitions, and the members of the Raft group."""
+    """Return the active partitions and the Raft members over time."""
 
-    def block(one: Block) -> Plain:
-        sides = {"nodes": sorted(one.nodes), "peers": sorted(one.peers)}
-        return {"seq": one.seq, **sides, "inward": one.inward, "outward": one.outward, "port": one.port}
+    def block_data(block: Block) -> Plain:
+        sides = {"nodes": sorted(block.nodes), "peers": sorted(block.peers)}
+        return {"seq": block.seq, **sides, "inward": block.inward, "outward": block.outward, "port": block.port}
 
     return {
-        "blocks": steps(reachability.blocks, lambda blocks: list(map(block, blocks)), since),
-        "members": steps(reachability.membership, lambda one: sorted({*one.members, *one.outgoing}), since),
+        "blocks": steps(reachability.blocks, lambda blocks: list(map(block_data, blocks)), since),
+        "members": steps(
+            reachability.membership, lambda membership: sorted({*membership.members, *membership.outgoing}), since
+        ),
     }
 
 
@@ -233,14 +236,14 @@ def links_data(reachability: Reachability, since: int = 0) -> Plain:
 
 
 def service_data(service: Service, outages: Iterable[Outage], unreachable: StepFunction[int], since: int = 0) -> Plain:
-    held = StepFunction[Any](None)
+    stored = StepFunction[Any](None)
     for recorded in service.events:
         e = recorded.event
         row = [e.id, e.mode, e.replicas, e.completions, e.iteration, e.image, ", ".join(e.ports), said(e.update)]
-        held.put(recorded.at, None if e.action == "REMOVE" else row)
+        stored.put(recorded.at, None if e.action == "REMOVE" else row)
     return {
         "name": service.name,
-        "held": steps(held, None, since),
+        "held": steps(stored, None, since),
         "serving": steps(service.serving, None, since),
         "wanted": steps(service.wanted, None, since),
         "listed": steps(service.listed, None, since),
@@ -263,9 +266,10 @@ def _client(client: Client) -> Plain:
 
 
 def task_data(task: Task, strings: Strings, pipeline: Iterable[int] = ()) -> list[Any]:
-    """What does not change, and the events that changed the rest: the number of a removal is negative.
+    """Return a task's constant fields, the `seq` of each event that changed it, and its container over time.
 
-    The last item lists the task's other steps in the pipeline, those that are not its own writes.
+    The `seq` of a removal is negated. The last item lists the task's other steps in the pipeline, which are not writes
+    to the task.
     """
     last = task.last
     changes = [-recorded.seq if recorded.event.action == "REMOVE" else recorded.seq for recorded in task.events]
@@ -275,7 +279,7 @@ def task_data(task: Task, strings: Strings, pipeline: Iterable[int] = ()) -> lis
     return [*fixed, changes, steps(task.container, strings.__getitem__), deltas(others)]
 
 
-# ---- entries, what is worth a line, verdicts ------------------------------------------------------------------
+# ---- timeline entries, timeline lines and verdicts ------------------------------------------------------------
 
 
 def act_data(act: Act, history: History) -> Plain:
@@ -290,22 +294,22 @@ def act_data(act: Act, history: History) -> Plain:
 
 
 def _fault(e: FaultStarted) -> Plain:
-    """`peers` only for a lasting fault of links. Which links a partition blocks is in `blocks`."""
+    """Return a fault's details. Only a lasting link fault has `peers`; `blocks` has the links that are blocked."""
     peers = {"peers": list(e.peers)} if e.disturbs_links and not e.at_once else {}
     return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
 
 
 def _story(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
-    """The lines of the printed timeline: when, the event, the mark, the words."""
+    """Return the time, event number, mark and texts of each line of the printed timeline."""
     if history.ready is None:
         return []
-    wrong = [one for verdict in verdicts for one in verdict.broken]
-    groups = gather([*collect(history), *broken(wrong)])
-    return [[g.at, g.notes[0].seq, mark(g), words_of(g, history)] for g in groups]
+    violations = [violation for verdict in verdicts for violation in verdict.broken]
+    groups = gather([*collect(history), *broken(violations)])
+    return [[group.at, group.notes[0].seq, mark(group), words_of(group, history)] for group in groups]
 
 
 def _joins(trace: Trace) -> Iterable[list[Any]]:
-    """Lines on tokens and certificates, which the printed timeline leaves out."""
+    """Yield lines about join tokens and certificates, which the printed timeline leaves out."""
     for recorded in trace.of(NodeChanged, ev.RoleTaken):
         e, role = recorded.event, recorded.event.role.name.lower()
         cause = trace[recorded.cause].event if recorded.cause else None
@@ -316,18 +320,20 @@ def _joins(trace: Trace) -> Iterable[list[Any]]:
 
 
 def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
-    """`link`: to the event that was wrong, or to the moment. What is excused is found by its words."""
-    wrong = {one.said(verdict.name): f"#e={one.seq}" for verdict in verdicts for one in verdict.broken}
+    """Encode the verdicts. `link` points to the violating event, matched by its text, or else to the verdict's time."""
+    links = {
+        violation.said(verdict.name): f"#e={violation.seq}" for verdict in verdicts for violation in verdict.broken
+    }
     return [
         {
             "state": str(v.state),
             "name": v.name,
             "seen": v.seen,
             "quiet": v.is_quiet,
-            "broken": [[one.at, one.text] for one in v.broken[:MAX_BROKEN]],
+            "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_BROKEN]],
             "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
-            "link": wrong.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
-            "more": [[text, wrong.get(text, "")] for text in v.details],
+            "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
+            "more": [[text, links.get(text, "")] for text in v.details],
         }
         for v in verdicts
     ]
@@ -337,7 +343,7 @@ def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
 
 
 class _Numbers(dict[Any, int]):
-    """The number of the text that says a value of one field: each value is put into words once."""
+    """A cache from the values of one field to their indexes in the string table, so that each is formatted once."""
 
     def __init__(self, strings: Strings) -> None:
         self._strings = strings
@@ -353,7 +359,7 @@ def _fields(kind: Any) -> list[tuple[int, bool]]:
 
 
 def events_data(trace: Sequence[Recorded], actions: Mapping[int, Action], strings: Strings) -> Plain:
-    """Columns. `cause` counts back from the event; `values` has, for each kind, its fields over all events of it.
+    """Encode the events as columns. `cause` is the distance back to the cause, and `values` has each kind's fields.
 
     A kind is a class of events together with the stage's action, because each action has its own sentence.
     """

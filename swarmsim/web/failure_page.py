@@ -1,4 +1,4 @@
-"""The page of a run of a programming lab, which was stopped at a failure."""
+"""Builds the HTML report for a run of a programming lab that stopped at a failure."""
 
 from __future__ import annotations
 
@@ -11,10 +11,12 @@ from .data import Plain, run_data
 from .html import Page, _written
 
 
-def page_of_failure(trace: Trace, rule: str, seen: str, remarks: Sequence[str], picture: Plain) -> Page:
-    """It opens at the trace's last event, which is the failure."""
+def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Plain) -> Page:
+    """Return a page that opens at the failure, which is the last event of the trace."""
     history, last = History(trace), trace.events[-1]
-    broken = Broken(last.at, last.seq, rule, seen)
-    verdicts = [Verdict(rule, FAIL, broken.said(rule), broken=(broken,))]
-    data = run_data(history, verdicts) | {"picture": picture | {"failed": True, "mistake": f"The mistake: {seen}."}}
+    violation = Broken(last.at, last.seq, rule, observation)
+    verdicts = [Verdict(rule, FAIL, violation.said(rule), broken=(violation,))]
+    data = run_data(history, verdicts) | {
+        "picture": picture | {"failed": True, "mistake": f"The mistake: {observation}."}
+    }
     return _written(data, history, rule, [FAIL], verdicts, remarks, {})

@@ -1,7 +1,8 @@
-"""Puts the page together: the head and the table of what happened as HTML, the data, and the browser's code.
+"""Assembles the viewer's page from the HTML of its header and timeline, the run's data, and the browser's code.
 
-Nothing in the page depends on when or where it was written. The policy allows this code and this style by their hashes,
-and nothing else: no other script runs, and nothing is loaded.
+Nothing in the page depends on when or where it was written. Its content security policy allows only this code and this
+style, by their hashes, so no other script runs and nothing is loaded. The "picture" is the page's animated view of the
+cluster.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from .data import Plain, run_data
 from .pace import pace
 from .recording import Recording
 
-#: The browser's code that every page has, each module after those that it imports.
+#: The JavaScript modules of every page. Each module comes after those that it imports.
 SHARED = (
     "dom.js", "model.js", "docker.js", "state.js", "recording.js", "captions.js", "lanes.js", "ring.js", "raft_logs.js",
     "raft_clients.js", "view_raft.js", "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js",
@@ -38,17 +39,17 @@ SHARED = (
 )  # fmt: skip
 MODULES = (*SHARED, "main.js")
 LIVE_MODULES = (*SHARED, "actions.js", "shortcuts.js", "live.js")
-#: Nodes with a column in the table of what happened.
+#: The maximum number of nodes that get a column in the timeline table.
 MAX_COLUMNS = 8
-#: As high as a notebook shows it, in pixels.
+#: The height of the page in a notebook, in pixels.
 HEIGHT = 760
 
 
 class Extension(NamedTuple):
-    """What a live page gets besides its own modules.
+    """Code and style to add to a live page.
 
-    `code` shares their scope and must start the page, with `openLive(transport)`. `policy` has the directives of the
-    content security policy that its transport needs.
+    `code` runs in the scope of the page's own modules, and must start the page with `openLive(transport)`. `policy`
+    holds the content security policy directives that its transport needs.
     """
 
     code: str
@@ -56,12 +57,12 @@ class Extension(NamedTuple):
     policy: str = "connect-src 'self'"
 
 
-#: The page of `swarmsim play`, which sends its requests to `api` beside it.
+#: The page of `swarmsim play`, which sends its requests to the relative URL `api`.
 LOCAL = Extension("openLocal();")
 
 
 class Page(str):
-    """The page as text; a notebook shows it as a page."""
+    """The HTML of a page, as a string that a notebook displays in a frame."""
 
     __slots__ = ()
 
@@ -76,21 +77,23 @@ class Page(str):
 
 
 def page(result: Result, cluster: ClusterDescription | None = None, recording: Recording | None = None) -> Page:
-    """The page of a run. Without a `recording` of it, the picture has no messages and no timers."""
+    """Return the page of a run. Without a `recording` of the run, the picture shows no messages and no timers."""
     scenario = result.scenario
     data = run_data(result.history, result.verdicts, scenario)
     data["picture"] = _picture(result.history, result.state, cluster, recording)
-    off = scenario.words.get("without") if scenario.without else None
-    again = {"Again": result.again}
-    if off and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
-        again["With the rule enabled"] = f"{result.again} --with {off[0]}"
+    disabled_rules = scenario.words.get("without") if scenario.without else None
+    commands = {"Again": result.again}
+    if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
+        commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
     question = scenario.question[:1].upper() + scenario.question[1:]
-    said = [result.state, *worst_said(result.history), *facts(result), f"digest {result.digest[:12]}"]
-    return _written(data, result.history, question or scenario.name, said, result.verdicts, remarks(result), again)
+    summary = [result.state, *worst_said(result.history), *facts(result), f"digest {result.digest[:12]}"]
+    return _written(
+        data, result.history, question or scenario.name, summary, result.verdicts, remarks(result), commands
+    )
 
 
 def _picture(history: History, state: str, cluster: ClusterDescription | None, recording: Recording | None) -> Plain:
-    """How the picture opens. A run without services is about Raft."""
+    """Return the initial settings of the picture. A run without services opens in the Raft view."""
     return {
         "recording": None if recording is None else recording.since(),
         "pace": {"speed": history.end / 60e6 or 1} if cluster is None else pace(cluster),
@@ -101,7 +104,7 @@ def _picture(history: History, state: str, cluster: ClusterDescription | None, r
 
 
 def live_page(extension: Extension = LOCAL, error: str = "", entries: Sequence[str] = ()) -> Page:
-    """The page for a live simulation. Its data comes from a session; `entries` are for readers without scripts."""
+    """Return the page for a live simulation, whose data comes from a session. `entries` appear without JavaScript."""
     listed = "".join(f"<li><code>{escape(entry)}</code></li>" for entry in entries)
     return _filled(
         script(LIVE_MODULES, extension.code),
@@ -124,36 +127,36 @@ def _filled(code: str, extension: Extension | None = None, **parts: str) -> Page
 
 
 def page_of_trace(trace: Trace, name: str) -> Page:
-    """The page of a saved trace, with the verdicts that it records and a warning if it has none."""
+    """Return the page of a saved trace, with the verdicts that it records, or a warning if it has none."""
     history, saved = History(trace), saved_result(trace)
     worst = [] if saved.is_truncated else worst_said(history)  # an outage may last longer than the trace
-    said = [saved.state, *worst, *(saved.facts or [simulated(history.end)])]
-    said += [f"digest {saved.digest[:12]}"] if saved.digest else []
-    said.append(f"replayed from {name}")
+    summary = [saved.state, *worst, *(saved.facts or [simulated(history.end)])]
+    summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
+    summary.append(f"replayed from {name}")
     question = saved.question[:1].upper() + saved.question[1:]
-    again = {"Again": saved.again} if saved.again else {}
+    commands = {"Again": saved.again} if saved.again else {}
     data = run_data(history, saved.verdicts) | {"picture": _picture(history, saved.state, None, None)}
-    return _written(data, history, question or name, said, saved.verdicts, saved.remarks, again, saved.warnings)
+    return _written(data, history, question or name, summary, saved.verdicts, saved.remarks, commands, saved.warnings)
 
 
 def _written(
     data: Plain,
     history: History,
     question: str,
-    said: Sequence[str],
+    summary: Sequence[str],
     verdicts: Sequence[Verdict],
     remarks: Sequence[str],
     commands: Mapping[str, str],
     warnings: Sequence[str] = (),
 ) -> Page:
     names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
-    heads = ["seconds", *short_names(names), "event"]
-    badges = _headline(said[0], verdicts)
+    headings = ["seconds", *short_names(names), "event"]
+    badges = _headline(summary[0], verdicts)
     result = [
-        f'<h2>Result</h2><p class="facts">{escape(" · ".join(said))}</p>',
+        f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
         *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
         f'<ul class="verdicts" aria-label="Verdicts">{"".join(map(_verdict, _gathered(data["verdicts"])))}</ul>',
-        *(f"<p>{what}: <code>{escape(command)}</code></p>" for what, command in commands.items()),
+        *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
     ]
     return _filled(
         script(),
@@ -163,7 +166,7 @@ def _written(
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {escape(text)}.</p>' for text in warnings),
         result="\n".join(result),
-        heads="".join(f"<th>{escape(head)}</th>" for head in heads),
+        heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
         story="".join(_line(history, names, *line) for line in data["story"]),
         requests=_table(table(history)),
         legend=escape(_legend(data["raft"])),
@@ -172,32 +175,32 @@ def _written(
 
 
 def _headline(state: str, verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
-    """The badges beside the question, as (colour, text).
+    """Return the badges next to the question, as (the state that sets the color, text).
 
-    A scenario that expects a violation passes when a check is violated. Its page says what happened to that check, and
-    has the run's state too if something else is wrong.
+    A scenario that expects a violation passes when a check is violated. Its badge says what happened to that check, and
+    the run's own state is added only if something else did not pass.
     """
-    expected = [one for one in verdicts if one.violates and one.state != "UNKNOWN"]
+    expected = [verdict for verdict in verdicts if verdict.violates and verdict.state != "UNKNOWN"]
     badges = []
-    for one in expected:
-        if one.state == "PASS":
-            badges.append(("FAIL", f"VIOLATED: {one.violates}, as expected"))
+    for verdict in expected:
+        if verdict.state == "PASS":
+            badges.append(("FAIL", f"VIOLATED: {verdict.violates}, as expected"))
         else:
-            badges.append(("PASS", f"SAFE: {one.violates} is not violated"))
-    rest = {str(one.state) for one in verdicts if one not in expected} - {"PASS"}
-    return badges if expected and not rest else [*badges, (state, state)]
+            badges.append(("PASS", f"SAFE: {verdict.violates} is not violated"))
+    other_states = {str(verdict.state) for verdict in verdicts if verdict not in expected} - {"PASS"}
+    return badges if expected and not other_states else [*badges, (state, state)]
 
 
 def _table(rows: Sequence[Sequence[str]]) -> str:
-    """Nothing where there are no rows; the first has the heads."""
+    """Return an HTML table whose first row has the headings, or "" if there are no rows."""
     if not rows:
         return ""
-    heads, *cells = (
+    headings, *cells = (
         "".join(f"<{tag}>{escape(text)}</{tag}>" for text in row)
         for tag, row in zip(["th", *["td"] * (len(rows) - 1)], rows, strict=True)
     )
     body = "".join(f"<tr>{row}</tr>" for row in cells)
-    return f'<table class="requests"><thead><tr>{heads}</tr></thead><tbody>{body}</tbody></table>'
+    return f'<table class="requests"><thead><tr>{headings}</tr></thead><tbody>{body}</tbody></table>'
 
 
 def _legend(raft: bool) -> str:
@@ -209,39 +212,45 @@ def _legend(raft: bool) -> str:
 
 
 def _gathered(verdicts: Sequence[Plain]) -> list[Plain]:
-    """What is always checked, and holds, shares one line."""
+    """Combine the standard checks that passed into one line."""
     quiet = [v for v in verdicts if v["quiet"]]
-    named = {"state": "PASS", "name": ", ".join(v["name"] for v in quiet), "seen": NOTHING_SEEN, "more": [], "link": ""}
-    return [v for v in verdicts if v not in quiet] + ([named] if quiet else [])
+    combined = {
+        "state": "PASS",
+        "name": ", ".join(v["name"] for v in quiet),
+        "seen": NOTHING_SEEN,
+        "more": [],
+        "link": "",
+    }
+    return [v for v in verdicts if v not in quiet] + ([combined] if quiet else [])
 
 
 def _verdict(verdict: Plain) -> str:
     text = _linked(f"{verdict['name']}: {verdict['seen']}", verdict["link"])
-    more = "".join(f'<div class="more">{_linked(*one)}</div>' for one in verdict["more"])
-    broken = verdict["link"] or any(link for _, link in verdict["more"])
-    is_wanted = verdict["state"] == "PASS" and broken and verdict["of_violation"]
-    return f'<li class="{verdict["state"]}"><b>{"EXPECTED" if is_wanted else verdict["state"]}</b>{text}{more}</li>'
+    more = "".join(f'<div class="more">{_linked(*detail)}</div>' for detail in verdict["more"])
+    has_link = verdict["link"] or any(link for _, link in verdict["more"])
+    is_expected = verdict["state"] == "PASS" and has_link and verdict["of_violation"]
+    return f'<li class="{verdict["state"]}"><b>{"EXPECTED" if is_expected else verdict["state"]}</b>{text}{more}</li>'
 
 
 def _linked(text: str, link: str) -> str:
     return f'<a href="{link}">{escape(text)}</a>' if link else escape(text)
 
 
-def _line(history: History, names: Sequence[str], at: int, seq: int, mark: str, words: Sequence[str]) -> str:
-    first, *more = words
+def _line(history: History, names: Sequence[str], at: int, seq: int, mark: str, texts: Sequence[str]) -> str:
+    first, *more = texts
     text = f'<a href="#e={seq}">{escape(f"{mark} {first}" if mark else first)}</a>'
-    text += "".join(f'<div class="more">{escape(one)}</div>' for one in more)
+    text += "".join(f'<div class="more">{escape(line)}</div>' for line in more)
     cells = "".join(f'<td class="cell">{escape(_cell(history, name, at))}</td>' for name in names)
     return f'<tr data-at="{at}" data-seq="{seq}"><td>{at / 1e6:.3f}</td>{cells}<td>{text}</td></tr>'
 
 
 def _cell(history: History, name: str, at: int) -> str:
-    """The number is a term in a Raft-only cluster, and a count of containers in a swarm, so each gets its own sign."""
+    """Return a node's cell, with `T` before a term (in a Raft-only cluster) or `▪` before a container count."""
     return re.sub(r"(?=\d)", " T" if history.only_raft else " ▪", cell_of(history, name, at), count=1).strip()
 
 
 def embedded(data: Any) -> str:
-    """JSON that no browser takes for HTML."""
+    """Serialize data as JSON that is safe to embed in HTML."""
     text = json.dumps(data, ensure_ascii=False, check_circular=False, separators=(",", ":"))
     return text.replace("<", "\\u003c").replace("\u2028", "\\u2028").replace("\u2029", "\\u2029")
 
@@ -257,7 +266,7 @@ def source(name: str) -> str:
 
 @cache
 def script(modules: Sequence[str] = MODULES, more: str = "") -> str:
-    """The modules as one: their names are different, so what they import from each other is there."""
+    """Join the modules into one script. Their top-level names are unique, so imports and exports can be dropped."""
     joined = "\n".join([*map(source, modules), more, ""])
     joined = re.sub(r"^import [^;]*;\n", "", joined, flags=re.MULTILINE)
     return '"use strict";\n{\n' + re.sub(r"^export ", "", joined, flags=re.MULTILINE) + "}\n"

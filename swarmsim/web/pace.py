@@ -1,18 +1,18 @@
-"""How fast the picture plays at first, and how much time its axis shows."""
+"""Chooses the viewer's initial playback speed, and how much time its axis shows."""
 
 from __future__ import annotations
 
 from ..cluster import ClusterDescription
 from ..machine import SECOND
 
-#: Seconds on the wall that the shortest election timeout, and one message, should take in a Raft-only cluster.
+#: How many real seconds the shortest election timeout, and one message, should take in a Raft-only cluster.
 TIMEOUT_TAKES, MESSAGE_TAKES = 6.0, 0.5
-#: Messages that are this much faster than an election timeout are not worth slowing down for.
+#: Playback is not slowed down for messages that are this many times faster than an election timeout.
 NEGLIGIBLE = 500
 
 
 def pace(cluster: ClusterDescription) -> dict[str, float]:
-    """`speed` in simulated seconds per second, and `window` in microseconds. A swarm plays in real time."""
+    """Return `speed` in simulated seconds per second, and `window` in microseconds. A swarm plays in real time."""
     if not cluster.only:
         return {"speed": 1, "window": 60 * SECOND}
     timeout, latency = cluster.swarm.election_tick * cluster.swarm.raft.tick, cluster.latency[0]

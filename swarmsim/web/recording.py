@@ -1,15 +1,15 @@
-"""What the picture needs and the trace leaves out: single messages, election timers, and each Raft server's state.
+"""Records the details that the viewer animates but the trace leaves out: messages, timers and Raft state.
 
-A `Recording` watches a cluster and changes nothing in it, so a run has the same digest with and without one. It is a
-list of rows that only grows. Each row begins with its type and its time:
+A `Recording` observes a cluster without changing it, so a run has the same digest with and without one. It is an
+append-only list of rows. Each row starts with its type and its time, followed by these values:
 
     message    src, dst, protocol, kind, delay, arrives, fields
     discarded  src, dst, protocol, the time at which it would have arrived, kind
-    server     node, and its `Server` state as a list, or None while no Raft server runs there
-    timer      node, the deadline of its election timer (None: it does not run), and the timer's full length
+    server     node, and its `RecordedServer` as a list, or None while no Raft server runs there
+    timer      node, the deadline of its election timer (None if stopped), and the timer's full length
     log        node, first index, [term, text] for each entry from there on
     suspects   node, and the nodes that its gossip suspects; the trace has only suspicions from its own probes
-    expiry     node, when the dispatcher will mark it as down if it stays silent (None: never), and the grace period
+    expiry     node, when the dispatcher will mark it as down if it stays silent (or None), and the grace period
     addresses  task, and the addresses that the allocator gave it
     audience   task and network, and the nodes on that network when the task's endpoint was first learned
 """
@@ -35,16 +35,16 @@ from ..sim.network import ANSWER, Packet
 from ..store.actions import Proposal
 from ..trace import events as ev
 
-#: How many entries or statements of one message are listed.
+#: The maximum number of log entries or gossip statements that are listed for one message.
 MAX_PARTS = 6
 #: The limit for an HTML report: about 1.3 MB.
 MAX_REPORT_ROWS = 15_000
-#: The Cluster view shows no more nodes, and each `expiry` and `audience` row costs a look at all of them.
+#: The Cluster view shows at most this many nodes, and each `expiry` and `audience` row requires a scan of all nodes.
 MAX_NODES_WATCHED = 48
 
 
 class Server(NamedTuple):
-    """The state of Raft's Figure 2. `votes` belongs to a candidate and `progress` to a leader."""
+    """A server's state, as in Figure 2 of the Raft paper. Only candidates have `votes`, and leaders `progress`."""
 
     role: str
     term: int
@@ -60,29 +60,30 @@ class Server(NamedTuple):
 
 
 class Recording:
-    """`until`: the time at which `limit` rows were reached and the recording stopped; None while it goes on."""
+    """An observer of a cluster that collects up to about `limit` rows."""
 
     def __init__(self, cluster: Cluster, limit: int) -> None:
         self.rows: list[list[Any]] = []
+        # The time at which the limit was reached and recording stopped, or None while it continues.
         self.until: Micros | None = None
         self._cluster = cluster
         self._limit = limit
         self._managers = dict.fromkeys(name for name, node in cluster.nodes.items() if node.raft)
         self._known_events = len(cluster.trace)
-        self._gossip_due: list[tuple[Micros, str]] = []  # a heap
+        self._gossip_due: list[tuple[Micros, str]] = []  # a heap of (arrival time, receiver)
         self._suspects: dict[str, list[str]] = {}
         self._expiries: dict[str, Micros] = {}
         self._dispatcher_acted = True
         self._endpoints: set[str] = set()
         self._states: dict[str, Any] = {}
         self._timers: dict[str, Micros | None] = {}
-        self._logs: dict[str, dict[int, tuple[int, int]]] = {}  # by index: the term, and which data it holds
+        self._logs: dict[str, dict[int, tuple[int, int]]] = {}  # node -> index -> term and hash of the data
         cluster.network.observer = self
         cluster.env.after_each_microsecond(self.look)
         self.look()
 
     def since(self, first: int = 0) -> dict[str, Any]:
-        """The rows from that one on, for the browser."""
+        """Return the rows from index `first` on, for the browser."""
         return {"rows": self.rows[first:], "until": self.until}
 
     def _add(self, kind: str, *values: Any) -> None:
@@ -105,7 +106,7 @@ class Recording:
 
     # -- servers --
     def look(self) -> None:
-        """Add a row for everything that has changed in a Raft server, or in what gossip suspects."""
+        """Add a row for each change in a Raft server, a dispatcher's deadlines, or gossip's suspicions."""
         if self.until is not None:
             return
         cluster = self._cluster
@@ -158,8 +159,12 @@ class Recording:
         self._endpoints.add(endpoint)
         drivers = {name: host.drivers.get("gossip") for name, host in self._cluster.hosts.items()}
         machines = {name: driver.machine for name, driver in drivers.items() if driver}
-        on = [name for name, one in machines.items() if isinstance(one, Gossip) and network in one.state.db.own]
-        self._add("audience", endpoint, on)
+        members = [
+            name
+            for name, machine in machines.items()
+            if isinstance(machine, Gossip) and network in machine.state.db.own
+        ]
+        self._add("audience", endpoint, members)
 
     def _look_at_dispatchers(self) -> None:
         self._dispatcher_acted = False
@@ -184,15 +189,15 @@ class Recording:
 
     def _look_at(self, name: str, raft: RaftNode) -> None:
         raw, log = raft.raw, raft.raw.log
-        progress = [(id, one.match_index, one.next_index) for id, one in raw.peers] if raw.role is LEADER else []
-        end = log.first_index, log.last_index, log.last_term()
+        progress = [(id, peer.match_index, peer.next_index) for id, peer in raw.peers] if raw.role is LEADER else []
+        log_extent = log.first_index, log.last_index, log.last_term()
         role = raw.role, raw.current_term, raw.voted_for, raw.leader_id, len(raw.votes)
-        state = end, role, log.commit_index, raw.conf, progress, raft.skips_heartbeats
-        before = self._states.get(name)
-        if state == before:
+        state = log_extent, role, log.commit_index, raw.conf, progress, raft.skips_heartbeats
+        previous = self._states.get(name)
+        if state == previous:
             return
         self._states[name] = state
-        if before is None or before[0] != end:
+        if previous is None or previous[0] != log_extent:
             self._look_at_log(name, raft)
 
         def host(id: int) -> str:
@@ -214,7 +219,7 @@ class Recording:
         self._add("server", name, list(server))
 
     def _look_at_log(self, name: str, raft: RaftNode) -> None:
-        """Record the end of the log, back to the last entry that is known already."""
+        """Record the end of the log, back to the last entry that is already recorded."""
         log, known = raft.raw.log, self._logs.setdefault(name, {})
         while known and next(reversed(known)) > log.last_index:
             known.popitem()
@@ -231,12 +236,12 @@ class Recording:
 
 
 def _identity(entry: Entry) -> int:
-    """Tells proposed values apart where a disabled rule lets two leaders write in one term."""
+    """Distinguish proposed values, in case a disabled rule lets two leaders write in the same term."""
     return hash(entry.data) if isinstance(entry.data, str) else 0
 
 
 def _content(entry: Entry) -> str:
-    """`x=1`, `6 tasks`, `add member`; empty for the entry with which a leader opens its term."""
+    """Summarize an entry as `x=1`, `6 tasks` or `members`. The no-op that starts a leader's term gives ""."""
     data = entry.data
     if isinstance(data, Proposal):
         kinds = Counter(type(action.new).__name__.lower() for action in data.actions)
@@ -247,7 +252,7 @@ def _content(entry: Entry) -> str:
 
 
 def _describe(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
-    """The protocol, the kind and the fields of a message that the picture shows. `call` marks calls and answers."""
+    """Return a message's protocol, kind and fields, or None if it is not shown. `call` marks calls and answers."""
     body = packet.body
     between_servers = packet.src.machine == packet.dst.machine == "raft"
     if type(body) is Call:
@@ -262,8 +267,8 @@ def _describe(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
         return "raft", type(body.message).__name__, _raft_fields(body.message)
     if packet.dst.machine == "gossip" and packet.src.machine == "gossip" and packet.src != packet.dst:
         fields: dict[str, Any] = {"target": body.target} if hasattr(body, "target") else {}
-        news = [_statement(part) for part in getattr(body, "parts", ())[:MAX_PARTS]]
-        return "gossip", type(body).__name__, fields | ({"news": news} if news else {})
+        statements = [_statement(part) for part in getattr(body, "parts", ())[:MAX_PARTS]]
+        return "gossip", type(body).__name__, fields | ({"news": statements} if statements else {})
     return None
 
 

@@ -1,7 +1,7 @@
-"""The data of a run that is still going on, in pieces: the browser gets only what is new to it.
+"""Produces the viewer's data for a live run in increments, so that the browser receives only what is new.
 
-A piece has the shape of `data.run_data`, without the parts that need a pass over the whole run. Its cost depends on
-what has happened since the last piece, and hardly on the length of the run.
+An increment has the shape of `data.run_data`, without the parts that need a pass over the whole run. Its cost depends
+on what has happened since the last increment, and hardly at all on the length of the run.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from ..trace import events as ev
 from ..trace.recorder import Trace
 from .data import Plain, Strings, act_data, events_data, links_data, node_data, service_data, steps, task_data
 
-#: The end of an outage that is not over: later than any run, and exact as a JavaScript number.
+#: The end time of an ongoing outage. It is later than any run, and exact as a JavaScript number.
 OPEN: Micros = 2**52
 _LINKS = {ev.FaultStarted, ev.FaultEnded, ev.MembershipChanged, ev.NewClusterForced, ev.SwarmReady}
 
@@ -35,25 +35,25 @@ class Updates:
         self._unreachable: dict[str, StepFunction[int]] = {}
 
     def _services(self, since: Micros) -> list[Plain]:
-        """Outages are measured again only after a count has changed, or an entry has begun or ended."""
+        """Return the services' data. Outages are recomputed only if a count changed or an entry started or ended."""
         history = self._history
         services = history.services.by_name
         acts = sum(1 + (act.over_at is not None) for act in history.entries.acts)
-        changes = sum(1 + len(one.levels) for one in services.values()), acts
-        if changes != self._measured_at:
-            self._measured_at = changes
+        version = sum(1 + len(service.levels) for service in services.values()), acts
+        if version != self._measured_at:
+            self._measured_at = version
             self._downtime, self._unreachable = read_downtime(history, OPEN), read_unreachable(history)
         return [
-            service_data(one, self._downtime[name].outages, self._unreachable[name], since)
-            for name, one in services.items()
+            service_data(service, self._downtime[name].outages, self._unreachable[name], since)
+            for name, service in services.items()
         ]
 
     def after(self, seq: int) -> Plain | None:
-        """What the events after that one have changed; None if there are none."""
+        """Return the changes caused by the events after `seq`, or None if there are no such events."""
         trace, history = self._trace, self._history
-        unheard, self._heard = trace.events[self._heard :], len(trace)
-        self._actions.read(unheard)
-        for recorded in unheard:
+        unread, self._heard = trace.events[self._heard :], len(trace)
+        self._actions.read(unread)
+        for recorded in unread:
             history.hear(recorded)
         events = trace.events[seq:]
         if not events:
@@ -72,7 +72,9 @@ class Updates:
             "tasks": [task_data(history.tasks.by_id[id], strings) for id in touched if id in history.tasks.by_id],
             "acts": [act_data(act, history) for act in acts],
             "events": events_data(events, self._actions.found, strings),
-            "timeouts": {at: strings[timeout_text(one)] for at, one in timeouts.items() if at > seq},
+            "timeouts": {
+                event_seq: strings[timeout_text(timeout)] for event_seq, timeout in timeouts.items() if event_seq > seq
+            },
             **({} if kinds.isdisjoint(_LINKS) else links_data(Reachability(trace, history.nodes), since)),
             "strings": list(strings),
         }
