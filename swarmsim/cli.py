@@ -1,8 +1,8 @@
-"""The command line; `swarmsim --help` lists its commands.
+"""Registers the commands of the command line, and turns their errors into messages and exit codes.
 
-Everything heavy is imported by the command that needs it, so `swarmsim --help` is quick. Exit codes
-(docs/running.md#exit-codes): 0 PASS, 1 FAIL or UNKNOWN, 2 the user's mistake, 3 a bug in swarmsim, 4 two runs of one
-seed differed, 130 Ctrl-C, 141 the output was not read to its end.
+Slow imports are left to the command that needs them, so that `swarmsim --help` is quick. The exit codes
+(docs/running.md#exit-codes) are 0 for PASS, 1 for FAIL or UNKNOWN, 2 for a user error, 3 for a bug in swarmsim, 4 if
+two runs of one seed differed, 130 for Ctrl-C, and 141 for a broken pipe.
 """
 
 from __future__ import annotations
@@ -60,8 +60,8 @@ app = typer.Typer(
 )
 
 
-def _version(wanted: bool) -> None:
-    if wanted:
+def _version(requested: bool) -> None:
+    if requested:
         from . import __version__
 
         print(f"swarmsim {__version__}, Python {sys.version.split()[0]}")
@@ -172,17 +172,17 @@ STARTER = (
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a command and return its exit code; never show a traceback."""
     arguments = list(sys.argv[1:] if arguments is None else arguments)
-    gc.set_threshold(500_000, 10, 10)  # what is imported stays: looking through it would take a tenth of a start
-    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")  # looking for them reads all installed packages
+    gc.set_threshold(500_000, 10, 10)  # imports create no garbage, and scanning them costs a tenth of the startup time
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")  # plugin discovery reads all installed packages
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's threads would only spin while a figure is drawn
-    atexit.register(gc.freeze)  # Python's last look for garbage would take a sixth of a short command
+    atexit.register(gc.freeze)  # the final garbage collection would take a sixth of a short command
     try:
         with tracking_inputs():
             code = _dispatch(arguments)
         sys.stdout.flush()
         return code
     except SwarmsimError as error:
-        if isinstance(error.__cause__, Exception):  # what a class of the user's raised
+        if isinstance(error.__cause__, Exception):  # an exception raised by a user's class
             _show_traceback(error.__cause__)
         say(error, file=sys.stderr)
         return MISTAKE
@@ -202,12 +202,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return _bug(error, arguments)
 
 
-#: Errors of a redirected output. Errors of files that were asked for carry the name of the file.
+#: Errors from a redirected stdout. Errors from output files differ in that they carry the name of the file.
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
 def _write_no_more() -> None:
-    """Discard what is left in the buffer: it would fail again when Python ends."""
+    """Discard the rest of the stdout buffer, because flushing it would fail again when Python exits."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
@@ -216,11 +216,11 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 
 
 def _app_for(arguments: list[str]) -> typer.Typer:
-    """With only the command that is called, if one is: typer would read the options of all."""
-    called = [one for one in app.registered_commands if one.name in arguments[:1]]
+    """Return the app with only the requested command, if any, so that typer does not parse the options of all."""
+    requested = [command for command in app.registered_commands if command.name in arguments[:1]]
     smaller = copy.copy(app)
-    smaller.registered_commands = called or app.registered_commands
-    smaller.registered_groups = [] if called else app.registered_groups
+    smaller.registered_commands = requested or app.registered_commands
+    smaller.registered_groups = [] if requested else app.registered_groups
     return smaller
 
 
@@ -248,7 +248,7 @@ def _dispatch(arguments: list[str]) -> int:
 
 
 def _show_traceback(error: Exception) -> None:
-    """Where the environment asks for it."""
+    """Print the traceback if `SWARMSIM_TRACEBACK` is set."""
     if os.environ.get("SWARMSIM_TRACEBACK"):
         import traceback
 

@@ -1,4 +1,4 @@
-"""A live cluster for notebooks and scripts: create a service, crash a node, and look at Docker's tables.
+"""Provides `Cluster`, a live swarm for notebooks and scripts: create a service, crash a node, and see the effect.
 
     swarm = swarmsim.Cluster(managers=3, workers=3, seed=1)
     swarm.create("web", image="nginx:1.27", replicas=6)
@@ -7,9 +7,9 @@
     swarm.run_for("20s")
     swarm.plot()
 
-Every fault and every step of scenario files is a method here, with the same settings: `partition`, `delay`, `update`,
+Every fault and step of a scenario file is also a method, with the same settings: `partition`, `delay`, `update`,
 `promote`, `rollback` and so on (docs/python.md). Time passes only in `run_for` and `run_until`, and while a step waits
-for its answer. The work is done by `runner.live.Simulation`.
+for its answer. `Cluster` is a thin layer over `runner.live.Simulation`.
 """
 
 from __future__ import annotations
@@ -44,11 +44,12 @@ if TYPE_CHECKING:
     from .runner.timeline import Fate
     from .web import Page
 
+#: How often `run_until` evaluates its condition.
 STEP: Micros = 10_000
 
 Steps = Generator[Any, Any, Any]
 
-#: Settings that are keys at the top of a scenario. The others are keys of its `cluster:`.
+#: Settings that are top-level keys of a scenario. All other settings are keys of its `cluster:`.
 _TOP = ("without", "components", "checks", "env")
 
 
@@ -75,20 +76,20 @@ class Cluster:
         if _looks_like_a_scenario(managers):
             raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
         self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
-        words = _scenario_words({"managers": managers, "workers": workers, **settings}, seed)
+        data = _scenario_words({"managers": managers, "workers": workers, **settings}, seed)
         if scenario is None:
             defaults = {"managers": 3, "workers": 0 if settings.get("only") else 3}
-            cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **words.pop("cluster", {})}
-            start = Scenario(cluster=cluster, **words)
+            cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **data.pop("cluster", {})}
+            initial = Scenario(cluster=cluster, **data)
         elif not _looks_like_a_scenario(scenario):
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {said(scenario)}")
         else:
-            start = scenario if isinstance(scenario, Scenario) else load(scenario, set=_variables(words.get("env")))
-            if words.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
-                start = start.but(**words)
-        if start.by_invariants:  # they judge a second run of the exported scenario
+            initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_variables(data.get("env")))
+            if data.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
+                initial = initial.but(**data)
+        if initial.by_invariants:  # invariants are checked on a second run, of the exported scenario
             self._check_exportable()
-        self.simulation = Simulation(up_to_date(start, seed), seed, gossip=gossip, overrides=self._overrides)
+        self.simulation = Simulation(up_to_date(initial, seed), seed, gossip=gossip, overrides=self._overrides)
 
     def __getattr__(self, name: str) -> Any:
         if name in VERBS:
@@ -99,8 +100,8 @@ class Cluster:
             raise AttributeError(name)
         if hasattr(self.simulation.cluster, name):
             return getattr(self.simulation.cluster, name)
-        close = "" if name.startswith("_") else did_you_mean(name, dir(self))
-        raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{close}`?" if close else ""))
+        suggestion = "" if name.startswith("_") else did_you_mean(name, dir(self))
+        raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{suggestion}`?" if suggestion else ""))
 
     def __dir__(self) -> list[str]:
         inner = [name for name in dir(self.simulation.cluster) if not name.startswith("_")]
@@ -113,14 +114,14 @@ class Cluster:
         return self.simulation.now / 1e6
 
     def run_for(self, duration: str) -> None:
-        """Let `duration` ("30s") pass."""
+        """Advance the simulation by a duration such as "30s"."""
         self.simulation.advance(_duration(duration))
         self.simulation.check_running()
 
-    step = run_for  # as `ServedSwarm` and `swarmsim inject` call it
+    step = run_for  # the name that `ServedSwarm` and `swarmsim inject` use
 
     def run_until(self, condition: Callable[[], bool], within: str = "10m") -> float:
-        """Let time pass until `condition()` holds, and return the seconds. Raises `SwarmsimError` if it never does."""
+        """Run until `condition()` is true, and return the elapsed seconds. Raise `SwarmsimError` after `within`."""
         if not callable(condition):
             raise SwarmsimError("the condition must be a function; write lambda: swarm.running('web') == 6")
         simulation = self.simulation
@@ -141,7 +142,7 @@ class Cluster:
         return self.simulation.env.process(generator)
 
     def sleep(self, duration: str) -> Any:
-        """A SimPy timeout for a process to yield."""
+        """Return a SimPy timeout for a process to yield."""
         if self.simulation.env.active_process is None:
             raise SwarmsimError(f"`sleep` is for processes; outside of one, write swarm.run_for({duration!r})")
         return self.simulation.env.timeout(_duration(duration))
@@ -160,42 +161,42 @@ class Cluster:
             self.simulation.check_running()
 
     # -- faults and commands --
-    def do(self, verb: str, target: Any = None, **words: Any) -> Any:
-        """Begin a fault, or send a command and wait for its answer. Returns the names of the nodes that were hit.
+    def do(self, verb: str, target: Any = None, **kwargs: Any) -> Any:
+        """Start a fault, or send a command and wait for its answer. Return the names of the affected nodes.
 
-        `swarm.do("crash", "one of workers", for_="30s")` is `{crash: one of workers, for: 30s}`, and the same as
-        `swarm.crash("one of workers", for_="30s")`.
+        `swarm.do("crash", "one of workers", for_="30s")` is `{crash: one of workers, for: 30s}` in a scenario file, and
+        the same as `swarm.crash("one of workers", for_="30s")`.
         """
-        settings = {key.rstrip("_"): value for key, value in words.items() if value is not None}
+        settings = {key.rstrip("_"): value for key, value in kwargs.items() if value is not None}
         if verb == "deploy":
             target = self._from_scenario_folder(target)
         return self._perform(self._act({verb: target, **settings}))
 
-    def _act(self, words: Mapping[str, Any]) -> Steps:
+    def _act(self, entry_data: Mapping[str, Any]) -> Steps:
         simulation = self.simulation
         yield simulation.next_turn()
-        fate = simulation.act(words)
-        if not fate.entry.is_fault:
-            yield fate.ended
-            if fate.error:
-                raise SwarmsimError(fate.error + self._via_hint(fate))
-        return simulation.timeline.targets.get(fate.entry.label, ())
+        state = simulation.act(entry_data)
+        if not state.entry.is_fault:
+            yield state.ended
+            if state.error:
+                raise SwarmsimError(state.error + self._via_hint(state))
+        return simulation.timeline.targets.get(state.entry.label, ())
 
-    def _via_hint(self, fate: Fate) -> str:
-        """A manager that is cut off finds no leader, while the others may well have one."""
+    def _via_hint(self, state: Fate) -> str:
+        """Suggest `via=` if the command went to a manager that is cut off from the leader, or else return ""."""
         trace, leader = self.simulation.trace, self.simulation.cluster.leader()
-        asked = [one.event.via for one in trace.of(StepSent) if one.event.entry == fate.entry.label][-1:]
-        if not asked or leader is None or isinstance(fate.entry.what, DirectStep):
+        via = [recorded.event.via for recorded in trace.of(StepSent) if recorded.event.entry == state.entry.label][-1:]
+        if not via or leader is None or isinstance(state.entry.what, DirectStep):
             return ""
-        raft = self.simulation.cluster.nodes[asked[0]].raft if asked[0] else None
+        raft = self.simulation.cluster.nodes[via[0]].raft if via[0] else None
         if raft is None or raft.leader_host() == leader:
             return ""
-        return f'\n{asked[0]} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
+        return f'\n{via[0]} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
 
     def _from_scenario_folder(self, path: Any) -> Any:
-        """A caller's paths start at the working directory, and a scenario's at its file."""
+        """Convert a path relative to the working directory into one relative to the scenario file."""
         if isinstance(path, list | tuple):
-            return [self._from_scenario_folder(one) for one in path]
+            return [self._from_scenario_folder(item) for item in path]
         if not isinstance(path, str | os.PathLike):
             return path
         folder = Path(self.simulation.scenario.file).parent
@@ -204,12 +205,14 @@ class Cluster:
     def create(
         self, name: str, image: str | None = None, replicas: int | None = None, via: str | None = None, **compose: Any
     ) -> Any:
-        """`docker service create`. `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
+        """Run `docker service create`.
 
-        Without an image, it creates a service that the scenario or an earlier call has defined.
+        `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
+
+        Without an image, this creates a service that the scenario or an earlier call has defined.
         """
-        of_step = [field.alias or key for key, field in VERBS["create"].model_fields.items()]
-        settings = {key: compose.pop(key) for key in of_step if key in compose}
+        step_keys = [field.alias or key for key, field in VERBS["create"].model_fields.items()]
+        settings = {key: compose.pop(key) for key in step_keys if key in compose}
         service = {"x-sim" if key == "x_sim" else key: value for key, value in compose.items()}
         if image is not None:
             service = {"image": image, **service}
@@ -218,22 +221,22 @@ class Cluster:
         return self.do("create", name, service=service or None, via=via, **settings)
 
     def scale(self, name: str, replicas: int, via: str | None = None, **settings: Any) -> Any:
-        """`docker service scale`."""
+        """Run `docker service scale`."""
         return self.do("scale", name, replicas=replicas, via=via, **settings)
 
     def join(self, name: Any, role: str | None = None, via: str | None = None, **settings: Any) -> Any:
-        """`docker swarm join` on a new host, or on one that is in no swarm. `role` is `worker` or `manager`."""
+        """Run `docker swarm join` on a new host, or on one that is in no swarm. `role` is `worker` or `manager`."""
         return self.do("join", name, **{"as_": role, "via": via, **settings})
 
     def availability(self, node: str, value: str, via: str | None = None, **settings: Any) -> Any:
-        """`docker node update --availability active|pause|drain`."""
+        """Run `docker node update --availability active|pause|drain`."""
         verbs = {"active": "activate", "pause": "pause", "drain": "drain"}
         if value not in verbs:
             raise SwarmsimError(f"`{value}` is not a valid availability; write {', '.join(verbs)}")
         return self.do(verbs[value], node, via=via, **settings)
 
     def crash(self, node: Any, how: str | None = None, for_: str | None = None, **settings: Any) -> Any:
-        """The host loses power (`power`, the default), or its engine dies and its containers run on (`process`)."""
+        """Cut the host's power (`how="power"`, the default), or kill only its engine (`how="process"`)."""
         return self.do("crash", node, how=how, for_=for_, **settings)
 
     def heal(self, host: str | None = None) -> Any:
@@ -244,7 +247,7 @@ class Cluster:
         yield self.simulation.heal(host)
 
     def start(self, node: Any) -> Any:
-        """Start hosts that are off: one, a list, a range or a group. Others that the same fault hit stay off."""
+        """Start hosts that are off, given as a name, list, range or group. The other hosts of a fault stay off."""
         parts = flat(_checked(lambda: nodes(node, self.simulation.known)))
         if not all(hasattr(part, "names") for part in parts):
             raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {said(node)}")
@@ -254,44 +257,44 @@ class Cluster:
         simulation = self.simulation
         yield simulation.next_turn()
         targets = simulation.timeline.targets
-        holding = [
-            fate
-            for fate in simulation.timeline.lives.values()
-            if isinstance(fate.entry.what, HostFault) and fate.begun_at is not None and fate.ended_at is None
-            if any(name in names for name in targets[fate.entry.label])
+        faults = [
+            state
+            for state in simulation.timeline.lives.values()
+            if isinstance(state.entry.what, HostFault) and state.begun_at is not None and state.ended_at is None
+            if any(name in names for name in targets[state.entry.label])
         ]
-        for fate in holding:
-            if fate.entry.lasts is not None:
-                name = next(name for name in names if name in targets[fate.entry.label])
+        for state in faults:
+            if state.entry.lasts is not None:
+                name = next(name for name in names if name in targets[state.entry.label])
                 raise SwarmsimError(f"`{name}` starts by itself when its fault is over, because that has a duration")
-        for fate in holding:  # a fault ends for all its nodes, so a new one keeps the others off
-            others = [name for name in targets[fate.entry.label] if name not in names]
+        for state in faults:  # a fault ends for all its nodes, so a new one keeps the others off
+            others = [name for name in targets[state.entry.label] if name not in names]
             if others:
-                how = {"how": fate.entry.what.how} if isinstance(fate.entry.what, Crash) else {}
-                simulation.act({fate.entry.verb: others, **how})
-        yield simulation.end(holding)
+                settings = {"how": state.entry.what.how} if isinstance(state.entry.what, Crash) else {}
+                simulation.act({state.entry.verb: others, **settings})
+        yield simulation.end(faults)
 
     # -- state --
     def running(self, service: str) -> int:
-        """How many containers of the service really run, whatever the managers believe."""
+        """Return the number of the service's containers that really run, which may differ from the managers' count."""
         return len(self.containers(service))
 
     def containers(self, service: str | None = None) -> list[Any]:
-        """The containers that really run, of one service or of all, oldest first."""
+        """Return the containers that really run, for one service or for all, oldest first."""
         return self.simulation.cluster.containers(None if service is None else self._service(service))
 
     def _service(self, name: str) -> str:
         return str(_checked(lambda: self.simulation.service_name(name)))
 
     def store(self, manager: str | None = None) -> Any:
-        """The replicated store as a manager has it; by default, as the leader has it."""
+        """Return a manager's copy of the replicated store. The default is the leader's copy."""
         cluster = self.simulation.cluster
         if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
             raise SwarmsimError(f"{said(manager)} is not a manager; the managers are {listed(cluster.managers)}")
         return cluster.store(manager)
 
     def token_for(self, role: str) -> str:
-        """The current join token for `worker` or `manager`."""
+        """Return the current join token for `worker` or `manager`."""
         cluster = self.simulation.cluster
         if role not in ("worker", "manager"):
             raise SwarmsimError(f"{said(role)} is not a valid role; write worker or manager")
@@ -300,13 +303,13 @@ class Cluster:
         return cluster.token_for(role)
 
     def term(self, manager: str | None = None) -> int:
-        """The Raft term of a manager; by default, the highest term of all that are up."""
+        """Return a manager's Raft term. The default is the highest term of all managers that are up."""
         if manager is not None:
             return self._raft(manager).current_term
         return max((raft.current_term for _, raft in raft_state.servers(self.simulation.cluster) if raft), default=0)
 
     def log(self, manager: str) -> list[raft_state.LogEntry]:
-        """The Raft log of a manager since its last snapshot: `index`, `term` and `committed` of each entry."""
+        """Return a manager's Raft log since its last snapshot. Each entry has `index`, `term` and `committed`."""
         return raft_state.log_of(self._raft(manager))
 
     def _raft(self, manager: str) -> RawNode:
@@ -320,27 +323,27 @@ class Cluster:
 
     # -- tables and explanations --
     def __repr__(self) -> str:
-        """The swarm as its managers see it, or the servers of a Raft-only cluster."""
+        """Show the swarm as its managers see it, or the servers of a Raft-only cluster."""
         cluster = self.simulation.cluster
-        head = f"at {self.now:.1f} s, {cluster.leader() or 'nobody'} leads"
+        status = f"at {self.now:.1f} s, {cluster.leader() or 'nobody'} leads"
         if cluster.spec.only:
-            return f"Raft-only cluster {head}\n\n{self.raft_ls()}"
-        return "\n\n".join([f"swarm {head}", self.node_ls(), self.service_ls()])
+            return f"Raft-only cluster {status}\n\n{self.raft_ls()}"
+        return "\n\n".join([f"swarm {status}", self.node_ls(), self.service_ls()])
 
     def raft_ls(self) -> str:
-        """A table of each manager's Raft role, term, vote, commit index and log."""
+        """Return a table of each manager's Raft role, term, vote, commit index and log."""
         return raft_state.table(self.simulation.cluster)
 
     def node_ls(self) -> str:
-        """The output of `docker node ls`."""
+        """Return the output of `docker node ls`."""
         return tables.node_ls(self._swarm_trace())
 
     def service_ls(self) -> str:
-        """The output of `docker service ls`."""
+        """Return the output of `docker service ls`."""
         return tables.service_ls(self._swarm_trace())
 
     def service_ps(self, service: str) -> str:
-        """The output of `docker service ps`."""
+        """Return the output of `docker service ps`."""
         return tables.service_ps(self._swarm_trace(), self._service(service), now=self.simulation.now)
 
     def _swarm_trace(self) -> Any:
@@ -349,9 +352,9 @@ class Cluster:
         return self.simulation.trace
 
     def why(self, task: str) -> str:
-        """For a task (`web.3`, or an ID): why the scheduler placed it where it is.
+        """Explain why the scheduler placed a task (`web.3`, or an ID) on its node.
 
-        For `leader`, a node, a service or a check: the chain of causes that `swarmsim why` prints.
+        For `leader`, a node, a service or a check, return the chain of causes that `swarmsim why` prints.
         """
         result = self.result()
         return placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, str(task))
@@ -362,7 +365,7 @@ class Cluster:
 
     # -- results --
     def result(self) -> Result:
-        """The `Result` of a run that ends now, as `swarmsim.run` returns it. The cluster can go on afterwards."""
+        """Return the `Result` of the run so far, as `swarmsim.run` would. The cluster can continue afterwards."""
         return self.simulation.result()
 
     @property
@@ -371,11 +374,11 @@ class Cluster:
         return self.result().verdicts
 
     def html(self) -> Page:
-        """The HTML report of all that has happened so far; a notebook shows it."""
+        """Return the HTML report of the run so far, which a notebook can display."""
         return self.result().html()
 
     def plot(self, path: str | Path | None = None) -> Any:
-        """The figure of all that has happened so far, saved to `path` if one is given."""
+        """Return the figure of the run so far, and save it to `path` if one is given."""
         from .plots import run_figure
 
         figure = run_figure(self.simulation.trace, end=max(self.now, 1.0))
@@ -384,7 +387,7 @@ class Cluster:
         return figure
 
     def export(self) -> Scenario:
-        """All that was done so far as a scenario. A run of it has the digest of `result()`."""
+        """Return all actions so far as a scenario. Running that scenario gives the digest of `result()`."""
         self._check_exportable()
         return self.simulation.export()
 
@@ -402,8 +405,8 @@ class Cluster:
             raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
         comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
         Path(file).parent.mkdir(parents=True, exist_ok=True)
-        words = moved(scenario.words, scenario.file, file, same_digest=True)
-        replace_file(file, [as_file(words, comments, self.simulation.result().stamp)])
+        data = moved(scenario.words, scenario.file, file, same_digest=True)
+        replace_file(file, [as_file(data, comments, self.simulation.result().stamp)])
 
 
 def _looks_like_a_scenario(value: object) -> bool:
@@ -411,7 +414,7 @@ def _looks_like_a_scenario(value: object) -> bool:
 
 
 def _is_internal(key: str, value: Any) -> bool:
-    """Is the setting given as the simulator's own objects? Then it is a field of `ClusterDescription`."""
+    """Return whether a setting is given as internal objects, which makes it a field of `ClusterDescription`."""
     match key, value:
         case ("latency" | "fsync", (int(), int())) | ("latency", Normal()) | ("loss", int() | float()):
             return True
@@ -421,34 +424,35 @@ def _is_internal(key: str, value: Any) -> bool:
             owner = "raft" if key == "fsync" else "network"
             raise SwarmsimError(f'`{key}` is a setting of `{owner}`; write {owner}={{"{key}": {value!r}}}')
         case ("images", Mapping()):
-            return any(one is None or _are_platforms(one) for one in value.values())
+            return any(platforms is None or _are_platforms(platforms) for platforms in value.values())
     return False
 
 
 def _are_platforms(value: object) -> bool:
-    return isinstance(value, tuple) and all(isinstance(one, Platform) for one in value)
+    return isinstance(value, tuple) and all(isinstance(item, Platform) for item in value)
 
 
 def _scenario_words(settings: dict[str, Any], seed: int | None) -> dict[str, Any]:
-    """The settings of a `Cluster`, where a scenario has them."""
+    """Arrange the settings of a `Cluster` under the keys that they have in a scenario."""
     cluster = {key: value for key, value in settings.items() if value is not None and (key, value) != ("only", "")}
-    words = {key: cluster.pop(key) for key in _TOP if key in cluster}
+    top_level = {key: cluster.pop(key) for key in _TOP if key in cluster}
     if cluster.pop("bare", False):
         swarm = cluster.get("swarm", {})
         cluster["swarm"] = {**swarm, "ready": False} if isinstance(swarm, Mapping) else swarm
-    return {**({"cluster": cluster} if cluster else {}), **words, **({} if seed is None else {"seed": seed})}
+    return {**({"cluster": cluster} if cluster else {}), **top_level, **({} if seed is None else {"seed": seed})}
 
 
 def _variables(env: object) -> list[str]:
-    """`env` as settings, because a file may need its variables to be loaded at all. `but` reports an invalid `env`."""
+    """Convert `env` to `--set` values, because loading a file may need its variables. `but` validates `env` later."""
     items = env.items() if isinstance(env, Mapping) else ()
     return [f"env.{name}={as_flow(value)}" for name, value in items if str(name).isidentifier() and value is not None]
 
 
 def _with_plain_errors(steps: Steps) -> Steps:
-    """SimPy rebuilds an exception from its arguments to raise it in another process; subclasses take other ones."""
+    """Re-raise errors as plain `SwarmsimError`, because SimPy rebuilds an exception from its arguments."""
     try:
         return (yield from steps)
+    # Subclasses have other constructor arguments.
     except SwarmsimError as error:
         raise SwarmsimError(str(error)) from None
 

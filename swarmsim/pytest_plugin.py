@@ -1,10 +1,11 @@
-"""Scenario files as tests of pytest: `pytest scenarios --swarmsim-seeds 1..5` (docs/ci.md#with-pytest).
+"""Runs scenario files as pytest tests: `pytest scenarios --swarmsim-seeds 1..5` (docs/ci.md#with-pytest).
 
-Installed with the package. It touches no file of a project that does not ask for it: scenarios are collected from
-folders when seeds are given, by the option or by `swarmsim_seeds` in the configuration. A file that is named is a test
-without seeds, too, and may be a stack file.
+The plugin is installed with the package, so it must not touch the files of projects that do not use it. It collects
+scenarios from folders only if seeds are given, by the option or by `swarmsim_seeds` in the configuration. A file named
+on the command line is a test even without seeds, and may be a stack file.
 
-It also has the fixture `docker_swarm`, a served swarm (docs/serve.md#test-a-script-with-pytest).
+It also provides the fixture `docker_swarm`: a simulated swarm behind Docker's API
+(docs/serve.md#test-a-script-with-pytest).
 """
 
 from __future__ import annotations
@@ -28,38 +29,38 @@ _LEFT_OUT = pytest.StashKey[dict[str, str]]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    said = "run scenario files as tests with these seeds, such as 1..5"
-    parser.getgroup("swarmsim").addoption("--swarmsim-seeds", metavar="SEEDS", help=said)
-    parser.addini("swarmsim_seeds", said)
+    seeds_help = "run scenario files as tests with these seeds, such as 1..5"
+    parser.getgroup("swarmsim").addoption("--swarmsim-seeds", metavar="SEEDS", help=seeds_help)
+    parser.addini("swarmsim_seeds", seeds_help)
     group = parser.getgroup("swarmsim")
-    component = "run scenario files with this component or invariant, such as mine:BinPack"
-    group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component)
-    strict = "also fail runs that end in a SwarmKit limitation or are not judged"
-    group.addoption("--swarmsim-strict", action="store_true", help=strict)
+    component_help = "run scenario files with this component or invariant, such as mine:BinPack"
+    group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component_help)
+    strict_help = "also fail runs that end in a SwarmKit limitation or are not judged"
+    group.addoption("--swarmsim-strict", action="store_true", help=strict_help)
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "swarmsim(**settings): the settings of the `docker_swarm` fixture")
-    _parsed(_seeds(config))  # a slip ends the command before anything runs
+    _parsed(_seeds(config))  # report invalid seeds before any test runs
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
     config = parent.config
-    named = parent.session.isinitpath(file_path)
-    if not is_yaml(file_path.name) or not (named or _seeds(config)):
+    is_explicit = parent.session.isinitpath(file_path)
+    if not is_yaml(file_path.name) or not (is_explicit or _seeds(config)):
         return None
     from .scenario.kinds import kind_of
 
     kind = kind_of(str(file_path))
-    if kind == "other" or (kind == "stack" and not named):
+    if kind == "other" or (kind == "stack" and not is_explicit):
         config.stash.setdefault(_LEFT_OUT, {})[_shown(file_path, config)] = kind
         return None
-    made: ScenarioFile = ScenarioFile.from_parent(parent, path=file_path)
-    return made
+    collector: ScenarioFile = ScenarioFile.from_parent(parent, path=file_path)
+    return collector
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """With xdist only the workers collect, so they send what they left out to the controller."""
+    """Send the list of uncollected files to the controller, because with xdist only the workers collect."""
     getattr(session.config, "workeroutput", {})["swarmsim_left_out"] = session.config.stash.get(_LEFT_OUT, {})
 
 
@@ -69,19 +70,19 @@ def pytest_testnodedown(node: Any) -> None:
 
 
 def _left_out_lines(config: pytest.Config) -> Iterator[str]:
-    for kind, what, why in (
+    for kind, noun, hint in (
         ("stack", "stack file", "name one on the command line to test it"),
         ("other", "other YAML file", "a scenario has a `cluster` key"),
     ):
-        if files := [file for file, its in config.stash.get(_LEFT_OUT, {}).items() if its == kind]:
+        if files := [file for file, file_kind in config.stash.get(_LEFT_OUT, {}).items() if file_kind == kind]:
             from .scenario.words import count_of
 
-            which = f": {', '.join(files)}" if config.getoption("verbose") > 1 else "; -vv lists the files"
-            yield f"swarmsim did not collect {count_of(len(files), what)} ({why}){which}"
+            file_list = f": {', '.join(files)}" if config.getoption("verbose") > 1 else "; -vv lists the files"
+            yield f"swarmsim did not collect {count_of(len(files), noun)} ({hint}){file_list}"
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Counts the files that were left out, and the outcomes, because a run can pass without having recovered."""
+    """Report the uncollected files, and count the outcomes, because a run can pass without having recovered."""
     for line in _left_out_lines(terminalreporter.config):
         terminalreporter.write_line(line)
     reports = [r for state in ("passed", "failed") for r in terminalreporter.stats.get(state, ())]
@@ -100,7 +101,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
 
 def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
-    """For each file, what had no effect with any seed. It travels in the reports, which xdist sends as plain data."""
+    """Warn about each file's input that had no effect with any seed, as read from the reports that xdist sends."""
     from .errors import printable
     from .report.unused import Unused, in_all
 
@@ -109,7 +110,7 @@ def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
         if "outcome" in dict(run.user_properties):
             unused = [Unused(*json.loads(str(value))) for name, value in run.user_properties if name == "unused"]
             files.setdefault(run.nodeid.partition("::")[0], []).append(unused)
-    return (printable(f"{file}: {one.warning}") for file in sorted(files) for one in in_all(files[file]))
+    return (printable(f"{file}: {item.warning}") for file in sorted(files) for item in in_all(files[file]))
 
 
 def _seeds(config: pytest.Config) -> str:
@@ -129,7 +130,7 @@ def _parsed(text: str) -> list[int] | list[None]:
 
 
 class ScenarioFile(pytest.File):
-    """A test for each seed; without seeds, one under the seed that the file has."""
+    """A collector of one test per seed, or of a single test with the file's own seed if no seeds are given."""
 
     def collect(self) -> Iterator[Run]:
         for seed in _parsed(_seeds(self.config)):
@@ -137,10 +138,10 @@ class ScenarioFile(pytest.File):
 
 
 class Run(pytest.Item):
-    """A scenario under one seed."""
+    """One run of a scenario with one seed."""
 
-    def __init__(self, *, seed: int | None, **given: Any) -> None:
-        super().__init__(**given)
+    def __init__(self, *, seed: int | None, **kwargs: Any) -> None:
+        super().__init__(**kwargs)
         self.seed = seed
 
     def runtest(self) -> None:
@@ -156,16 +157,16 @@ class Run(pytest.Item):
             if record.judgement.is_expected:
                 self.user_properties.append(("expected", "true"))
             self.user_properties += [("disabled", text) for text in record.judgement.disabled]
-            self.user_properties += [("unused", json.dumps(one)) for one in record.unused or ()]
+            self.user_properties += [("unused", json.dumps(item)) for item in record.unused or ()]
         if record.state != "PASS":
             raise NotPassed(record)
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
-        """What was seen, and the command that shows it again, instead of our own traceback."""
+        """Show the run's failures and the command that repeats it, instead of swarmsim's own traceback."""
         if not isinstance(excinfo.value, NotPassed):
             return super().repr_failure(excinfo, style)
         record = excinfo.value.record
-        first, *more = record.lines  # the first one stands in pytest's summary, too
+        first, *more = record.lines  # pytest's summary also shows the first line
         return "\n".join([f"{record.state} {first}", *more, *record.again()])
 
     def reportinfo(self) -> tuple[Path, int, str]:
@@ -173,7 +174,7 @@ class Run(pytest.Item):
 
 
 class NotPassed(Exception):
-    """A run that is not PASS."""
+    """The failure of a test whose run is not PASS."""
 
     def __init__(self, record: RunRecord) -> None:
         super().__init__(record.state)
@@ -181,7 +182,7 @@ class NotPassed(Exception):
 
 
 def _shown(path: Path, config: pytest.Config) -> str:
-    """As the user would write it, so that the command to repeat can be copied."""
+    """Return the path as the user would type it, so that the command that repeats a run can be copied."""
     here = config.invocation_params.dir
     return str(path.relative_to(here)) if path.is_relative_to(here) else str(path)
 
@@ -195,7 +196,7 @@ _SERVED = pytest.StashKey[tuple["ServedSwarm", pytest.TempPathFactory]]()
 def docker_swarm(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[ServedSwarm]:
-    """A simulated swarm that DOCKER_HOST points to. `@pytest.mark.swarmsim(workers=5, speed=10)` configures it."""
+    """Provide a simulated swarm at DOCKER_HOST. Configure it with `@pytest.mark.swarmsim(workers=5, speed=10)`."""
     from .engine_api.testing import ServedSwarm
 
     markers = reversed(list(request.node.iter_markers("swarmsim")))  # the closest one comes last, and wins
@@ -215,7 +216,7 @@ def docker_swarm(
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """A test that fails with a served swarm shows what happened in it, and how to replay that."""
+    """Add to the report of a failed `docker_swarm` test what happened in the swarm, and how to replay it."""
     report = yield
     if report.failed and report.when == "call" and _SERVED in item.stash:
         swarm, folders = item.stash[_SERVED]

@@ -1,11 +1,13 @@
-"""The commands of the command line, one per file and named after it, and what several of them share.
+"""The commands of the command line, each in a file of its name. Read `run.py` first.
 
-    option_groups.py    gives a command the options that change a run: `--crash`, `--workers`, `--set` and so on
+These files are used by several commands:
+
+    option_groups.py    adds the options that change a run: `--crash`, `--workers`, `--set` and so on
     output.py           prints text and writes files; every output file goes through it
-    parsing.py          the headings of `--help`, and the check for a forgotten value
-    replaceable.py      recognises the files that an output may replace
-    progress.py         progress on a terminal
-    where.py            `--jobs` and `--dask`
+    parsing.py          adds headings to `--help`, and checks for missing and repeated values
+    replaceable.py      recognizes the files that an output may replace
+    progress.py         shows progress on a terminal
+    parallelism.py      defines `--jobs` and `--dask`
 
-`swarmsim.cli` registers the commands. Nothing heavy is imported here before a command runs.
+`swarmsim.cli` registers the commands. To keep startup fast, slow imports are inside the command functions.
 """

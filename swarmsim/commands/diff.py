@@ -1,4 +1,4 @@
-"""`swarmsim diff`: where two runs first differ, and how their outcomes differ (docs/sweeps.md#diff)."""
+"""`swarmsim diff`: show where two runs first differ, and how their outcomes differ (docs/sweeps.md#diff)."""
 
 from __future__ import annotations
 
@@ -47,26 +47,26 @@ def diff(
         raise SwarmsimError("diff compares two runs; give --seed and each --set at most two values, or use sweep")
     if all(map(is_trace_file, (a, b or a))) and (seed or overrides.given()):
         raise SwarmsimError("a trace cannot be changed by options; name the scenario instead")
-    first, second = ([axis.settings()[end] for axis in axes] for end in (0, -1))
-    plain = changed = overrides.dropping("set")
-    if b is None and first == second and len(seeds) == 1:
-        first, plain = [], changed.dropping("without", "with_", "with_component")
-        if not second and plain == changed:
+    settings_a, settings_b = ([axis.settings()[end] for axis in axes] for end in (0, -1))
+    overrides_a = overrides_b = overrides.dropping("set")
+    if b is None and settings_a == settings_b and len(seeds) == 1:
+        settings_a, overrides_a = [], overrides_b.dropping("without", "with_", "with_component")
+        if not settings_b and overrides_a == overrides_b:
             raise SwarmsimError("nothing to compare; name a second file, or an option such as --set cluster.managers=5")
-    runs = [_side(a, plain, first, seeds[0]), _side(b or a, changed, second, seeds[-1])]
+    runs = [_side(a, overrides_a, settings_a, seeds[0]), _side(b or a, overrides_b, settings_b, seeds[-1])]
     for letter, (_, name) in zip("AB", runs, strict=True):
         say(f"{letter}: {name}")
-    (ours, _), (theirs, _) = runs
-    verdicts = [side.verdicts for side in (ours, theirs) if side.verdicts is not None]
-    if ours.history.trace.digest() == theirs.history.trace.digest() and verdicts[:1] == verdicts[-1:]:
+    (run_a, _), (run_b, _) = runs
+    verdicts = [side.verdicts for side in (run_a, run_b) if side.verdicts is not None]
+    if run_a.history.trace.digest() == run_b.history.trace.digest() and verdicts[:1] == verdicts[-1:]:
         say("The runs are identical.")
         return 0
-    say("\n".join(["", *compared(ours, theirs)]))
+    say("\n".join(["", *compared(run_a, run_b)]))
     return 1
 
 
 def _side(file: str, overrides: Overrides, settings: list[Setting], seed: int | None) -> tuple[Side, str]:
-    """The run, and the command or the file that it comes from."""
+    """Run a scenario or open a trace. Also return the command or file name that identifies the run."""
     from ..history import History
     from ..report.diff import Side
     from ..runner.run import run
@@ -75,9 +75,9 @@ def _side(file: str, overrides: Overrides, settings: list[Setting], seed: int | 
 
     if not is_trace_file(file):
         result = run(RunSpec(file, overrides).adding(set=settings).load(), seed)
-        return Side(result.history, {one.name: str(one.state) for one in result.verdicts}), result.again
+        return Side(result.history, {verdict.name: str(verdict.state) for verdict in result.verdicts}), result.again
     trace, saved = open_trace(file)
-    verdicts = {one.name: str(one.state) for one in saved.verdicts} if trace.result else None
+    verdicts = {verdict.name: str(verdict.state) for verdict in saved.verdicts} if trace.result else None
     return Side(History(trace), verdicts), file
 
 

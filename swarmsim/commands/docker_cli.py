@@ -16,7 +16,7 @@ _GONE = re.compile(r"no such (object|node|service|task|network)|not found", re.I
 
 
 def inspect_swarm() -> Iterator[tuple[str, str]]:
-    """Pairs of a command and its JSON output. Secrets and configs are not read."""
+    """Yield each command together with its JSON output. Secrets and configs are not read."""
     nodes = _docker("node", "ls", "--quiet").split()
     yield from _for_each(("node", "inspect"), nodes)
     yield "docker info", _docker("info", "--format", "{{json .Swarm}}")
@@ -36,19 +36,19 @@ def _for_each(command: Sequence[str], ids: Sequence[str]) -> Iterator[tuple[str,
 
 
 def _docker(*command: str, ids: Sequence[str] = ()) -> str:
-    """An object may be removed between listing and inspecting it; that is not an error."""
+    """Run a `docker` command and return its output. Ignore objects that were removed after they were listed."""
     program, name = shutil.which("docker"), f"`docker {' '.join(command[:2])}`"
     if program is None:
         raise SwarmsimError("--from-docker: `docker` is not on the PATH; install it, or import saved files")
     try:
-        done = subprocess.run(
+        process = subprocess.run(
             [program, *command, *ids], stdin=subprocess.DEVNULL, capture_output=True, timeout=_TIMEOUT, check=False
         )
     except subprocess.TimeoutExpired:
         raise SwarmsimError(f"{name} did not finish within {_TIMEOUT} seconds") from None
     except OSError as error:
         raise SwarmsimError(f"{name} cannot be run: {error.strerror}") from None
-    errors = [line for line in done.stderr.decode(errors="replace").splitlines() if line.strip()]
-    if done.returncode and not (ids and errors and all(map(_GONE.search, errors))):
-        raise SwarmsimError(f"{name} failed: {' '.join(errors)[:500] or f'exit code {done.returncode}'}")
-    return done.stdout.decode(errors="replace")
+    errors = [line for line in process.stderr.decode(errors="replace").splitlines() if line.strip()]
+    if process.returncode and not (ids and errors and all(map(_GONE.search, errors))):
+        raise SwarmsimError(f"{name} failed: {' '.join(errors)[:500] or f'exit code {process.returncode}'}")
+    return process.stdout.decode(errors="replace")

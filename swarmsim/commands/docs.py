@@ -1,4 +1,4 @@
-"""`swarmsim docs`: the manual in the terminal.
+"""`swarmsim docs`: print the manual in the terminal.
 
 The section "Documentation" of README.md is the manual's only index. The site (docs/conf.py) is built from it, too.
 """
@@ -28,7 +28,7 @@ class Page(NamedTuple):
 
 
 def index() -> dict[str, list[Page]]:
-    """The pages for each audience. An audience is a heading with a list item for each kind of page."""
+    """Return the pages for each audience. In README.md, an audience is a heading with a list item per kind of page."""
     section = (FOLDER / "README.md").read_text(encoding="utf-8").partition("\n## Documentation\n")[2]
     audiences = {}
     for part in section.split("\n### ")[1:]:
@@ -42,7 +42,7 @@ def index() -> dict[str, list[Page]]:
 
 
 def aliases() -> dict[str, Path]:
-    """The old names of pages. Each is a file outside the index, whose one link leads to the new page."""
+    """Map old page names to their new files. An old page is a file outside the index with one link to the new page."""
     indexed = {page.path for pages in index().values() for page in pages}
     return {
         path.stem: path.with_name(target)
@@ -54,9 +54,10 @@ def aliases() -> dict[str, Path]:
 def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or scenarios.")] = "") -> int:
     """Print a page of the manual, or list the pages."""
     audiences = index()
-    paths = {one.name: one.path for pages in audiences.values() for one in pages}
+    paths = {entry.name: entry.path for pages in audiences.values() for entry in pages}
     if page:
-        path = (aliases() | paths).get(Path(page).name.lower().removesuffix(".md"))  # as links between pages write it
+        # Also accepts a link such as `running.md`.
+        path = (aliases() | paths).get(Path(page).name.lower().removesuffix(".md"))
         if path is None:
             raise SwarmsimError(f"there is no page `{page}`; choose from {', '.join(sorted(paths))}")
         print(path.read_text(encoding="utf-8"), end="")
@@ -64,6 +65,6 @@ def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as runni
     width = max(map(len, paths))
     for audience, pages in audiences.items():
         print(audience)
-        for one in pages:
-            print(f"  swarmsim docs {one.name:<{width}}  {one.kind}: {one.title}")
+        for entry in pages:
+            print(f"  swarmsim docs {entry.name:<{width}}  {entry.kind}: {entry.title}")
     return 0

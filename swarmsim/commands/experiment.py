@@ -23,22 +23,24 @@ def experiment(
     ] = None,
     jobs: Jobs = None,
 ) -> int:
-    """Reproduce a published experiment with Raft or gossip, and print the results beside the published ones."""
+    """Reproduce a published experiment with Raft or gossip, and print the results next to the published ones."""
     from ..explore.experiments import EXPERIMENTS
 
-    wanted = name.lower()
-    chosen = [found for id, found in EXPERIMENTS.items() if id.lower() == wanted or id.startswith(f"{wanted}-")]
+    requested = name.lower()
+    chosen = [
+        candidate for id, candidate in EXPERIMENTS.items() if id.lower() == requested or id.startswith(f"{requested}-")
+    ]
     if not chosen:
         raise SwarmsimError(f"unknown experiment `{name}`; choose from {', '.join(EXPERIMENTS)}")
-    held = True
-    for found in chosen:
+    all_match = True
+    for selected in chosen:
         with progress_line() as show:
-            samples = found.samples(
-                runs, workers=jobs, told=lambda curve, done, of: show(f"{curve}: {done} of {of} runs")
+            samples = selected.samples(
+                runs, workers=jobs, told=lambda curve, done, total: show(f"{curve}: {done} of {total} runs")
             )
-        table = found.table(samples)
-        if found is not chosen[0]:
+        table = selected.table(samples)
+        if selected is not chosen[0]:
             print()
-        print(f"{table}\nsource: {found.source}", flush=True)
-        held = held and table.held
-    return 0 if held else 1
+        print(f"{table}\nsource: {selected.source}", flush=True)
+        all_match = all_match and table.held
+    return 0 if all_match else 1

@@ -1,4 +1,4 @@
-"""`swarmsim explore`: searches for scenarios that a swarm does not recover from (docs/fuzzing.md#explore)."""
+"""`swarmsim explore`: search for scenarios that a swarm does not recover from (docs/fuzzing.md#explore)."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def explore(
 ) -> int:
     """Generate random scenarios, run them, and report those that the swarm does not recover from.
 
-    With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is not the truth.
+    With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is misleading.
     """
     from ..checks.outcome import Tally
     from ..explore.search import comparing, open_log, search
@@ -77,40 +77,44 @@ def explore(
     from ..scenario.words import count_of
 
     started = time.perf_counter()
-    wanted = parse_seeds(seeds)
+    seed_list = parse_seeds(seeds)
     limit = parse_time("--for", for_)
     command = script_of(ctx)
     overrides = with_images(overrides, x_sim, command)
     if command:
-        refused = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
-        if any(refused.values()):
-            raise SwarmsimError(f"{next(name for name in refused if refused[name])} cannot be used with a command")
+        incompatible = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
+        if any(incompatible.values()):
+            raise SwarmsimError(
+                f"{next(name for name in incompatible if incompatible[name])} cannot be used with a command"
+            )
     base = _base_for(command, file, overrides) if command else _base(file, overrides)
     outputs = Outputs({"log": log, "explore json": json_}, force)
     room_in(out)
     script = None
     if command and base is not None:
-        base, script = _try_without_faults(base, wanted[0], command)
-        wanted = wanted if script.requests else wanted[:1]
+        base, script = _try_without_faults(base, seed_list[0], command)
+        seed_list = seed_list if script.requests else seed_list[:1]
     elif file is not None and base is not None:
         _report_ignored(file, base)
-    unused = {"--json": json_, "--log": log, "--strict": strict}
-    if matrix and any(unused.values()):
-        raise SwarmsimError(f"{next(name for name in unused if unused[name])} cannot be used with --matrix")
+    not_for_matrix = {"--json": json_, "--log": log, "--strict": strict}
+    if matrix and any(not_for_matrix.values()):
+        raise SwarmsimError(
+            f"{next(name for name in not_for_matrix if not_for_matrix[name])} cannot be used with --matrix"
+        )
     if matrix:
         with runs_on(dask, jobs):
-            return _matrix(base or _example(overrides), wanted, jobs, out, started)
+            return _matrix(base or _example(overrides), seed_list, jobs, out, started)
     base = base if script else comparing(base, compare)
-    saved = None if log is None else open_log(log, base)
-    if saved is not None and saved.outdated:
-        _report_outdated(saved)
+    run_log = None if log is None else open_log(log, base)
+    if run_log is not None and run_log.outdated:
+        _report_outdated(run_log)
     causes: dict[str, list[GeneratedRun]] = {}
     uncalled: tuple[Unused, ...] | None = None
     done, tally, situations = 0, Tally(), Situations()
     with runs_on(dask, jobs), progress_bar() as progress:
-        for record in search(base, wanted, jobs, saved, None if limit is None else limit / 1e6, script):
+        for record in search(base, seed_list, jobs, run_log, None if limit is None else limit / 1e6, script):
             done += 1
-            progress(done, len(wanted))
+            progress(done, len(seed_list))
             tally.add(record.judgement, record.seed)
             situations.add(record.situations)
             if record.unused is not None:
@@ -121,14 +125,14 @@ def explore(
                     break
     if not done:
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
-    for one in uncalled or ():
-        say(one.warning)
+    for unused in uncalled or ():
+        say(unused.warning)
     if base is not None and base.compares and causes:
         searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
         say(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
-    for same in sorted(causes.values(), key=len, reverse=True):
-        if same[0].worker_died:  # minimizing it would end this process, too
-            for failure in same:
+    for records in sorted(causes.values(), key=len, reverse=True):
+        if records[0].worker_died:  # minimizing this failure would kill the main process too
+            for failure in records:
                 say(
                     "\n".join(
                         failure.report(
@@ -137,31 +141,31 @@ def explore(
                     )
                 )
         elif script is not None and base is not None:
-            _report_script(same, base, script, out)
+            _report_script(records, base, script, out)
         else:
-            _report_cause(same, base, out)
-    own = [] if base is None else [kind.__name__ for kind in base.components]
-    # A search that stops early has missed most situations.
-    exercised = [] if first and causes else situations.lines(own, unrelated_to(base))
-    for line in () if script else (*exercised, *tally_lines(tally, _command(file, overrides))):
+            _report_cause(records, base, out)
+    components = [] if base is None else [kind.__name__ for kind in base.components]
+    # Coverage is not reported for a search that stopped early.
+    coverage = [] if first and causes else situations.lines(components, unrelated_to(base))
+    for line in () if script else (*coverage, *tally_lines(tally, _command(file, overrides))):
         say(line)
-    failures = [failure for same in causes.values() for failure in same]
+    failures = [failure for records in causes.values() for failure in records]
     if json_ is not None:
-        methods = [one.to_json() for one in uncalled or ()]
+        methods = [item.to_json() for item in uncalled or ()]
         listed = [failure.to_json() for failure in failures]
         summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": listed}
         outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
     code = exit_code(failures) or (FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
     verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
-    if saved is not None and saved.reused:
-        verdict += f" · {saved.reused} taken from {log}"
-        done -= saved.reused
+    if run_log is not None and run_log.reused:
+        verdict += f" · {run_log.reused} taken from {log}"
+        done -= run_log.reused
     return _end(verdict, code, done, started)
 
 
 def _report_ignored(file: str, base: Scenario) -> None:
-    """The search generates its own timeline, so whatever refers to the file's timeline has no meaning in it."""
+    """Name the keys of the file that are ignored, because the search generates its own timelines."""
     ignored = [key for key in ("timeline", "expect", "duration", "stop_at", "seed") if base.words.get(key)]
     if ignored:
         keys = ", ".join(f"`{key}`" for key in ignored)
@@ -171,12 +175,12 @@ def _report_ignored(file: str, base: Scenario) -> None:
 
 
 def _command(file: str | None, overrides: Overrides) -> str:
-    """The command that generates the same scenarios, without its seeds."""
+    """Return the command that generates the same scenarios, without its seeds."""
     return " ".join(["swarmsim explore", *([shell_path(file)] if file else []), *overrides.arguments()])
 
 
 def _report_outdated(log: Log[GeneratedRun]) -> None:
-    """What another version found is shown, but not counted."""
+    """Mention the results that another version of swarmsim wrote to the log. They are not counted."""
     from ..scenario.words import count_of
 
     failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
@@ -186,7 +190,7 @@ def _report_outdated(log: Log[GeneratedRun]) -> None:
 
 
 def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
-    """A row for each step; below it the cells in which not all recovered."""
+    """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from ..explore.matrix import matrix as cells
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, moved
@@ -196,13 +200,13 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
     say((f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)).rstrip())
-    bad = []
+    failed = []
     for step, row in rows.items():
         shown = ["" if role not in row else _outcome(row[role]) for role in roles]
         say((f"{step:<20}" + "".join(f"{text:<12}" for text in shown)).rstrip())
-        bad += [cell for cell in row.values() if cell.state != "PASS"]
-    bad.sort(key=lambda cell: cell.rank, reverse=True)
-    for cell in bad[:SHOWN]:
+        failed += [cell for cell in row.values() if cell.state != "PASS"]
+    failed.sort(key=lambda cell: cell.rank, reverse=True)
+    for cell in failed[:SHOWN]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
         keys = {**(cell.spec.keys or {}), "seed": cell.seed}
@@ -211,12 +215,12 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
         for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
             say(line)
     crashes = sum(map(len, rows.values()))
-    verdict = f"FAIL: {len(bad)} of {count_of(crashes, 'case')} did not recover" if bad else "PASS: all recovered"
-    return _end(verdict, exit_code(bad), crashes * len(seeds), started)
+    verdict = f"FAIL: {len(failed)} of {count_of(crashes, 'case')} did not recover" if failed else "PASS: all recovered"
+    return _end(verdict, exit_code(failed), crashes * len(seeds), started)
 
 
 def _end(verdict: str, code: int, runs: int, started: float) -> int:
-    """The last line, and the exit code."""
+    """Print the final line, and return the exit code."""
     from ..scenario.words import count_of
 
     say(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
@@ -228,7 +232,7 @@ def _outcome(cell: MatrixRun) -> str:
 
 
 def _base(file: str | None, overrides: Overrides) -> Scenario | None:
-    """None: cluster and services are generated, too."""
+    """Return the scenario that the search starts from, or None if the cluster and services are generated too."""
     from ..scenario.run_spec import RunSpec
 
     if file is None and (unused := overrides.dropping("without", "with_component").arguments()):
@@ -246,9 +250,9 @@ def _example(overrides: Overrides) -> Scenario:
     return RunSpec("drawn", overrides, {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}).load()
 
 
-#: So many crashes of the matrix get their command.
+#: The maximum number of failed matrix cases that are saved, each with the command that repeats it.
 SHOWN = 3
-#: For the matrix, and for rules and components, where no file is named.
+#: The services to use if no file is named, with the matrix, with disabled rules or with components.
 SERVICES = {
     "web": {"image": "nginx:1.27", "deploy": {"replicas": 4}},
     "db": {"image": "postgres:16", "deploy": {"replicas": 1}},
@@ -256,12 +260,12 @@ SERVICES = {
 
 
 def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
-    """One cause: how often, in what words, and the smallest scenario that shows it."""
+    """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
     from ..explore.smallest import smallest
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, moved
 
-    failure, found = smallest(base, failures)
+    failure, data = smallest(base, failures)
     text = failure.judgement.findings[0].text
     say(f"{count_of(len(failures), 'time')}: {text}")
     path = str(Path(out) / f"explore-{failure.seed}.yaml")
@@ -269,7 +273,7 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
         f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
         f"Found:    {text}",
     ]
-    path = write_numbered(path, as_file(found if base is None else moved(found, base.file, path), comments))
+    path = write_numbered(path, as_file(data if base is None else moved(data, base.file, path), comments))
     say(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
 
 
@@ -282,44 +286,44 @@ def _base_for(command: tuple[str, ...], file: str | None, overrides: Overrides) 
 def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
     from ..explore.scripts import first_run
 
-    base, script, done = first_run(base, seed, command)
+    base, script, run = first_run(base, seed, command)
     if script.requests:
-        say(f"without generated faults, the command {done.verdict.seen}")
+        say(f"without generated faults, the command {run.verdict.seen}")
     else:
         say("the command fails without any generated fault, so no others are tried")
-    for note in done.notes:
+    for note in run.notes:
         say(note)
     return base, script
 
 
 def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script, out: str) -> None:
-    """One way in which the command fails: the fewest faults that show it, its output, and how to repeat it."""
+    """Report one way in which the script fails: the fewest faults that show it, its output, and how to repeat it."""
     from ..explore.scripts import confirmed, violations_of
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, as_flow, moved, recording
 
-    drawn = [script.drawn(one.seed, base) for one in failures]
-    found = confirmed(script, min(drawn, key=lambda words: len(words["timeline"])), base.file, failures[0].cause)
-    done, seed = next(iter(found.failed), None), found.words["seed"]
+    generated = [script.drawn(failure.seed, base) for failure in failures]
+    minimal = confirmed(script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause)
+    run, seed = next(iter(minimal.failed), None), minimal.words["seed"]
     text = (
-        next(violations_of(done)).text
-        if done is not None
-        else next(one for one in failures if one.seed == seed).lines[0]
+        next(violations_of(run)).text
+        if run is not None
+        else next(failure for failure in failures if failure.seed == seed).lines[0]
     )
     say(f"{count_of(len(failures), 'time')}: {text}")
     for line in (
-        *(() if done is None else (f"also: {one.text}" for one in list(violations_of(done))[1:])),
-        *(f"with {as_flow(entry)}" for entry in found.words["timeline"]),
-        *(() if done is None else done.last_lines),
+        *(() if run is None else (f"also: {violation.text}" for violation in list(violations_of(run))[1:])),
+        *(f"with {as_flow(entry)}" for entry in minimal.words["timeline"]),
+        *(() if run is None else run.last_lines),
     ):
         say(f"  {line}")
-    if not found.is_deterministic or done is None:
-        again = f"{len(found.failed)} of {len(found.runs)} repetitions failed in this way"
-        say(f"  the command is not deterministic: its requests differ from run to run; {again}")
+    if not minimal.is_deterministic or run is None:
+        rate = f"{len(minimal.failed)} of {len(minimal.runs)} repetitions failed in this way"
+        say(f"  the command is not deterministic: its requests differ from run to run; {rate}")
     path = str(Path(out) / f"explore-{seed}.yaml")
     comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
-    path = write_numbered(path, as_file(moved(recording(found.words, script.command), base.file, path), comments))
+    path = write_numbered(path, as_file(moved(recording(minimal.words, script.command), base.file, path), comments))
     say(f"  {RunSpec(path, script=script.command).command()}")
 
 

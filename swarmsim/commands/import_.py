@@ -43,17 +43,17 @@ def import_(
     for file in files or ():
         note_input(file)
     outputs = Outputs({"scenario": output}, force)
-    found = Inspected()
+    inspected = Inspected()
     for source, text in inspect_swarm() if from_docker else _read(files or []):
-        found.add(text, source)
-    imported = import_swarm(found, keep_text)
+        inspected.add(text, source)
+    imported = import_swarm(inspected, keep_text)
     if output is None:
         sys.stdout.buffer.write(imported.text.encode())
     else:
         outputs.write("scenario", [imported.text])
     lines = [f"Imported {imported.summary}.", *["Changed or left out:"] * bool(imported.notes)]
     lines += [line for note in imported.notes for line in wrap(note, WIDTH, "  - ", "    ")]
-    if output and is_file_name(output) and found.objects["service"]:
+    if output and is_file_name(output) and inspected.objects["service"]:
         lines.append(f"Next: swarmsim survive {shell_path(output)}")
     say("\n".join(lines), file=sys.stderr)
     return 0
@@ -66,8 +66,8 @@ def _read(paths: list[str]) -> Iterator[tuple[str, str]]:
     for path in paths:
         files = [path]
         if Path(path).is_dir():
-            inside = (one for one in Path(path).iterdir() if not one.name.startswith("."))
-            files = sorted(str(one) for one in inside if one.suffix.lower() in (".json", ".jsonl", ".ndjson"))
+            children = (child for child in Path(path).iterdir() if not child.name.startswith("."))
+            files = sorted(str(child) for child in children if child.suffix.lower() in (".json", ".jsonl", ".ndjson"))
             if not files:
                 raise SwarmsimError(f"{path}: there are no .json files in this folder")
         yield from ((file, read_text(file, MAX_JSON_BYTES)) for file in files)

@@ -1,4 +1,4 @@
-"""`swarmsim env` and `swarmsim inject`: the commands that talk to a running `swarmsim serve` (docs/serve.md)."""
+"""`swarmsim env` and `swarmsim inject`: talk to a running `swarmsim serve` (docs/serve.md)."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from .parsing import Command
 SocketDir = Annotated[
     str | None, typer.Option(metavar="DIR", help="The server's socket folder; only needed if several are running.")
 ]
-#: The fault's own options are not declared, so the parser has to let them pass.
+#: Parser settings that accept undeclared options, because each fault has its own.
 ANY_OPTIONS = {"allow_extra_args": True, "ignore_unknown_options": True}
-#: The actions that are not faults, with their argument.
+#: The actions that are not faults, each with the name of its argument.
 CONTROLS = {
     "heal": "[HOST]",
     "pause": "",
@@ -33,7 +33,10 @@ CONTROLS = {
 
 
 class Evaluated(Command):
-    """`eval` ignores the exit code, so after any error the next `docker` command would reach the user's real daemon."""
+    """A command whose output the shell evaluates. After an error, it points DOCKER_HOST at an invalid socket.
+
+    `eval` ignores the exit code, so otherwise the next `docker` command would reach the user's real daemon.
+    """
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         with self._failing_safely():
@@ -97,12 +100,12 @@ def inject(
     if force and action != "save":
         raise SwarmsimError("--force applies only to `swarmsim inject save`")
     if action not in CONTROLS:
-        words = _fault(action, ctx.args)
-        say(call(find_server(socket_dir), "inject", words=words))
+        entry = _fault(action, ctx.args)
+        say(call(find_server(socket_dir), "inject", words=entry))
         return 0
-    takes = CONTROLS[action]
-    if len(ctx.args) > bool(takes) or (not ctx.args and takes.isalpha()):
-        raise SwarmsimError(f"usage: swarmsim inject {action} {takes}".rstrip())
+    argument = CONTROLS[action]
+    if len(ctx.args) > bool(argument) or (not ctx.args and argument.isalpha()):
+        raise SwarmsimError(f"usage: swarmsim inject {action} {argument}".rstrip())
     server, value = find_server(socket_dir), next(iter(ctx.args), None)
     if action == "save" and value is not None:
         outputs = Outputs({"scenario": divert_text(ctx, value)}, force)
@@ -126,15 +129,16 @@ def inject(
 
 
 def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
-    """`crash w1 --for 30s --torn` as the timeline entry `{crash: w1, for: 30s, torn: true}`."""
+    """Parse `crash w1 --for 30s --torn` into the timeline entry `{crash: w1, for: 30s, torn: true}`."""
     from ..faults import BY_VERB
     from ..scenario.words import did_you_mean
 
     known = [*BY_VERB, "push", *CONTROLS]
     if verb not in known:
-        close = did_you_mean(verb, known)
+        suggestion = did_you_mean(verb, known)
         raise SwarmsimError(
-            f"unknown action `{verb}`; " + (f"did you mean `{close}`?" if close else f"there are {', '.join(known)}")
+            f"unknown action `{verb}`; "
+            + (f"did you mean `{suggestion}`?" if suggestion else f"there are {', '.join(known)}")
         )
     parts: dict[str, list[str]] = {verb: []}
     key = verb
@@ -154,7 +158,7 @@ def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     for key in (field.alias or name for name, field in fields.items()):
         if parts.get(key) == [] and key not in switches:
             raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + ", such as 30s" * (key == "for"))
-    return {key: _value(" ".join(words)) if words else True for key, words in parts.items()}
+    return {key: _value(" ".join(values)) if values else True for key, values in parts.items()}
 
 
 def _value(text: str) -> Any:
@@ -163,7 +167,7 @@ def _value(text: str) -> Any:
 
 
 def read_value(text: str) -> Any:
-    """The value that the text would be in a scenario file; the text itself if it is not YAML."""
+    """Parse a value as in a scenario file. Return the text unchanged if it is not valid YAML."""
     from ruamel.yaml import YAML
 
     try:

@@ -1,4 +1,4 @@
-"""`swarmsim lab`: programming labs for a course (docs/labs.md)."""
+"""`swarmsim lab`: start, check and grade the programming labs for a course (docs/labs.md)."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def check(
     name = _lab_of(file)
     stages = _stages(name, stage)
     passed = 0
-    explained: dict[str, str] = {}  # the first stage that broke each rule
+    explained: dict[str, str] = {}  # the first stage that violated each rule
     for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
         say(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
         passed += result.state == "PASS"
@@ -113,41 +113,41 @@ def grade(
         grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
         for line in summary(student, grades[student]):
             say(line)
-    records = [one for results in grades.values() for one in results]
+    records = [record for results in grades.values() for record in results]
     if "grades" in outputs:
         outputs.write("grades", [as_csv(grades)])
     if "junit" in outputs:
         outputs.write("junit", [as_junit(records)])
-    return int(any(one.state != "PASS" for one in records))
+    return int(any(record.state != "PASS" for record in records))
 
 
 def _only_solution() -> str:
-    found = [f"{name}.py" for name in Name if os.path.exists(f"{name}.py")]
-    if not found:
+    files = [f"{name}.py" for name in Name if os.path.exists(f"{name}.py")]
+    if not files:
         raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
-    if len(found) > 1:
-        raise SwarmsimError(f"name the file to check: {' or '.join(found)}")
-    return found[0]
+    if len(files) > 1:
+        raise SwarmsimError(f"name the file to check: {' or '.join(files)}")
+    return files[0]
 
 
 def _lab_of(file: str) -> str:
-    """The lab whose interface the file imports. The file is not executed for this."""
+    """Return the name of the lab whose interface the file imports, without executing the file."""
     note_input(file)
     try:
         source = Path(file).read_text(encoding="utf-8", errors="replace")
     except OSError as error:
         raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
-    found = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(Name)})\b", source)
-    if found is None:
+    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(Name)})\b", source)
+    if match is None:
         raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
-    return found[1]
+    return match[1]
 
 
-def _stages(name: str, asked: str | None) -> list[str]:
+def _stages(name: str, requested: str | None) -> list[str]:
     from ..lab.check import lab_named
 
     stages = list(lab_named(name).stages)
-    chosen = [stage for number, stage in enumerate(stages, 1) if asked in (None, stage, str(number))]
+    chosen = [stage for number, stage in enumerate(stages, 1) if requested in (None, stage, str(number))]
     if not chosen:
-        raise SwarmsimError(f"--stage: {said(asked)} is not a stage; the stages are {', '.join(stages)}")
+        raise SwarmsimError(f"--stage: {said(requested)} is not a stage; the stages are {', '.join(stages)}")
     return chosen

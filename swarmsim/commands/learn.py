@@ -1,4 +1,4 @@
-"""`swarmsim learn`: interactive lessons in a browser (docs/lessons.md)."""
+"""`swarmsim learn`: serve interactive lessons to a browser (docs/lessons.md)."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ def learn(
     lessons = [load_lesson(file) for file in files.values()]
     if list_:
         width = max(map(len, files))
-        for one in lessons:
-            say(f"{one.name:<{width}}  {one.keys.summary}")
+        for item in lessons:
+            say(f"{item.name:<{width}}  {item.keys.summary}")
         return 0
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
         raise SwarmsimError(needs_extra("`swarmsim learn`", error, "play")) from None
 
-    def started(address: str) -> None:
+    def on_started(address: str) -> None:
         import webbrowser
 
         address += f"#lesson={quote(first)}" if first else ""
@@ -52,17 +52,17 @@ def learn(
         if browser:
             webbrowser.open(address)
 
-    serve(Classroom(files, first), port, started, extension(lessons))
+    serve(Classroom(files, first), port, on_started, extension(lessons))
     return 0
 
 
-def _shipped(asked: str, names: list[str]) -> str:
-    """`3`, `partitions` and `03-partitions` all mean the same lesson."""
+def _shipped(requested: str, names: list[str]) -> str:
+    """Return the full name of a shipped lesson: `3` and `partitions` both give `03-partitions`."""
     for name in names:
         number, _, title = name.partition("-")
-        if asked in (name, title, number, number.lstrip("0")):
+        if requested in (name, title, number, number.lstrip("0")):
             return name
-    raise SwarmsimError(f"{said(asked)} is not a file, a folder or a lesson; the lessons are {', '.join(names)}")
+    raise SwarmsimError(f"{said(requested)} is not a file, a folder or a lesson; the lessons are {', '.join(names)}")
 
 
 def _check(files: dict[str, str]) -> int:

@@ -1,4 +1,4 @@
-"""`swarmsim list`: what the scenario language and the program offer."""
+"""`swarmsim list`: list the faults, steps, checks and other things that swarmsim offers."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .output import say
 
 
 class What(StrEnum):
-    """What `swarmsim list` can show."""
+    """A topic that `swarmsim list` can show."""
 
     faults = "faults"
     steps = "steps"
@@ -27,13 +27,13 @@ class What(StrEnum):
 
 
 def list_(
-    what: Annotated[What, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in What))],
+    topic: Annotated[What, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in What))],
     name: Annotated[str, typer.Argument(metavar="[NAME]", help="Describe this limitation in full.")] = "",
 ) -> int:
     """List all faults, steps, checks, limitations, rules, figures, scenarios, events or experiments."""
-    if name and what is not What.limitations:
-        raise SwarmsimError(f"only `swarmsim list limitations` takes a name; run `swarmsim list {what}`")
-    rows = _limitation(name) if name else _LISTS[what]()
+    if name and topic is not What.limitations:
+        raise SwarmsimError(f"only `swarmsim list limitations` takes a name; run `swarmsim list {topic}`")
+    rows = _limitation(name) if name else _LISTS[topic]()
     width = max((len(name) for name, _ in rows), default=0)
     for label, text in rows:
         say(f"{label:<{width}}  {text}".rstrip())
@@ -70,21 +70,21 @@ def _limitation(name: str) -> list[tuple[str, str]]:
 
     known = {limitation.name: limitation for limitation in LIMITATIONS}
     if name not in known:
-        close = did_you_mean(name, known)
-        instead = f"did you mean `{close}`?" if close else "`swarmsim list limitations` shows them all"
-        raise SwarmsimError(f"there is no limitation `{name}`; {instead}")
-    found = known[name]
+        suggestion = did_you_mean(name, known)
+        hint = f"did you mean `{suggestion}`?" if suggestion else "`swarmsim list limitations` shows them all"
+        raise SwarmsimError(f"there is no limitation `{name}`; {hint}")
+    match = known[name]
     return [
-        (name, found.summary),
-        ("condition", found.condition),
-        ("what to do", found.advice),
-        ("evidence", f"{found.observed} {found.evidence}"),
+        (name, match.summary),
+        ("condition", match.condition),
+        ("what to do", match.advice),
+        ("evidence", f"{match.observed} {match.evidence}"),
         ("see it", f"swarmsim run {name}"),
     ]
 
 
 def _rules() -> list[tuple[str, str]]:
-    """Every rule that can be disabled, what it protects, and where to read about it."""
+    """List every rule that can be disabled, with its purpose and where to read about it."""
     from ..ablation import RULES
 
     return [(name, rule.said) for name, rule in RULES.items()]
@@ -97,20 +97,20 @@ def _figures() -> list[tuple[str, str]]:
 
 
 def _scenarios() -> list[tuple[str, str]]:
-    """The user's own in ./scenarios, and those that come with the program, by names that `run` takes."""
+    """List the user's scenarios in ./scenarios and then the shipped ones, by the names that `run` accepts."""
     from ..scenario.loader import questions
     from ..scenario.shipped import FOLDER
 
     shipped, own = FOLDER / "scenarios", Path("scenarios")
-    others = [] if own.resolve() == shipped.resolve() else questions(str(own))
-    first = sorted(questions(str(shipped)), key=lambda found: Path(found[0]).parent != shipped)
-    return [*others, *((Path(file).stem, question) for file, question in first)]
+    own_rows = [] if own.resolve() == shipped.resolve() else questions(str(own))
+    ordered = sorted(questions(str(shipped)), key=lambda pair: Path(pair[0]).parent != shipped)
+    return [*own_rows, *((Path(file).stem, question) for file, question in ordered)]
 
 
 def _experiments() -> list[tuple[str, str]]:
     from ..explore.experiments import EXPERIMENTS
 
-    return [(name, found.title) for name, found in EXPERIMENTS.items()]
+    return [(name, experiment.title) for name, experiment in EXPERIMENTS.items()]
 
 
 def _events() -> list[tuple[str, str]]:
@@ -133,5 +133,5 @@ _LISTS = {
 
 
 def first_line(thing: Any) -> str:
-    """The first line of the docstring."""
+    """Return the first line of an object's docstring."""
     return (thing.__doc__ or "").strip().split("\n")[0]

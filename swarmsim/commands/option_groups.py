@@ -1,4 +1,4 @@
-"""Gives a command the options that change a run. They are declared once, in `scenario/overrides.py`."""
+"""Adds the options that change a run to a command. They are declared once, in `scenario/overrides.py`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .parsing import STACK_HEADING
 
 Command = Callable[..., Any]
 
-#: What every command that reads a file accepts.
+#: The options of every command that reads a file.
 FILE_OPTIONS = (*STACK_OPTIONS, "set")
 
 
@@ -29,7 +29,7 @@ def with_overrides(*names: str) -> Callable[[Command], Command]:
 
     def decorate(command: Command) -> Command:
         own = inspect.signature(command, eval_str=True).parameters.values()
-        parameters = [*(one for one in own if one.name != "overrides"), *map(_parameter, accepted)]
+        parameters = [*(parameter for parameter in own if parameter.name != "overrides"), *map(_parameter, accepted)]
 
         @functools.wraps(command)
         def with_options(**values: Any) -> Any:
@@ -37,7 +37,7 @@ def with_overrides(*names: str) -> Callable[[Command], Command]:
             return command(**values, overrides=overrides)
 
         with_options.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
-        with_options.__annotations__ = {one.name: one.annotation for one in parameters}
+        with_options.__annotations__ = {parameter.name: parameter.annotation for parameter in parameters}
         return with_options
 
     return decorate

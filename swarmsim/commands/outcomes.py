@@ -1,4 +1,4 @@
-"""Options about the outcomes of runs and their reports, shared by several commands (docs/checks.md#outcomes)."""
+"""Defines the options for outcomes and reports that several commands have in common (docs/checks.md#outcomes)."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""What a command writes: text for a terminal, and files (docs/running.md#output-files).
+"""Writes a command's output: text for the terminal, and files (docs/running.md#output-files).
 
-A command loads its inputs, creates one `Outputs` with all its output paths, runs, and then writes each of them.
-Its options for these paths are made by `output_option`.
+A command loads its inputs, creates one `Outputs` with all its output paths, runs, and then writes each file. The
+options for these paths are declared with `output_option`.
 """
 
 from __future__ import annotations
@@ -30,22 +30,22 @@ Force = Annotated[
     bool, typer.Option("--force", help="Let outputs replace files of another kind. An input is never replaced.")
 ]
 
-#: The descriptor of the real standard output, while the text of a command goes to the standard error.
+#: Holds the descriptor of the real standard output while a command's text is diverted to the standard error.
 _diverted: list[int] = []
 
 
 def say(text: object, file: TextIO | None = None) -> None:
-    """Print what may hold a user's text: no character of it reaches the terminal that this would obey."""
+    """Print text that may come from a user, without the control characters that a terminal would act on."""
     print(printable(str(text)), file=file)
 
 
 def file_name(name: str) -> str:
-    """A name as that of a file in one folder, whatever stands in it."""
+    """Convert any name to a file name that is safe to use inside a folder."""
     return re.sub(r"[^\w.-]+", "-", name).strip(".-")[:100] or "run"
 
 
 def output_option(*flags: str, help: str) -> Any:
-    """An option that names an output file. If that is the standard output, the text goes to the standard error."""
+    """Declare an option that names an output file. If that is the standard output, messages go to standard error."""
     return typer.Option(*flags, metavar="FILE", help=help, callback=divert_text)
 
 
@@ -57,7 +57,7 @@ def divert_text(ctx: typer.Context, path: str | None) -> str | None:
 
 @contextmanager
 def _text_to_standard_error() -> Iterator[None]:
-    """The descriptor is redirected too, because components print in other processes."""
+    """Redirect stdout to stderr, including its descriptor, because users' components print in other processes."""
     sys.stdout.flush()
     _diverted.append(os.dup(1))
     os.dup2(2, 1)
@@ -70,14 +70,14 @@ def _text_to_standard_error() -> Iterator[None]:
 
 
 class Refused(SwarmsimError):
-    """An existing file holds something that the output must not replace."""
+    """An error for an output path whose existing file must not be replaced."""
 
 
 class Outputs:
-    """The files that a command writes, by their kind in `replaceable.NAMES`; None for one that was not asked for.
+    """The files that a command writes, keyed by their kind in `replaceable.NAMES`. Paths that are None are ignored.
 
-    Creating it refuses a path that is an input, holds something else, is given twice or cannot be written.
-    The command reads a log or a baseline too, so `force` does not apply to these.
+    The constructor rejects a path that is an input, holds something else, is given twice or cannot be written. `force`
+    does not apply to a log or a baseline, because the command also reads these.
     """
 
     def __init__(self, paths: Mapping[str, str | None], force: bool = False, measures: Collection[str] = ()) -> None:
@@ -107,7 +107,10 @@ class Outputs:
         return kind in self.paths
 
     def write(self, kind: str, chunks: Chunks) -> None:
-        """Write one of the files atomically. It is checked again, because the run may have read or created it."""
+        """Write one of the files atomically.
+
+        Check its path again first, because the run may have read or created it.
+        """
         path = self.paths[kind]
         if is_file_name(path):
             self._check(kind)
@@ -131,13 +134,15 @@ class Outputs:
             except (FileNotFoundError, NotADirectoryError):
                 return
             if source is not None:
-                same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
-                what = "an input of this command" if same else f"the same file as the input {from_here(source)}"
-                raise Refused(f"{path}: is {what} and is not overwritten; choose another name for the output")
+                is_same_path = source == "-" or os.path.abspath(source) == os.path.abspath(path)
+                description = (
+                    "an input of this command" if is_same_path else f"the same file as the input {from_here(source)}"
+                )
+                raise Refused(f"{path}: is {description} and is not overwritten; choose another name for the output")
             reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind, self.measures)
             if reason is not None:
-                way_out = "; choose another name" + ", or replace it with --force" * (kind not in _UPDATED)
-                raise Refused(f"{path}: {reason}{'' if reason.endswith('?') else way_out}")
+                advice = "; choose another name" + ", or replace it with --force" * (kind not in _UPDATED)
+                raise Refused(f"{path}: {reason}{'' if reason.endswith('?') else advice}")
             if not os.access(path, os.W_OK):
                 raise PermissionError(errno.EACCES, "Permission denied")
 
@@ -146,12 +151,12 @@ _UPDATED = ("log", "baseline")
 
 
 def is_file_name(path: str) -> bool:
-    """Whether the output can be opened later under this name, unlike one that goes to a pipe or a terminal."""
+    """Return whether the output can be opened later under this name, unlike a pipe or a terminal."""
     return not is_standard_output(path) and not is_stream(path)
 
 
 def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> str | None:
-    """Where `--figure` or `--out` put the figure. If neither is given, a file in its way only causes a warning."""
+    """Return the figure's path from `--figure` or `--out`, or None. A conflict at the default path only warns."""
     if figure is not None and out is not None:
         raise SwarmsimError("--figure and --out cannot be used together")
     if figure and is_file_name(figure) and not figure.lower().endswith((".svg", ".png", ".pdf")):
@@ -181,7 +186,7 @@ def folder_name(folder: str) -> str:
 
 
 def room_in(folder: str) -> None:
-    """Refuse, before the run, a folder in which no file can be created."""
+    """Create the folder, or fail before the run if no file can be created in it."""
     with _writing(folder):
         _prepare_folder(folder_name(folder) or os.curdir)
 
@@ -192,7 +197,7 @@ def write_new(path: str, text: str, force: bool = False) -> None:
 
 
 def write_numbered(path: str, text: str) -> str:
-    """Write `NAME.yaml`, or `NAME-2.yaml` and so on if that exists with other content. Returns the path used."""
+    """Write `NAME.yaml`, or `NAME-2.yaml` and so on if that exists with other content. Return the path used."""
     stem, suffix = os.path.splitext(path)
     names = itertools.chain([path], (f"{stem}-{number}{suffix}" for number in itertools.count(2)))
     name = next(name for name in names if not os.path.lexists(name) or _contains(name, text))
@@ -209,7 +214,7 @@ def _contains(path: str, text: str) -> bool:
 def _writing(path: str) -> Iterator[None]:
     try:
         yield
-    except BrokenPipeError:  # the reader has stopped, which has an exit code of its own
+    except BrokenPipeError:  # a closed pipe has its own exit code
         raise
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be written: {error.strerror}") from None

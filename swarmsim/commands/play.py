@@ -35,7 +35,7 @@ def play(
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import number_word
 
-    def told(address: str) -> None:
+    def on_started(address: str) -> None:
         print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
         if browser:
             webbrowser.open(address)
@@ -50,4 +50,4 @@ def play(
         scenario.question = (
             f"how do {servers} Raft servers agree?" if raft else "how does a swarm keep a service running?"
         )
-    serve(Session(with_heartbeats(scenario), seed), port, told)
+    serve(Session(with_heartbeats(scenario), seed), port, on_started)

@@ -1,4 +1,4 @@
-"""How far things are, on a terminal: a line on the standard error, gone when all is done."""
+"""Shows progress as a line on the standard error, if that is a terminal. The line disappears at the end."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from ..trace.recorder import Recorded
 
-#: A run that is over sooner shows no progress, in seconds.
+#: Seconds between updates of a run's progress. A shorter run shows none.
 AFTER = 1.0
 
 
 @contextmanager
 def progress_bar() -> Iterator[Callable[[int, int], None]]:
-    """Gives who is told `(done, of)`; nothing is shown where nobody looks."""
+    """Yield a callback `(done, total)` that updates a progress bar. Without a terminal, the callback does nothing."""
     if not sys.stderr.isatty():
         yield lambda done, total: None
         return
@@ -33,7 +33,7 @@ def progress_bar() -> Iterator[Callable[[int, int], None]]:
 
 @contextmanager
 def progress_line() -> Iterator[Callable[[str], None]]:
-    """Yields a function that shows a line of text in the place of the previous one, on a terminal only."""
+    """Yield a function that replaces the progress line with a new text. Without a terminal, it does nothing."""
     is_shown = False
 
     def show(text: str) -> None:
@@ -51,28 +51,31 @@ def progress_line() -> Iterator[Callable[[str], None]]:
 
 @contextmanager
 def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | None]:
-    """Gives who hears the events of one run; `duration` in microseconds, None: not known."""
+    """Yield an event listener that shows a run's progress, or None without a terminal.
+
+    `duration` is the length of the run in microseconds, or None if that is unknown.
+    """
     if not sys.stderr.isatty():
         yield None
         return
-    at, started, over = 0, time.perf_counter(), threading.Event()
+    at, started, finished = 0, time.perf_counter(), threading.Event()
 
-    def hear(recorded: Recorded) -> None:
+    def on_event(recorded: Recorded) -> None:
         nonlocal at
         at = recorded.at
 
     def tick(show: Callable[[str], None]) -> None:
-        of = "" if duration is None else f" of {duration / 1e6:.0f} s"
-        while not over.wait(AFTER):
-            show(f"{at / 1e6:.1f} s{of} simulated in {time.perf_counter() - started:.0f} s")
+        total = "" if duration is None else f" of {duration / 1e6:.0f} s"
+        while not finished.wait(AFTER):
+            show(f"{at / 1e6:.1f} s{total} simulated in {time.perf_counter() - started:.0f} s")
 
     with progress_line() as show:
         thread = threading.Thread(target=tick, args=(show,), daemon=True)
         thread.start()
         try:
-            yield hear
+            yield on_event
         finally:
-            over.set()
+            finished.set()
             thread.join()
 
 

@@ -1,4 +1,4 @@
-"""Which existing files an output may replace: an empty file, or an earlier output of its own kind."""
+"""Decides whether an output may replace an existing file: only if that is empty, or an output of the same kind."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from contextlib import suppress
 from ..errors import said
 from ..files import KINDS, encoding_of, is_yaml, output_kind
 
-#: Each kind of output, as messages name it. A scenario is never recognised, because people edit theirs.
+#: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
 NAMES = {
     **{kind: KINDS[kind] for kind in ("trace", "recording", "log", "baseline")},
     "html": "the HTML report of a run",
@@ -27,7 +27,8 @@ NAMES = {
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
 }
-#: How the reports of all releases begin. Traces, recordings, logs and baselines are recognised by `output_kind`.
+#: Patterns for the start of each kind of report, in all releases. `output_kind` recognizes traces, recordings, logs and
+#: baselines.
 _BEGINNINGS = {
     "html": r'<!DOCTYPE html>.{0,20000}?<title>[^<]*· swarmsim</title>.*?<script type="application/json" id="data">',
     "survive html": r"<!doctype html>.{0,20000}?<title>[^<]*swarmsim survive</title>",
@@ -62,40 +63,40 @@ _OTHER_JSON_KEYS = {
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
 _YAML_KEYS = r"""(^|\A\{\s*)["']?(cluster|services|managers)["']?:"""
-#: Scripts create such files before the run, as in `echo {} > result.json`.
+#: Placeholder contents that scripts write before the run, as in `echo {} > result.json`.
 _EMPTY = r"(\{\}|\[\]|<\w+ ?/>)?\s*"
 _MAX_BYTES = 1 << 22
 
 
 def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str | None:
-    """Why an output of this kind must not replace this existing file, if it must not.
+    """Return the reason why an output of this kind must not replace the existing file, or None if it may.
 
-    `measures` are those that a CSV file is about to get, which may include functions of the user's.
+    `measures` are the columns that a CSV file is about to get, which may include the user's own functions.
     """
     kind = "survive json" if kind == "survive baseline" else kind
     with open(path, "rb") as stream:
         data = stream.read(_MAX_BYTES)
-    text, is_whole = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
-    found = _kind_of(text, is_whole)
-    if found == kind == "log" and encoding_of(data) == "utf-16":
+    text, is_complete = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
+    existing = _kind_of(text, is_complete)
+    if existing == kind == "log" and encoding_of(data) == "utf-16":
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
-    if found == kind and (added := _addition(path, kind, encoding_of(data), measures)):
+    if existing == kind and (added := _addition(path, kind, encoding_of(data), measures)):
         return f"has {added}, which this command does not write, and is not overwritten"
-    if found == kind or (is_whole and re.fullmatch(_EMPTY, text)):
+    if existing == kind or (is_complete and re.fullmatch(_EMPTY, text)):
         return None
     if kind not in NAMES or kind == "override":
         return "already exists and is not overwritten"
-    if found is not None:
-        return f"is {NAMES[found]} and is not overwritten by {NAMES[kind]}"
+    if existing is not None:
+        return f"is {NAMES[existing]} and is not overwritten by {NAMES[kind]}"
     if is_yaml(path) or is_yaml(os.path.realpath(path)) or re.search(_YAML_KEYS, text, re.MULTILINE):
         return "is a YAML file and is not overwritten; is the name of the output file missing?"
-    if kind in ("log", "baseline"):  # their readers have more exact errors
+    if kind in ("log", "baseline"):  # the code that reads these files reports more precise errors
         return None
     return f"is not {NAMES[kind]} and is not overwritten"
 
 
 def _addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
-    """The first column or top-level key that was added to a report."""
+    """Describe the first column or top-level key that a user added to a report, or return None."""
     with open(path, encoding=encoding, errors="replace", newline="") as stream:
         if kind == "csv":
             with suppress(csv.Error):
@@ -114,25 +115,25 @@ def _addition(path: str, kind: str, encoding: str, measures: Collection[str]) ->
 
 
 def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:
-    """A sweep writes the paths of its settings, then `seed,state,recovered`, then its measures."""
+    """Return the columns that a sweep does not write: all but its settings, `seed,state,recovered` and its measures."""
     from ..history.metrics import METRICS
     from ..scenario.kinds import TOP_KEYS
 
-    at = header.index("state") if "state" in header else 0
-    paths = [name for name in header[:at] if re.split(r"[.\[]", name)[0] not in TOP_KEYS]
-    return paths + [name for name in header[at + 2 :] if name not in (*METRICS, *measures)]
+    state_index = header.index("state") if "state" in header else 0
+    paths = [name for name in header[:state_index] if re.split(r"[.\[]", name)[0] not in TOP_KEYS]
+    return paths + [name for name in header[state_index + 2 :] if name not in (*METRICS, *measures)]
 
 
-def _kind_of(text: str, is_whole: bool) -> str | None:
+def _kind_of(text: str, is_complete: bool) -> str | None:
     if (kind := output_kind(text)) in NAMES:
         return kind
     if not text.startswith("{"):
         return next((kind for kind, pattern in _BEGINNINGS.items() if re.match(pattern, text, re.DOTALL)), None)
-    keys = set() if is_whole else set(re.findall(r'"(\w+)" ?:', text))
+    keys = set() if is_complete else set(re.findall(r'"(\w+)" ?:', text))
     with suppress(ValueError, RecursionError):
         keys = set(json.loads(text))
-    found = next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
-    return None if found == "sarif" and '"swarmsim survive"' not in text else found
+    json_kind = next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
+    return None if json_kind == "sarif" and '"swarmsim survive"' not in text else json_kind
 
 
 __all__ = ["reason_to_keep"]

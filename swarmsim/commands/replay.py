@@ -1,4 +1,4 @@
-"""`swarmsim replay`: the HTML report of a saved trace (docs/viewer.md)."""
+"""`swarmsim replay`: write the HTML report of a saved trace (docs/viewer.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`swarmsim run`: one run of a scenario or a stack file (docs/running.md)."""
+"""`swarmsim run`: run a scenario or a stack file once (docs/running.md)."""
 
 from __future__ import annotations
 
@@ -74,13 +74,13 @@ def run(
     if script:
         from ..engine_api.command import run_command
 
-        done = run_command(scenario, seed, script, capture=quiet)
-        result = done.result
-        for note in done.notes:
+        script_run = run_command(scenario, seed, script, capture=quiet)
+        result = script_run.result
+        for note in script_run.notes:
             say(note, sys.stderr)
     else:
-        with run_progress(scenario.duration) as hear:
-            result = run_scenario(scenario, seed, hear=hear)
+        with run_progress(scenario.duration) as on_event:
+            result = run_scenario(scenario, seed, hear=on_event)
     result.strict = strict
     if overrides.failure:
         from ..survive.runs import verdicts_of_survive
@@ -125,13 +125,13 @@ def _print_pipelines(result: Result, subjects: list[str]) -> None:
 
 
 def _report(result: Result, outputs: Outputs, quiet: bool) -> None:
-    """Drawing takes longer than the run: whoever waits for the verdicts has them before it."""
+    """Print the report before drawing the figure, because drawing takes longer than the run."""
     from ..report import page as report
 
     try:
         report.print_run(result, quiet=quiet, figure=outputs.paths.get("figure"))
         sys.stdout.flush()
-    finally:  # also where nobody reads the output to its end
+    finally:  # also if the output pipe is closed early
         if "figure" in outputs:
             _draw(result, outputs)
 
@@ -139,10 +139,10 @@ def _report(result: Result, outputs: Outputs, quiet: bool) -> None:
 def _draw(result: Result, outputs: Outputs) -> None:
     from matplotlib import artist
 
-    # For the help of each of its classes matplotlib lists all properties: half the time of its import.
-    listed, artist.kwdoc = artist.kwdoc, lambda artist: ""
+    # matplotlib spends half of its import time listing the properties of each class for its docstrings.
+    kwdoc, artist.kwdoc = artist.kwdoc, lambda artist: ""
     try:
         from .. import plots
     finally:
-        artist.kwdoc = listed
+        artist.kwdoc = kwdoc
     write_figure(outputs, plots.save_run_figure(result))

@@ -1,4 +1,4 @@
-"""What the commands share that take a user's command after `--` (docs/scripts.md)."""
+"""Supports the commands that run a user's deploy script, which is given after `--` (docs/scripts.md)."""
 
 from __future__ import annotations
 
@@ -18,22 +18,22 @@ XSim = Annotated[
 
 
 def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
-    """The words after `--`."""
-    words: list[str] | None = ctx.meta.get("command")
-    if words == []:
+    """Return the arguments after `--`, or None if there is no `--`."""
+    arguments: list[str] | None = ctx.meta.get("command")
+    if arguments == []:
         example = f"swarmsim {ctx.info_name}{'' if ctx.info_name == 'serve' else ' shop.yml'} -- ./deploy.sh"
         raise SwarmsimError(f"a command is missing after --; write for instance: {example}")
-    if words is None:
+    if arguments is None:
         return None
     try:
         from ..engine_api import server  # noqa: F401
     except ModuleNotFoundError as error:
         raise SwarmsimError(needs_extra(f"`swarmsim {ctx.info_name} -- COMMAND`", error, "serve")) from None
-    return tuple(words)
+    return tuple(arguments)
 
 
 def with_images(overrides: Overrides, x_sim: list[str] | None, script: tuple[str, ...] | None) -> Overrides:
-    """`--x-sim` as a setting, so that saved scenarios and printed commands have it."""
+    """Add `--x-sim` to the overrides as a setting, so that saved scenarios and printed commands include it."""
     if x_sim and script is None:
         raise SwarmsimError("--x-sim applies to the images that a command deploys; add -- COMMAND")
     return overrides.adding(set={"command.images": images_of(x_sim)}) if x_sim else overrides
@@ -45,9 +45,9 @@ def images_of(options: list[str]) -> dict[str, Any]:
 
     images: dict[str, Any] = {}
     for text in options:
-        image, _, words = text.partition("=")
-        settings = read_value(words if words.lstrip().startswith("{") else f"{{{words}}}")
-        if not image or not words or not isinstance(settings, dict):
+        image, _, value = text.partition("=")
+        settings = read_value(value if value.lstrip().startswith("{") else f"{{{value}}}")
+        if not image or not value or not isinstance(settings, dict):
             raise SwarmsimError(f"--x-sim: `{text}` is not IMAGE=SETTINGS; write for instance 'web:2=run: 3s, exit: 1'")
         images[image] = {**images.get(image, {}), **settings}
     check_images(images)

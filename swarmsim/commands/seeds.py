@@ -1,4 +1,4 @@
-"""`--seed 7`, `--seeds 1..5`."""
+"""Defines the option `--seed 7`, and parses ranges such as `--seeds 1..5`."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ Seed = Annotated[int | None, typer.Option(min=0, max=MAX_SEED, help="Random seed
 
 
 def parse_seeds(text: str) -> list[int]:
-    """`7`, `1..5`, or several of these with commas between them."""
+    """Parse `7`, `1..5`, or a comma-separated list of these."""
     ranges = [_parse_range(part) for part in text.split(",")]
-    if any(one[-1] > MAX_SEED for one in ranges) or sum(one.stop - one.start for one in ranges) > 1_000_000:
+    if any(span[-1] > MAX_SEED for span in ranges) or sum(span.stop - span.start for span in ranges) > 1_000_000:
         raise SwarmsimError(f"--seeds: `{text}` is too large; write at most a million seeds, none above 2^63-1")
-    return sorted({seed for one in ranges for seed in one})
+    return sorted({seed for span in ranges for seed in span})
 
 
 def _parse_range(text: str) -> range:

@@ -1,4 +1,4 @@
-"""`swarmsim serve`: a simulated swarm that Docker's clients can talk to (docs/serve.md)."""
+"""`swarmsim serve`: run a simulated swarm that Docker's clients can talk to (docs/serve.md)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from ..engine_api.command_verdict import Ended
     from ..engine_api.server import Server
 
-#: Where a failed run is saved.
+#: The file in which a failed run is saved.
 FAILED = os.path.join("out", "served.yaml")
 
 
@@ -105,8 +105,8 @@ def serve(
         _save(server, outputs)
     if ended is not None:
         return _report(ended, strict)
-    for one in unused_images(server.images, server.simulation.cluster):
-        say(one.warning, sys.stderr)
+    for unused in unused_images(server.images, server.simulation.cluster):
+        say(unused.warning, sys.stderr)
     return 0
 
 
@@ -120,7 +120,7 @@ def _on_termination(stop: Any) -> None:
     import signal
 
     for number in (signal.SIGTERM, signal.SIGHUP):
-        if signal.getsignal(number) is not signal.SIG_IGN:  # nohup
+        if signal.getsignal(number) is not signal.SIG_IGN:  # respect nohup
             asyncio.get_running_loop().add_signal_handler(number, stop)
 
 
@@ -167,20 +167,20 @@ def _report(ended: Ended, strict: bool) -> int:
     from ..report.page import print_run, spell
     from ..scenario.writer import recording
 
-    done = ended.judged(FAILED, as_test=True)
-    result = done.result
+    script_run = ended.judged(FAILED, as_test=True)
+    result = script_run.result
     result.strict = strict
-    for note in done.notes:
+    for note in script_run.notes:
         say(note, sys.stderr)
     if result.passed:
         say(spell("\n".join(report_lines(result)), sys.stdout))
         return 0
     images = {"images": ended.server.images} if ended.server.images else {}
-    words = recording(result.scenario.words, done.command, exit=done.returncode, **images)
-    result.scenario = result.scenario.saved_as(write_numbered(FAILED, scenario_text(result, words)))
-    if not ended.judged().verdict.violations and (done.returncode or ended.is_dissolved):
+    data = recording(result.scenario.words, script_run.command, exit=script_run.returncode, **images)
+    result.scenario = result.scenario.saved_as(write_numbered(FAILED, scenario_text(result, data)))
+    if not ended.judged().verdict.violations and (script_run.returncode or ended.is_dissolved):
         result.repeated_by = "serve"  # `run` accepts a failure that the command reports itself
     print_run(result)
-    if done.returncode:
-        say(f"FAIL     `{shlex.join(done.command)}` exited with code {done.returncode}")
+    if script_run.returncode:
+        say(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")
     return 1

@@ -17,7 +17,7 @@ from .progress import progress_line
 from .script import XSim, script_of, with_images
 from .seeds import MAX_SEED
 
-#: Where scenarios are kept that once failed.
+#: The folder for scenarios that are kept as regression tests.
 REGRESSIONS = "scenarios/regressions"
 
 
@@ -60,32 +60,34 @@ def shrink(
     scenario = RunSpec(file, with_images(overrides, x_sim, script), script=script).load()
     if not script and scenario.command is not None and scenario.command.run:
         raise SwarmsimError(f"{file}: fails with a command; to run it, add{after_dashes(scenario.command.run)}")
-    if len(given := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
-        raise SwarmsimError(f"{given[0]} and {given[1]} cannot be used together")
+    if len(flags := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
+        raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")
     name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
-    beside = Path(file).with_suffix(".small.yaml")
+    default_path = Path(file).with_suffix(".small.yaml")
     if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
-        out = os.path.join(out, beside.name)
-    path = str(Path(REGRESSIONS) / name) if save else output or out or str(beside)
+        out = os.path.join(out, default_path.name)
+    path = str(Path(REGRESSIONS) / name) if save else output or out or str(default_path)
     outputs = Outputs({"scenario": path}, force)
-    path = path if is_file_name(path) else "-"  # the paths in a scenario on a stream start from the current folder
-    scenario.of_words(moved(scenario.words, scenario.file, path), path)  # fails if a component is not found from there
+    # Paths in a scenario written to a stream are relative to the current folder.
+    path = path if is_file_name(path) else "-"
+    # Fails early if a component cannot be found from there.
+    scenario.of_words(moved(scenario.words, scenario.file, path), path)
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
-        found = smaller(
+        minimal = smaller(
             scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict, script or ()
         )
-    if found is None:
+    if minimal is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
-    said = left(scenario.words, found.words)
+    summary = left(scenario.words, minimal.words)
     question = [f"Question: {scenario.question}"] if scenario.question else []
-    wrong = next((str(verdict) for verdict in found.result.verdicts if not verdict.passed), "")
+    failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *overrides.arguments()])
-    comments = [*question, f"Source:   {source} with seed {seed}, {said}", f"Failed:   {' '.join(wrong.split())}"]
-    outputs.write("scenario", [as_file(moved(recording(found.words, script), scenario.file, path), comments)])
-    for verdict in found.result.verdicts:
+    comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
+    outputs.write("scenario", [as_file(moved(recording(minimal.words, script), scenario.file, path), comments)])
+    for verdict in minimal.result.verdicts:
         if not verdict.passed:
             say(verdict)
-    print(f"{path} written after {found.runs} runs: {said}")
+    print(f"{path} written after {minimal.runs} runs: {summary}")
     print(f"again: {RunSpec(path).command(seed)}{' --strict' * strict}{after_dashes(script or ())}")
     return 0

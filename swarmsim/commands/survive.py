@@ -1,4 +1,4 @@
-"""`swarmsim survive`: which failures does a stack survive? (docs/survive.md)"""
+"""`swarmsim survive`: find out which failures a stack survives (docs/survive.md)."""
 
 from __future__ import annotations
 
@@ -113,8 +113,8 @@ def survive(
     started = time.perf_counter()
     if role:
         overrides = overrides.adding(set=_role_settings(role, RunSpec(found(file, stack=True), overrides).load()))
-    named, spec = RunSpec(file, overrides), RunSpec(found(file, stack=True), overrides)
-    wanted = parse_seeds("1..3" if seeds is None else seeds)
+    typed, spec = RunSpec(file, overrides), RunSpec(found(file, stack=True), overrides)
+    seed_list = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
     if fix is not None and not is_stack(spec.file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
@@ -127,31 +127,31 @@ def survive(
         raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
     if baseline is not None and not is_file_name(baseline):
         raise SwarmsimError(f"--baseline is read as well as written, so it needs a file, not {baseline}")
-    known = None if baseline is None else read_baseline(baseline)
-    records = baseline is not None and (known is None or update_baseline)
-    if baseline is not None and not records:
+    old_baseline = None if baseline is None else read_baseline(baseline)
+    write_baseline = baseline is not None and (old_baseline is None or update_baseline)
+    if baseline is not None and not write_baseline:
         note_input(baseline)
-    outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if records else None}, force)
+    outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if write_baseline else None}, force)
     if html is not None and is_file_name(html):
-        _check_runs_folder(_runs_folder(html), failure or [], wanted, force)
+        _check_runs_folder(_runs_folder(html), failure or [], seed_list, force)
 
     def spec_of(failure: str) -> RunSpec:
-        """Without --failure, `run` may take the name of a shipped stack file for the scenario of that name."""
-        return named.adding(failure=failure) if failure else named if named.path == spec.file else spec
+        """Return the run for a failure. Without one, avoid a name that `run` would take for a shipped scenario."""
+        return typed.adding(failure=failure) if failure else typed if typed.path == spec.file else spec
 
     with progress_bar() as progress:
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
-        surveyor = Surveyor(wanted, policy, functools.partial(_failures, failure or []), progress, jobs, all_seeds)
+        surveyor = Surveyor(seed_list, policy, functools.partial(_failures, failure or []), progress, jobs, all_seeds)
         with runs_on(dask, jobs):
             survey = surveyor.survey(spec.load, spec_of, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
         repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
-    report = Report(survey, wanted, policy, repaired, fix or "", alternatives(survey))
-    if records:
+    report = Report(survey, seed_list, policy, repaired, fix or "", alternatives(survey))
+    if write_baseline:
         outputs.write("survive baseline", [_as_text(report_as_json(report))])
         say(f"{baseline} written; from now on, only findings that are new or worse fail")
-    elif known is not None:
-        compare(report, known)
+    elif old_baseline is not None:
+        compare(report, old_baseline)
     if fix is not None and repaired.after is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
     say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
@@ -173,7 +173,7 @@ def _as_text(data: object) -> str:
 
 
 def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
-    """As values of `--set`, so that the commands which repeat a run have them too."""
+    """Yield `--role` as `--set` values, so that the commands that repeat a run include the roles."""
     from ..compose.findings import read_role
 
     stack = scenario.stack
@@ -208,7 +208,7 @@ def _failures(names: list[str], scenario: Scenario, placement: Placement) -> lis
 
 
 def _fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
-    """The stack with an override. A cluster that is assumed gets the labels which the override needs by itself."""
+    """Load the stack with an override. An assumed cluster gets the labels that the override needs automatically."""
     from ..scenario.loader import is_stack
 
     if not is_stack(spec.file):
@@ -217,15 +217,15 @@ def _fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
 
 
 def _with_override(scenario: Scenario, path: str, labels: tuple[str, ...]) -> Scenario:
-    """As with `-c`, the constraints of the override are added to those that the service has."""
+    """Apply an override to a scenario. As with `-c`, its constraints are added to those of the service."""
     from ..compose.reader import read_yaml
 
     override = {key: value for key, value in read_yaml(path, version="1.1")[0].items() if key != "version"}
     for name, body in override["services"].items():
         placement = body.get("deploy", {}).get("placement", {})
-        written = scenario.words.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
+        original = scenario.words.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
         if "constraints" in placement:
-            placement["constraints"] = [*written.get("constraints", ()), *placement["constraints"]]
+            placement["constraints"] = [*original.get("constraints", ()), *placement["constraints"]]
     return scenario.but(cluster={"nodes": Overrides(label=labels).node_keys()}, **override)
 
 
@@ -234,18 +234,18 @@ def _runs_folder(html: str) -> Path:
 
 
 def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], force: bool) -> None:
-    """Which runs get a page is known only afterwards, so every file is checked that one of them could replace."""
+    """Check every file that the page of a run could replace, because it is not known yet which runs get a page."""
     from ..scenario.failure_cases import KINDS
 
     room_in(str(folder))
     names = "|".join(re.escape(file_name(name)) for name in ["start", *(failures or (kind.word for kind in KINDS))])
     for page in sorted(folder.iterdir()):
-        if (found := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(found[1]) in seeds:
+        if (match := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(match[1]) in seeds:
             Outputs({"html": str(page)}, force)
 
 
 def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
-    """The page, and the viewer pages of the worst runs in a folder beside it."""
+    """Write the HTML report, and the viewer pages of the worst runs in a folder next to it."""
     from ..survive.html import html, worst_runs
     from ..survive.runs import run_patiently
 

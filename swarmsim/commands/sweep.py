@@ -1,4 +1,4 @@
-"""`swarmsim sweep`: what changes if a setting changes? (docs/sweeps.md)"""
+"""`swarmsim sweep`: measure how the results depend on a setting (docs/sweeps.md)."""
 
 from __future__ import annotations
 
@@ -70,20 +70,20 @@ def sweep(
     plan = Plan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
     figure = figure_path(figure, out, f"{file_name(plan.name)}-sweep.svg", force)
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
-    saved = None if log is None else plan.open_log(log)
-    if saved is not None and saved.outdated:
-        say(f"{log}: {count_of(len(saved.outdated), 'result')} from another version of swarmsim, kept but not used")
+    run_log = None if log is None else plan.open_log(log)
+    if run_log is not None and run_log.outdated:
+        say(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")
     with runs_on(dask, jobs), progress_bar() as progress:
-        grid = plan.run(jobs, saved, progress)
+        grid = plan.run(jobs, run_log, progress)
     if csv is not None:
         outputs.write("csv", grid.csv_lines())
     if json_ is not None:
         outputs.write("sweep json", _json(grid))
     if figure:
         write_figure(outputs, grid.plot())
-    for line in chain(_report(grid, plan.has_clients), _warnings(grid), *(one.report() for one in grid.died)):
+    for line in chain(_report(grid, plan.has_clients), _warnings(grid), *(record.report() for record in grid.died)):
         say(line)
-    reused = saved.reused if saved is not None else 0
+    reused = run_log.reused if run_log is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
     parts = [
         f"{count_of(len(grid.variants), 'variant')} × {count_of(len(grid.seeds), 'seed')}",
@@ -96,7 +96,7 @@ def sweep(
 
 
 class _Function:
-    """`--measure MODULE:FUNCTION`. It is pickled as its name, and each process finds it where components are found."""
+    """A `--measure MODULE:FUNCTION`. It is pickled by name, and each process imports it as it would a component."""
 
     def __init__(self, name: str, file: str) -> None:
         from ..components.modules import load_module
@@ -106,12 +106,12 @@ class _Function:
         try:
             if not all(part.isidentifier() for part in (*module.split("."), self.__name__)):
                 raise ValueError(f"`{name}` is not MODULE:FUNCTION; for example, write mine:moves")
-            found = getattr(load_module(module, file), self.__name__, None)
-            if not callable(found):
+            function = getattr(load_module(module, file), self.__name__, None)
+            if not callable(function):
                 raise ValueError(f"`{module}` has no function `{self.__name__}`")
         except ValueError as error:
             raise SwarmsimError(f"--measure: {str(error).replace('module:Class', 'module:function')}") from None
-        self.function: Callable[[Result], float] = found
+        self.function: Callable[[Result], float] = function
         self.__module__ = module  # for `fingerprint`
 
     def __call__(self, result: Result) -> float:
@@ -122,7 +122,7 @@ class _Function:
 
 
 def _json(grid: Grid) -> Iterator[str]:
-    """The runs are written one by one, so that they are never all in memory as objects."""
+    """Yield the JSON report one run at a time, so that the runs are never all in memory as objects."""
     from ..explore.grid_results import plain
 
     yield json.dumps(grid.summary(), indent=2).removesuffix("\n}") + ',\n  "runs": ['
@@ -140,7 +140,15 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
     zero = [measure for measure in grid.measures if grid.is_zero(measure)]
     for measure, rows in grid.rows.items():
         if measure not in zero:
-            head = ["median", "95th percentile", "worst", "not recovered", "not measured", "difference", "higher/lower"]
+            headings = [
+                "median",
+                "95th percentile",
+                "worst",
+                "not recovered",
+                "not measured",
+                "difference",
+                "higher/lower",
+            ]
             cells = [
                 [
                     _shown(row.median),
@@ -153,16 +161,16 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
                 ]
                 for row in rows
             ]
-            yield from _table(grid, title(measure), head, cells, [row.again for row in rows])
+            yield from _table(grid, title(measure), headings, cells, [row.again for row in rows])
     rates = grid.pass_rates
-    if all(one.rate.value == 1 and not one.not_recovered for one in rates):
+    if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
         yield f"Every run passed and recovered. Pass rate (%) of each variant: {_shown(rates[0].rate, scale=100)}."
     else:
-        head = ["passed", "not recovered", "difference"]
+        headings = ["passed", "not recovered", "difference"]
         cells = [
-            [_shown(one.rate, scale=100), str(one.not_recovered), _shown(one.difference, "+", 100)] for one in rates
+            [_shown(rate.rate, scale=100), str(rate.not_recovered), _shown(rate.difference, "+", 100)] for rate in rates
         ]
-        yield from _table(grid, "pass rate (%)", head, cells, [one.again for one in rates])
+        yield from _table(grid, "pass rate (%)", headings, cells, [rate.again for rate in rates])
     if "lost" in zero and not has_clients:
         zero.remove("lost")
         yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
@@ -176,28 +184,34 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
 
 
 def _warnings(grid: Grid) -> Iterator[str]:
-    """What no run used; then what some variants never used. One value of a --set is often the file's own."""
+    """Warn about input that no run used, and then about input that only some variants did not use.
+
+    A setting without effect in some variants is normal, because one value of a `--set` is often the file's own.
+    """
     from ..report.unused import SETTING, in_all
 
     common = in_all(variant.unused for variant in grid.variants)
     others: dict[str, list[str]] = {}
     for variant in grid.variants:
-        for one in variant.unused:
-            if one.kind != SETTING and all(one.subject != each.subject for each in common):
-                others.setdefault(one.warning, []).append(" ".join(grid.labels(variant)))
-    yield from (one.warning for one in common)
+        for unused in variant.unused:
+            if unused.kind != SETTING and all(unused.subject != other.subject for other in common):
+                others.setdefault(unused.warning, []).append(" ".join(grid.labels(variant)))
+    yield from (item.warning for item in common)
     for warning, labels in others.items():
         more = f" and {len(labels) - 3} more" if len(labels) > 3 else ""
         yield f"{warning} (only with {', '.join(labels[:3])}{more})"
 
 
-def _table(grid: Grid, title: str, head: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:
-    """Columns that are empty in every row are left out."""
+def _table(grid: Grid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:
+    """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
     from ..report.columns import aligned
 
-    last = [path.rpartition(".")[2] for path in grid.axes]
-    names = last if len(set(last)) == len(last) else list(grid.axes)
-    rows = [[*names, *head], *([*grid.labels(one), *row] for one, row in zip(grid.variants, cells, strict=True))]
+    short_names = [path.rpartition(".")[2] for path in grid.axes]
+    names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)
+    rows = [
+        [*names, *headings],
+        *([*grid.labels(variant), *row] for variant, row in zip(grid.variants, cells, strict=True)),
+    ]
     columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
     yield title
     yield from (f"  {line}" for line in aligned(list(zip(*columns, strict=True))))
@@ -208,7 +222,7 @@ def _table(grid: Grid, title: str, head: list[str], cells: list[list[str]], comm
 def _shown(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
     if estimate is None or isnan(estimate.value):
         return ""
-    value, low, high = ("?" if one is None else _number(one * scale, sign) for one in estimate)
+    value, low, high = ("?" if number is None else _number(number * scale, sign) for number in estimate)
     return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
 
 

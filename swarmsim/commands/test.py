@@ -1,4 +1,4 @@
-"""`swarmsim test`: scenarios and stack files under many seeds, for CI (docs/ci.md#what-test-prints)."""
+"""`swarmsim test`: run scenarios and stack files with many seeds, for CI (docs/ci.md#what-test-prints)."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def test(
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel.
 
-    With `-- COMMAND`, each run is one of a deploy script against the swarm, as in `run`.
+    With `-- COMMAND`, each run executes a deploy script against the swarm, as `run` does.
     """
     from ..batch.junit import junit as as_junit
     from ..batch.record import exit_code
@@ -86,31 +86,33 @@ def test(
         raise SwarmsimError(
             f"{'--twice' if twice else '--mutate' if mutate else '--dask'} cannot be used with a command"
         )
-    wanted = parse_seeds(seeds) if seeds is not None else None
-    kept = _Kept.of(baseline, wanted, tolerance, update_baseline)
-    updated = baseline if kept.writes else None
-    if baseline is not None and not kept.writes:
+    seed_list = parse_seeds(seeds) if seeds is not None else None
+    check = _Kept.of(baseline, seed_list, tolerance, update_baseline)
+    updated = baseline if check.writes else None
+    if baseline is not None and not check.writes:
         note_input(baseline)
-    chosen = choose([found(path) for path in paths])
-    if not chosen.files:
+    selection = choose([found(path) for path in paths])
+    if not selection.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
-    if not any(map(is_stack_file, chosen.files)):
+    if not any(map(is_stack_file, selection.files)):
         overrides.check_no_stack_options()
     started = time.perf_counter()
     if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
-        _note_inputs(chosen.files, overrides)
+        _note_inputs(selection.files, overrides)
     outputs = Outputs({"baseline": updated, "junit": junit, "test json": json_}, force)
-    width = max(map(len, chosen.files)) + 2
+    width = max(map(len, selection.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        runs = run_all(chosen.files, wanted, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
+        runs = run_all(
+            selection.files, seed_list, twice, progress, overrides, jobs, selection.parts, strict, mutate, script
+        )
         for report in runs:
-            kept.judge(report)
+            check.judge(report)
             _tell(report, width)
             reports.append(report)
-    for file in chosen.deployed:
+    for file in selection.deployed:
         say(f"skipped because a scenario deploys it: {file}")
-    kept.end(reports, outputs)
+    check.end(reports, outputs)
     records = [record for report in reports for record in report.runs]
     code = exit_code(records)
     for line in tally_lines(tally(records)):
@@ -124,37 +126,37 @@ def test(
 
 
 class _Kept:
-    """What `--baseline` asks for: the times are compared with those of the file, or written."""
+    """The work of `--baseline`: compare the outage times with those in the file, or write them to it."""
 
-    def __init__(self, baseline: Baseline | None, tolerated: float, writes: bool) -> None:
+    def __init__(self, baseline: Baseline | None, tolerance: float, writes: bool) -> None:
         self.baseline = baseline
-        self.tolerated = tolerated
+        self.tolerated = tolerance
         self.writes = writes
         self.unknown: list[str] = []
-        self.undecided: list[tuple[str, str]] = []  # file and service
+        self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
 
     @classmethod
-    def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, anew: bool) -> _Kept:
+    def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _Kept:
         from ..batch.record import seeds_argument
         from ..faults.loss import parse_share
         from ..suite.baseline import Baseline, read_baseline
 
         try:
-            tolerated = parse_share(tolerance)
+            fraction = parse_share(tolerance)
         except ValueError as error:
             raise SwarmsimError(f"--tolerance: {error}") from None
         if path is None:
-            if anew:
+            if update:
                 raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
-            return cls(None, tolerated, False)
-        said = seeds_argument(seeds or ())
-        there = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
-        if there is None or (anew and there.seeds != said):
-            return cls(Baseline(path, said), tolerated, True)
-        if there.seeds != said:
-            instead = f"write --seeds {there.seeds}" if there.seeds else "omit --seeds"
+            return cls(None, fraction, False)
+        seeds_text = seeds_argument(seeds or ())
+        existing = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
+        if existing is None or (update and existing.seeds != seeds_text):
+            return cls(Baseline(path, seeds_text), fraction, True)
+        if existing.seeds != seeds_text:
+            instead = f"write --seeds {existing.seeds}" if existing.seeds else "omit --seeds"
             raise SwarmsimError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
-        return cls(there, tolerated, anew)
+        return cls(existing, fraction, update)
 
     def judge(self, report: FileReport) -> None:
         if self.baseline is None or self.writes:
@@ -178,7 +180,7 @@ class _Kept:
 
 
 def _note_inputs(files: list[str], overrides: Overrides) -> None:
-    """Worker processes read the files. Read them here too, to learn which other files they refer to."""
+    """Register the inputs by loading the files here too, because normally only the worker processes read them."""
     from ..scenario.run_spec import RunSpec
 
     for path in overrides.files():
@@ -191,7 +193,7 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 def _tell(report: FileReport, width: int) -> None:
     say(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
     details = report.details()
-    for line in [*details, *(one.warning for one in report.unused if one.text not in details)]:
+    for line in [*details, *(unused.warning for unused in report.unused if unused.text not in details)]:
         say(f"  {line}")
 
 

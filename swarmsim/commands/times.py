@@ -1,4 +1,4 @@
-"""Times that options hold: `--within 30s`, `--at 12s`."""
+"""Parses options whose value is a time, such as `--within 30s` and `--at 12s`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 def parse_time(option: str, text: str | None) -> Micros | None:
-    """None where the option was not given."""
+    """Return the option's value in microseconds, or None if the option was not given."""
     from ..api.values import parse_duration
 
     try:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def open_trace(file: str) -> tuple[SavedTrace, SavedResult]:
-    """The trace and its recorded result. Prints a warning if the trace is truncated or from another version."""
+    """Return the trace and its recorded result. Print a warning if it is truncated or from another version."""
     from ..report.saved import saved_result
     from ..trace.reader import read_trace_file
 

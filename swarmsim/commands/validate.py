@@ -36,23 +36,23 @@ def validate(
     scenarios, stacks = collect([found(file) for file in files])
     if not scenarios and not stacks:
         raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
-    bad = 0
+    invalid = 0
     for file in [*scenarios, *stacks]:
         try:
             scenario = RunSpec.one_of_many(file, overrides).load()
             _check_deployment(scenario)
         except SwarmsimError as error:
             say(error, file=sys.stderr)
-            bad += 1
+            invalid += 1
             continue
         for warning in scenario.warnings:
             say(f"{file}: warning: {warning}")
         say(f"{file}: OK, {_said(scenario)}" + (" (a stack file)" if file in stacks else ""))
-    return MISTAKE if bad else 0
+    return MISTAKE if invalid else 0
 
 
 def _check_deployment(scenario: Scenario) -> None:
-    """Raises `ScenarioError` for what the manager would refuse at the first deployment, whatever the swarm's state."""
+    """Raise `ScenarioError` for specs that a manager would reject at the first deployment, in any state."""
     from ..manager.validation import CONFIGS, SECRETS, check_file_spec, check_name, check_service_spec
 
     def check_service(spec: Any) -> None:
@@ -82,6 +82,6 @@ def _said(scenario: Scenario) -> str:
     from ..scenario.words import count_of
 
     nodes = f"{count_of(len(scenario.managers), 'manager')}, {count_of(len(scenario.workers), 'worker')}"
-    many = len(scenario.timeline)
-    entries = f"{many} entr{'y' if many == 1 else 'ies'}, {count_of(len(scenario.expect), 'expectation')}"
+    count = len(scenario.timeline)
+    entries = f"{count} entr{'y' if count == 1 else 'ies'}, {count_of(len(scenario.expect), 'expectation')}"
     return f"{nodes}, {count_of(len(scenario.services), 'service')}, {entries}"

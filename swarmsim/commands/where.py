@@ -1,4 +1,4 @@
-"""`--jobs N`, `--dask ADDRESS`: where the runs of a command go on."""
+"""Defines `--jobs N` and `--dask ADDRESS`, which choose where a command's runs are executed."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Dask = Annotated[
 
 
 def runs_on(dask: str | None, jobs: int | None) -> AbstractContextManager[None]:
-    """All runs inside the block go to this cluster, or stay on this machine."""
+    """Return a context in which all runs go to the Dask cluster if one is given, or else stay on this machine."""
     from ..batch.processes import on_dask
 
     if dask is not None and jobs is not None:

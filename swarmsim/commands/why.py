@@ -1,4 +1,4 @@
-"""`swarmsim why`: the chain of causes behind a task, a node, a service, the leader or a check."""
+"""`swarmsim why`: print the chain of causes behind a task, a node, a service, the leader or a check."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def why(
     from ..scenario.run_spec import RunSpec
     from ..trace.reader import is_trace_file
 
-    moment = parse_time("--at", at)
+    time = parse_time("--at", at)
     ending = "the run ends"
     if is_trace_file(file):
         if seed is not None or overrides.given():
@@ -51,7 +51,7 @@ def why(
     else:
         result = simulate(RunSpec(file, overrides).load(), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
-    if moment is not None and moment > history.end + ROUNDING:
+    if time is not None and time > history.end + ROUNDING:
         say(f"warning: {ending} at {seconds(history.end)}, before --at {at}; this is the state then", file=sys.stderr)
-        moment = None
-    say(explain(history, verdicts, stack, subject, moment))
+        time = None
+    say(explain(history, verdicts, stack, subject, time))
