@@ -1,6 +1,8 @@
-"""What goes wrong, one file a family: pydantic models picked by their verb (docs/scenarios.md#faults).
+"""The faults that a scenario can inject, one kind per file (docs/scenarios.md#faults).
 
-To add one: its file, and its line in `FAULTS`. A fault knows the cluster; nothing in the cluster knows faults.
+Each fault is a pydantic model, selected by its *verb*: the key that names it in a timeline entry, such as `crash`. Read
+`base.py` first. To add a fault, write its file and add the class to `FAULTS`. Faults act on the cluster, but no code in
+the cluster depends on this package.
 """
 
 from .base import Fault, Hit

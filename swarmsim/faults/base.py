@@ -1,12 +1,12 @@
-"""What all faults share: the words `at`, `for` and `name` around them, whom they hit, and how they begin and end.
+"""Base classes for faults: how a fault is configured, started and ended.
 
-A fault is a pydantic model picked by its verb (docs/scenarios.md#faults). `runner.timeline` waits for its moment,
-finds its targets, and then does only this:
+A fault is a pydantic model, selected by its verb (docs/scenarios.md#faults). The keys `at`, `for` and `name` of its
+timeline entry apply to all faults. `runner.timeline` waits for the entry's time, resolves its targets, and then runs:
 
-    with fault.active(cluster, hit):
-        yield env.timeout(hit.duration)
+    with fault.active(cluster, injection):
+        yield env.timeout(injection.duration)
 
-Nothing in raft, manager or agent knows that faults exist.
+The Raft, manager and agent code does not depend on faults. A *seq* is the sequence number of an event in the trace.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ Times = Annotated[
     WithJsonSchema({"type": "string", "description": "TIMES: 30s, or a range 1s..3s", "examples": ["30s", "1s..3s"]}),
 ]
 Aim = Annotated[
-    Any,  # the words of a selector (docs/scenarios.md#selectors); scenario.selectors reads them
+    Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
     WithJsonSchema(
         {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
     ),
@@ -44,167 +44,172 @@ Direction = Literal["both", "in", "out"]
 
 
 def format_times(times: tuple[Micros, Micros]) -> str:
-    """`30s`, or `1s..3s`."""
+    """Format a time range as `1s..3s`, or as `30s` if both ends are equal."""
     low, high = times
     return format_duration(low) if low == high else f"{format_duration(low)}..{format_duration(high)}"
 
 
 @dataclass
 class Hit:
-    """Where and how long one fault of one run strikes: all draws are made."""
+    """One application of a fault in one run, with its targets and duration already chosen."""
 
+    #: The name of the timeline entry.
     entry: str
     seed: int
     nodes: tuple[str, ...] = ()
     peers: tuple[str, ...] = ()
     tasks: tuple[tuple[str, str, str], ...] = ()  # (node, task id, name)
-    duration: Micros | None = None  # None: to the end of the run
+    duration: Micros | None = None  # None if the fault lasts until the end of the run
     cause: int = 0
-    #: How many crashes hold each node off; shared by all faults of a run, for faults overlap freely.
+    #: The number of faults that keep each node off. All injections of a run share it, because faults can overlap.
     holds: dict[str, int] = field(default_factory=dict)
-    started: int = 0  # seq of FaultStarted, once it has begun
-    done: Any = None  # what `Fault.begin` returned
+    started: int = 0  # the seq of the FaultStarted event, once the fault has started
+    done: Any = None  # the return value of `Fault.begin`
 
 
 class Fault(BaseModel):
-    """Base of all faults. `verb` is its key in the file; `aims` names the fields that hold selectors."""
+    """Base class of all faults. `verb` is the fault's key in a scenario file."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
     verb: ClassVar[str]
+    #: Field that holds a selector -> the kind of object it selects.
     aims: ClassVar[dict[str, str]]
-    stops: ClassVar[bool] = False  # may containers be stopped in an orderly way because of it?
-    among: ClassVar[bool] = False  # does it befall the links among its nodes, too?
-    #: Gossip changes nothing else under this fault, so `test` need not simulate it. That is not so for a fault that
-    #: takes a random number for each packet, or that puts all packets of a host into one queue.
+    stops: ClassVar[bool] = False  # the fault can cause containers to be stopped gracefully
+    among: ClassVar[bool] = False  # the links between the target nodes are affected too
+    #: True if gossip has no side effects under this fault, so that `test` can skip it. False for a fault that draws a
+    #: random number for each packet, or that puts all packets of a host into one queue.
     independent_of_gossip: ClassVar[bool] = False
-    delays_work: ClassVar[bool] = False  # do messages or writes take longer while it lasts?
-    holds_messages: ClassVar[bool] = False  # may messages still arrive late after it has ended?
-    needs_swarm: ClassVar[bool] = False  # is it without effect on a Raft-only cluster?
-    generated: ClassVar[bool] = True  # does `explore` use it?
-    in_raft_viewer: ClassVar[bool] = False  # does `play` offer it for a Raft-only cluster?
-    #: What the report says when it ends, after the name of one node and after the names of several.
+    delays_work: ClassVar[bool] = False  # messages or writes take longer while the fault is active
+    holds_messages: ClassVar[bool] = False  # messages can still arrive late after the fault has ended
+    needs_swarm: ClassVar[bool] = False  # the fault has no effect on a Raft-only cluster
+    generated: ClassVar[bool] = True  # `explore` uses the fault in generated scenarios
+    in_raft_viewer: ClassVar[bool] = False  # `play` offers the fault for a Raft-only cluster
+    #: The text that the report prints after the node names when the fault ends: (singular, plural).
     recovery: ClassVar[tuple[str, str]] = ("is back to normal", "are back to normal")
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:
-        """Its `for`; None where it lasts to the end of the run, or for no time at all."""
+        """The value of `for`, or None if the fault is instant or lasts until the end of the run."""
         times: tuple[Micros, Micros] | None = getattr(self, "for_", None)
         return times
 
     @property
     def instant(self) -> bool:
-        """Is it over as soon as it has begun?"""
+        """True if the fault ends as soon as it has been applied."""
         return "for_" not in type(self).model_fields
 
     @property
     def off(self) -> str:
-        """How it ends the engines of its nodes (`HostCrashed.how`); "" if it does not."""
+        """The way the fault ends its nodes' engines (`HostCrashed.how`), or "" if they keep running."""
         return ""
 
     def detail(self) -> str:
-        """Its settings, for reports."""
+        """Format the fault's settings for reports."""
         return ""
 
-    def unfit(self, cluster: Cluster, hit: Hit) -> str:
-        """Why it cannot befall these nodes now; "" if it can. What is unfit does not fire."""
+    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+        """Return the reason why the fault cannot be applied now, or "". An inapplicable fault does not fire."""
         return ""
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        """At the end of a run in which it began: why it hit nothing; "" if it hit something."""
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        """Return the reason why the fault had no effect, or "". Called at the end of the run, if the fault fired."""
         return ""
 
     @property
     def stops_traffic(self) -> bool:
-        """Can it affect the traffic between containers, which is not simulated packet by packet?"""
+        """True if the fault can affect traffic between containers, which is not simulated packet by packet."""
         return False
 
-    def begin(self, cluster: Cluster, hit: Hit) -> Any:
-        """Do it; what this returns is handed to `undo`."""
+    def begin(self, cluster: Cluster, injection: Hit) -> Any:
+        """Apply the fault. The return value is passed to `undo` as `state`."""
         raise NotImplementedError
 
-    def undo(self, cluster: Cluster, hit: Hit, done: Any, cause: int) -> None:
-        """Put things right again."""
+    def undo(self, cluster: Cluster, injection: Hit, state: Any, cause: int) -> None:
+        """Revert the fault."""
 
-    def active(self, cluster: Cluster, hit: Hit) -> AbstractContextManager[None]:
-        """The fault, while the `with` block lasts. A run that ends inside it ends with the fault in force."""
-        return _active(self, cluster, hit)
+    def active(self, cluster: Cluster, injection: Hit) -> AbstractContextManager[None]:
+        """Apply the fault for the duration of a `with` block. If the run ends first, the fault stays active."""
+        return _active(self, cluster, injection)
 
 
 @contextmanager
-def _active(fault: Fault, cluster: Cluster, hit: Hit) -> Iterator[None]:
+def _active(fault: Fault, cluster: Cluster, injection: Hit) -> Iterator[None]:
     trace, env = cluster.trace, cluster.env
-    nodes = hit.nodes or tuple(dict.fromkeys(node for node, _, _ in hit.tasks))
-    tasks = tuple(name for _, _, name in hit.tasks)
-    about = fault.detail(), fault.instant, tasks, fault.stops, fault.off
-    started = FaultStarted(hit.entry, fault.verb, nodes, hit.peers, hit.duration, *about)
-    hit.started = trace.record(started, int(env.now), hit.cause)
-    done = hit.done = fault.begin(cluster, hit)
-    yield  # not in a `try`: a run that is over closes its processes, and undoes nothing
+    nodes = injection.nodes or tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
+    tasks = tuple(name for _, _, name in injection.tasks)
+    details = fault.detail(), fault.instant, tasks, fault.stops, fault.off
+    started = FaultStarted(injection.entry, fault.verb, nodes, injection.peers, injection.duration, *details)
+    injection.started = trace.record(started, int(env.now), injection.cause)
+    state = injection.done = fault.begin(cluster, injection)
+    yield  # no `try`: a finished run closes its processes and must not undo its faults
     if fault.instant:
         return
-    seq = trace.record(FaultEnded(hit.entry, fault.verb, nodes, fault.off), int(env.now), hit.started)
-    fault.undo(cluster, hit, done, seq)
+    seq = trace.record(FaultEnded(injection.entry, fault.verb, nodes, fault.off), int(env.now), injection.started)
+    fault.undo(cluster, injection, state, seq)
 
 
-def disk_reads(cluster: Cluster, hit: Hit) -> int:
-    return sum(cluster.hosts[name].disk.reads for name in hit.nodes)
+def disk_reads(cluster: Cluster, injection: Hit) -> int:
+    return sum(cluster.hosts[name].disk.reads for name in injection.nodes)
 
 
 @dataclass
 class Outage:
-    """`hits` counts the nodes that a fault took away, or was the last to keep away."""
+    """The state of one injection of a `HostFault`."""
 
+    #: Nodes that the fault turned off, or was the last to keep off.
     hits: int = 0
     is_over: bool = False
 
 
 class HostFault(Fault):
-    """Base of what takes engines away; after `for` they start. A node is off while any such fault holds it."""
+    """Base class of faults that turn engines off. An engine starts again when the last such fault on it ends."""
 
     for_: Times | None = Field(None, alias="for")
 
-    def take_away(self, host: Host, hit: Hit) -> None:
-        """From a host whose engine runs."""
+    def take_away(self, host: Host, injection: Hit) -> None:
+        """Apply the fault to a host whose engine is running."""
         raise NotImplementedError
 
-    def hold(self, host: Host, hit: Hit) -> None:
-        """A host whose engine does not run."""
+    def hold(self, host: Host, injection: Hit) -> None:
+        """Apply the fault to a host whose engine is already off."""
         host.stay_off()
 
-    def begin(self, cluster: Cluster, hit: Hit) -> Outage:
+    def begin(self, cluster: Cluster, injection: Hit) -> Outage:
         outage = Outage()
-        for name in hit.nodes:
-            hit.holds[name] = hit.holds.get(name, 0) + 1
+        for name in injection.nodes:
+            injection.holds[name] = injection.holds.get(name, 0) + 1
             host = cluster.hosts[name]
-            outage.hits += host.up or hit.holds[name] == 1 or (self.off == "power" and host.refuses)
+            outage.hits += host.up or injection.holds[name] == 1 or (self.off == "power" and host.refuses)
             if host.up:
-                self.take_away(host, hit)
+                self.take_away(host, injection)
             else:
-                self.hold(host, hit)
+                self.hold(host, injection)
         return outage
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        """A node that was off already is hit if this fault keeps it off for longer."""
-        if hit.done.hits or (not hit.done.is_over and any(hit.holds[name] == 1 for name in hit.nodes)):
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        """Count keeping a node off for longer as an effect, even if the node was already off."""
+        if injection.done.hits or (
+            not injection.done.is_over and any(injection.holds[name] == 1 for name in injection.nodes)
+        ):
             return ""
-        return f"{', '.join(hit.nodes)} {'was' if len(hit.nodes) == 1 else 'were'} already off"
+        return f"{', '.join(injection.nodes)} {'was' if len(injection.nodes) == 1 else 'were'} already off"
 
-    def undo(self, cluster: Cluster, hit: Hit, done: Outage, cause: int) -> None:
-        done.is_over = True
-        for name in hit.nodes:
-            hit.holds[name] -= 1
-            if not hit.holds[name] and not cluster.hosts[name].up:
-                done.hits += 1
+    def undo(self, cluster: Cluster, injection: Hit, state: Outage, cause: int) -> None:
+        state.is_over = True
+        for name in injection.nodes:
+            injection.holds[name] -= 1
+            if not injection.holds[name] and not cluster.hosts[name].up:
+                state.hits += 1
                 cluster.hosts[name].start(cause)
 
 
 class SlowFault(Fault):
-    """Base of what becomes slow, or fails in another way: `is`, and with `is: slow` also `by`."""
+    """Base class of faults whose `is` key selects a failure mode. With `is: slow`, `by` gives the delay."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
 
-    slowed: ClassVar[str]  # what takes longer
+    slowed: ClassVar[str]  # the operation that takes longer, for error messages
     is_: str = Field(alias="is")
     by: Times | None = None
     for_: Times | None = Field(None, alias="for")
@@ -224,31 +229,31 @@ class SlowFault(Fault):
 
 
 class LinkFault(Fault):
-    """Base of what befalls the packets between `nodes` and `peers` (all others)."""
+    """Base class of faults that affect packets between the target nodes and `peers` (default: all others)."""
 
     for_: Times | None = Field(None, alias="for")
     peers: Aim = None
     direction: Direction = "both"
 
-    def rule(self, cluster: Cluster, hit: Hit) -> LinkRule:
+    def rule(self, cluster: Cluster, injection: Hit) -> LinkRule:
         raise NotImplementedError
 
-    def begin(self, cluster: Cluster, hit: Hit) -> LinkRule:
-        rule = self.rule(cluster, hit)
+    def begin(self, cluster: Cluster, injection: Hit) -> LinkRule:
+        rule = self.rule(cluster, injection)
         if not cluster.spec.gossip and rule.port in (0, PORT_GOSSIP) and getattr(self, "share", 1) != 0:
             rule.may_hit_skipped_gossip = rule.touches([name for name, host in cluster.hosts.items() if host.up])
         cluster.network.install(rule)
         return rule
 
-    def undo(self, cluster: Cluster, hit: Hit, done: LinkRule, cause: int) -> None:
-        cluster.network.remove(done, cause)
+    def undo(self, cluster: Cluster, injection: Hit, state: LinkRule, cause: int) -> None:
+        cluster.network.remove(state, cause)
 
     @property
     def stops_traffic(self) -> bool:
         return True
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        rule: LinkRule = hit.done
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        rule: LinkRule = injection.done
         return "" if rule.hits or rule.may_hit_skipped_gossip else "it affected no packet"
 
     def way(self) -> str:
@@ -256,28 +261,28 @@ class LinkFault(Fault):
 
 
 class LinkRule:
-    """A rule for `sim.network`: which ways it concerns. With `in`, the nodes hear no peer."""
+    """The rule that a link fault installs in `sim.network`. Direction `in` selects packets sent to the nodes."""
 
-    def __init__(self, hit: Hit, names: list[str], direction: str, port: int = 0, protocol: str = "") -> None:
+    def __init__(self, injection: Hit, names: list[str], direction: str, port: int = 0, protocol: str = "") -> None:
         self.hits = 0
-        self.may_hit_skipped_gossip = False  # in a run without gossip, its packets cannot be counted
+        self.may_hit_skipped_gossip = False  # gossip packets cannot be counted in a run that skips gossip
         self.port = port
         self.protocol = protocol
-        self.entry = hit.entry
-        self.cause = hit.started
-        self.seed = hit.seed
-        self.nodes = frozenset(hit.nodes)
-        self.peers = frozenset(hit.peers or (n for n in names if n not in self.nodes))
+        self.entry = injection.entry
+        self.cause = injection.started
+        self.seed = injection.seed
+        self.nodes = frozenset(injection.nodes)
+        self.peers = frozenset(injection.peers or (n for n in names if n not in self.nodes))
         self.inward = direction in ("both", "in")
         self.outward = direction in ("both", "out")
         self._dice: dict[tuple[str, str], Random] = {}
 
-    def dice(self, what: str, src: str, dst: str) -> Random:
-        """Every way has dice of its own."""
-        dice = self._dice.get((src, dst))
-        if dice is None:
-            dice = self._dice[src, dst] = rng.stream(self.seed, what, self.entry, src, dst)
-        return dice
+    def dice(self, stream_name: str, src: str, dst: str) -> Random:
+        """Return the random stream for packets from `src` to `dst`. Each direction has its own."""
+        random_source = self._dice.get((src, dst))
+        if random_source is None:
+            random_source = self._dice[src, dst] = rng.stream(self.seed, stream_name, self.entry, src, dst)
+        return random_source
 
     def concerns(self, src: str, dst: str) -> bool:
         return bool(

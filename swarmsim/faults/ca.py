@@ -1,7 +1,7 @@
-"""`ca`: managers that get no certificates signed outside, or get them late (docs/scenarios.md#faults).
+"""The `ca` fault: an external CA signs managers' requests late or not at all (docs/scenarios.md#faults).
 
-SwarmKit ca/external.go: a manager waits 5 s for an answer, and reads 256 KiB of it at most. Then it goes on to the next
-certificate, and tries again after 10 s.
+As in SwarmKit's ca/external.go, a manager waits 5 s for a response and reads at most 256 KiB of it. It then moves on to
+the next certificate, and retries after 10 s.
 """
 
 from __future__ import annotations
@@ -31,13 +31,15 @@ class ExternalCaFault(SlowFault):
     ca: Aim
     is_: Literal["slow", "unreachable", "endless"] = Field(alias="is")
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        return "" if hit.done.hits else "none of its nodes asked an external CA for a certificate"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        return "" if injection.done.hits else "none of its nodes asked an external CA for a certificate"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> Trouble:
-        trouble = Trouble(frozenset(hit.nodes), self.is_, self.by, rng.stream(hit.seed, "ca", hit.entry))
-        cluster.external_cas.troubles.append(trouble)
-        return trouble
+    def begin(self, cluster: Cluster, injection: Hit) -> Trouble:
+        fault = Trouble(
+            frozenset(injection.nodes), self.is_, self.by, rng.stream(injection.seed, "ca", injection.entry)
+        )
+        cluster.external_cas.troubles.append(fault)
+        return fault
 
-    def undo(self, cluster: Cluster, hit: Hit, done: Trouble, cause: int) -> None:
-        cluster.external_cas.troubles.remove(done)
+    def undo(self, cluster: Cluster, injection: Hit, state: Trouble, cause: int) -> None:
+        cluster.external_cas.troubles.remove(state)

@@ -1,7 +1,7 @@
-"""`clock`: a host takes another time for the present one (docs/scenarios.md#faults).
+"""The `clock` fault: a host's wall clock is wrong (docs/scenarios.md#faults).
 
-Timeouts are counted, not read off the clock, so nothing hurries or waits. But certificates are dated by the leader's
-clock, and judged by those of both ends of a connection.
+Timeouts are not affected, because they do not use the wall clock. Certificates are affected: the leader's clock sets
+their validity period, and each end of a connection checks that period against its own clock.
 """
 
 from __future__ import annotations
@@ -54,19 +54,19 @@ class Clock(Fault):
         per = f" per {format_duration(self.per)}" if self.per else ""
         return f"{format_duration(abs(self.offset))} {'ahead' if self.offset >= 0 else 'behind'}{per}"
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
         return "" if self.offset else "it did not change the time"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> Callable[[Micros], Micros]:
+    def begin(self, cluster: Cluster, injection: Hit) -> Callable[[Micros], Micros]:
         offset, per, since = self.offset, self.per, cluster.env.now
 
         def error(now: Micros) -> Micros:
             return offset * (now - since) // per if per else offset
 
-        for name in hit.nodes:
+        for name in injection.nodes:
             cluster.hosts[name].clock_errors.append(error)
         return error
 
-    def undo(self, cluster: Cluster, hit: Hit, done: Callable[[Micros], Micros], cause: int) -> None:
-        for name in hit.nodes:
-            cluster.hosts[name].clock_errors.remove(done)
+    def undo(self, cluster: Cluster, injection: Hit, state: Callable[[Micros], Micros], cause: int) -> None:
+        for name in injection.nodes:
+            cluster.hosts[name].clock_errors.remove(state)

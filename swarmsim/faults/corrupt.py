@@ -1,10 +1,11 @@
-"""`corrupt`: something on a manager's disk is no longer what was written (docs/scenarios.md#faults).
+"""The `corrupt` fault: damages data on a manager's disk (docs/scenarios.md#faults).
 
-Nobody notices before the manager starts again: it reads its disk then, and at no other time. `log`: one record of the
-write-ahead log, drawn among those that a start reads; checksums find it, and the start is refused (etcd wal `ReadAll`).
-`snapshot`: the newest one; it is put aside, and without an older one the start is refused unless the log reaches back
-to its beginning. `key`: the headers of the TLS key that hold the data encryption key; the node makes a new one, and
-cannot decrypt what it wrote (manager/deks.go).
+A manager reads its disk only when it starts, so the damage goes unnoticed until then. The key `what` selects the data:
+
+* `log`: a random record among those read at startup. Its checksum fails, and so does the start (etcd wal `ReadAll`).
+* `snapshot`: the newest snapshot. The manager skips it, and starts only with an older snapshot or a complete log.
+* `key`: the headers of the TLS key that hold the data encryption key. The node generates a new key, and then cannot
+  decrypt its old data (manager/deks.go).
 """
 
 from __future__ import annotations
@@ -31,23 +32,25 @@ class Corrupt(Fault):
     def detail(self) -> str:
         return {"log": "a record of its log", "snapshot": "its newest snapshot", "key": "the key of its log"}[self.what]
 
-    def unfit(self, cluster: Cluster, hit: Hit) -> str:
+    def unfit(self, cluster: Cluster, injection: Hit) -> str:
         from ..manager.raft_node.storage import snapshot_indices
 
-        for name in hit.nodes:
+        for name in injection.nodes:
             saved = cluster.hosts[name].disk.peek("raft")
             if not saved or (self.what == "snapshot" and not snapshot_indices(saved)):
                 return f"{name} has no {self.what} on its disk"
         return ""
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        return "" if disk_reads(cluster, hit) > hit.done else "a node reads its disk only when it starts again"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        return (
+            "" if disk_reads(cluster, injection) > injection.done else "a node reads its disk only when it starts again"
+        )
 
-    def begin(self, cluster: Cluster, hit: Hit) -> int:
+    def begin(self, cluster: Cluster, injection: Hit) -> int:
         from ..manager.raft_node.storage import log_places, snapshot_indices
 
         cluster.network.trusted = False
-        for name in hit.nodes:
+        for name in injection.nodes:
             disk = cluster.hosts[name].disk
             saved = disk.peek("raft")
             if self.what == "key":
@@ -55,5 +58,7 @@ class Corrupt(Fault):
             elif self.what == "snapshot":
                 disk.damage("raft", ("snap", snapshot_indices(saved)[-1]))
             else:
-                disk.damage("raft", rng.stream(hit.seed, "corrupt", hit.entry, name).choice(log_places(saved)))
-        return disk_reads(cluster, hit)
+                disk.damage(
+                    "raft", rng.stream(injection.seed, "corrupt", injection.entry, name).choice(log_places(saved))
+                )
+        return disk_reads(cluster, injection)

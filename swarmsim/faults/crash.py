@@ -1,9 +1,11 @@
-"""`crash`: nodes go off; after `for` their engines start again (docs/scenarios.md#faults).
+"""The `crash` fault: nodes go down, and their engines start again after `for` (docs/scenarios.md#faults).
 
-`power` (the default): silent, and unsynced writes are lost; of the one that was under way a part may be on the disk,
-its last record torn (drawn, one in two; `torn` says so). The containers are dead. `process`: the engine is killed, its
-connections are reset, the disk is whole. Its containers run on until the engine is back, which stops them. `engine` is
-another word for that. Crashes may overlap: a node is off while any of them holds it.
+* `how: power` (the default): the node goes silent, its containers die, and unsynced writes are lost. The write in
+  progress may reach the disk in part, with its last record torn. This has probability 0.5, unless `torn` is set.
+* `how: process` (or `engine`): the engine is killed. Its connections are reset and the disk stays intact. Its
+  containers keep running until the engine starts again and stops them.
+
+Crashes can overlap. A node stays off until the last of them ends.
 """
 
 from __future__ import annotations
@@ -43,18 +45,18 @@ class Crash(HostFault):
         return self.how
 
     def detail(self) -> str:
-        said = {"process": "process killed", "power": "power off", "engine": "engine killed"}[self.how]
-        return f"{said} in the middle of a write" if self.torn else said
+        text = {"process": "process killed", "power": "power off", "engine": "engine killed"}[self.how]
+        return f"{text} in the middle of a write" if self.torn else text
 
-    def unfit(self, cluster: Cluster, hit: Hit) -> str:
-        """A record can only be torn where one is on its way to the disk."""
-        whole = [name for name in hit.nodes if self.torn and not cluster.hosts[name].disk.has_unsynced("raft")]
-        return f"{whole[0]} is not writing its log" if whole else ""
+    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+        """Refuse `torn: true` unless a write to the Raft log is in progress."""
+        idle = [name for name in injection.nodes if self.torn and not cluster.hosts[name].disk.has_unsynced("raft")]
+        return f"{idle[0]} is not writing its log" if idle else ""
 
-    def take_away(self, host: Host, hit: Hit) -> None:
-        dice = rng.stream(hit.seed, "torn", hit.entry, host.name)
-        tears = dice.random() < 0.5 if self.torn is None else self.torn
-        host.crash(self.how, hit.started, dice if tears else None)
+    def take_away(self, host: Host, injection: Hit) -> None:
+        random_source = rng.stream(injection.seed, "torn", injection.entry, host.name)
+        is_torn = random_source.random() < 0.5 if self.torn is None else self.torn
+        host.crash(self.how, injection.started, random_source if is_torn else None)
 
-    def hold(self, host: Host, hit: Hit) -> None:
-        host.stay_off(self.how, hit.started)
+    def hold(self, host: Host, injection: Hit) -> None:
+        host.stay_off(self.how, injection.started)

@@ -1,4 +1,4 @@
-"""`delay`: each packet takes that much longer (docs/scenarios.md#faults), drawn from a stream for each way."""
+"""The `delay` fault: adds latency to each packet, drawn separately for each link (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ class Delay(LinkFault):
     def detail(self) -> str:
         return " ".join(filter(None, (f"by {format_times(self.by)}", self.way())))
 
-    def rule(self, cluster: Cluster, hit: Hit) -> DelayRule:
-        return DelayRule(hit, cluster.names, self.direction, self.by)
+    def rule(self, cluster: Cluster, injection: Hit) -> DelayRule:
+        return DelayRule(injection, cluster.names, self.direction, self.by)
 
 
 class DelayRule(LinkRule):
-    def __init__(self, hit: Hit, names: list[str], direction: str, by: tuple[Micros, Micros]) -> None:
-        super().__init__(hit, names, direction)
+    def __init__(self, injection: Hit, names: list[str], direction: str, by: tuple[Micros, Micros]) -> None:
+        super().__init__(injection, names, direction)
         self.low, self.high = by
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Micros] | None:

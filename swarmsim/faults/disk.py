@@ -1,7 +1,8 @@
-"""`disk`: what befalls a node's disk (docs/scenarios.md#faults): slow, stalled, or full.
+"""The `disk` fault: a node's disk is slow, stalled or full (docs/scenarios.md#faults).
 
-The write-ahead log is written and synced before a manager sends what depends on it, so a slow disk slows the group, a
-stalled one stops a member without silencing it, and a full one ends its manager, which starts again with backoff.
+A manager syncs its write-ahead log before it sends messages that depend on it. A slow disk therefore slows down the
+Raft group, and a stalled disk blocks a member without disconnecting it. A full disk stops the manager, which restarts
+with backoff.
 """
 
 from __future__ import annotations
@@ -31,18 +32,18 @@ class Disk(SlowFault):
     disk: Aim
     is_: Literal["slow", "stalled", "full"] = Field(alias="is")
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        return "" if any(trouble.hits for trouble in hit.done.values()) else "it affected no write"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        return "" if any(fault.hits for fault in injection.done.values()) else "it affected no write"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> dict[str, Any]:
-        troubles = {}
-        for name in hit.nodes:
-            dice = rng.stream(hit.seed, "disk", hit.entry, name)
-            troubles[name] = cluster.hosts[name].disk.trouble(self.is_, self.by, dice)
-            cluster.network.disturb(name, hit.started)
-        return troubles
+    def begin(self, cluster: Cluster, injection: Hit) -> dict[str, Any]:
+        faults = {}
+        for name in injection.nodes:
+            random_source = rng.stream(injection.seed, "disk", injection.entry, name)
+            faults[name] = cluster.hosts[name].disk.trouble(self.is_, self.by, random_source)
+            cluster.network.disturb(name, injection.started)
+        return faults
 
-    def undo(self, cluster: Cluster, hit: Hit, done: dict[str, Any], cause: int) -> None:
-        for name, trouble in done.items():
-            cluster.hosts[name].disk.relieve(trouble)
+    def undo(self, cluster: Cluster, injection: Hit, state: dict[str, Any], cause: int) -> None:
+        for name, fault in state.items():
+            cluster.hosts[name].disk.relieve(fault)
             cluster.network.disturb(name, cause)

@@ -1,7 +1,7 @@
-"""`drop_message`: one Raft or gossip message that is on its way never arrives (docs/scenarios.md#faults).
+"""The `drop_message` fault: drops one Raft or gossip message that is in flight (docs/scenarios.md#faults).
 
-This is what clicking a message in `swarmsim play` records. Nothing sends the message again: for Raft, it is as if the
-transport had given up on it, which SwarmKit's does when a peer's queue is full.
+Clicking a message in `swarmsim play` records this fault. The message is not retransmitted. SwarmKit's Raft transport
+loses messages in the same way when a peer's queue is full.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ class DropMessage(Fault):
 
     verb: ClassVar[str] = "drop_message"
     aims: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}
-    generated: ClassVar[bool] = False  # at a random moment there is rarely a message to drop
+    generated: ClassVar[bool] = False  # at a random time there is rarely a message to drop
 
     drop_message: Aim
     peers: Aim = None
@@ -34,15 +34,16 @@ class DropMessage(Fault):
     def detail(self) -> str:
         return self.protocol
 
-    def _in_flight(self, cluster: Cluster, hit: Hit) -> list[tuple[Micros, Packet]]:
-        found = cluster.network.in_flight(self.protocol, hit.nodes, hit.peers)
-        return [one for one in found if self.protocol == "gossip" or type(one[1].body) is RaftEnvelope]
+    def _in_flight(self, cluster: Cluster, injection: Hit) -> list[tuple[Micros, Packet]]:
+        arrivals = cluster.network.in_flight(self.protocol, injection.nodes, injection.peers)
+        return [arrival for arrival in arrivals if self.protocol == "gossip" or type(arrival[1].body) is RaftEnvelope]
 
-    def unfit(self, cluster: Cluster, hit: Hit) -> str:
-        if len(self._in_flight(cluster, hit)) >= self.position:
+    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+        if len(self._in_flight(cluster, injection)) >= self.position:
             return ""
-        return f"no such {self.protocol} message is on its way from {', '.join(hit.nodes)} to {', '.join(hit.peers)}"
+        senders, receivers = ", ".join(injection.nodes), ", ".join(injection.peers)
+        return f"no such {self.protocol} message is on its way from {senders} to {receivers}"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
-        due, packet = self._in_flight(cluster, hit)[self.position - 1]
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
+        due, packet = self._in_flight(cluster, injection)[self.position - 1]
         cluster.network.discard(packet, due)

@@ -1,4 +1,4 @@
-"""`duplicate`: datagrams arrive twice (docs/scenarios.md#faults). TCP throws the second copy away."""
+"""The `duplicate` fault: delivers datagrams twice (docs/scenarios.md#faults). TCP discards duplicates."""
 
 from __future__ import annotations
 
@@ -26,5 +26,5 @@ class Duplicate(LinkFault):
     def detail(self) -> str:
         return " ".join(filter(None, (format_share(self.share), self.way())))
 
-    def rule(self, cluster: Cluster, hit: Hit) -> SomeRule:
-        return SomeRule(hit, cluster.names, self.direction, "duplicate", self.share, self.by)
+    def rule(self, cluster: Cluster, injection: Hit) -> SomeRule:
+        return SomeRule(injection, cluster.names, self.direction, "duplicate", self.share, self.by)

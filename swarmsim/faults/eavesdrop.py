@@ -1,6 +1,6 @@
-"""`eavesdrop`: somebody reads all that crosses some links, and changes nothing (docs/scenarios.md#faults).
+"""The `eavesdrop` fault: an attacker reads the traffic on some links (docs/scenarios.md#faults).
 
-What that is, the check *nothing in clear* says (`checks.nothing_in_clear`).
+The check *nothing in clear* (`checks.nothing_in_clear`) works out what the attacker could read.
 """
 
 from __future__ import annotations
@@ -29,5 +29,5 @@ class Eavesdrop(Fault):
     peers: Aim = None
     for_: Times | None = Field(None, alias="for")
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
-        """No packet is touched."""
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
+        """Do nothing, because eavesdropping does not change any packet."""

@@ -1,4 +1,4 @@
-"""`exit`: containers exit with code 0, as a program does that handles a signal (docs/scenarios.md#faults)."""
+"""The `exit` fault: containers exit with code 0, as after a handled signal (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ class Exit(Fault):
     verb: ClassVar[str] = "exit"
     aims: ClassVar[dict[str, str]] = {"exit": "tasks"}
     independent_of_gossip: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and a seed must keep its scenario
+    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and seeds must keep their scenarios
 
     exit: Aim
 
     def detail(self) -> str:
         return "code 0"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
-        for node, task, _ in hit.tasks:
-            cluster.engines[node].kill(task, code=0, cause=hit.started)
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
+        for node, task, _ in injection.tasks:
+            cluster.engines[node].kill(task, code=0, cause=injection.started)

@@ -1,7 +1,7 @@
-"""`freeze`: the engine's process is stopped where it stands, as by SIGSTOP (docs/scenarios.md#faults).
+"""The `freeze` fault: suspends the engine's process, as SIGSTOP does (docs/scenarios.md#faults).
 
-Nobody is told: connections stay open, and what arrives waits in the kernel. When it goes on it does not know that time
-has passed: its timers ring late, and it answers what others have given up long ago. Its containers run on.
+Connections stay open, the kernel buffers incoming packets, and containers keep running. The engine resumes unaware of
+the pause: its timers fire late, and it answers requests that timed out long ago.
 """
 
 from __future__ import annotations
@@ -23,23 +23,23 @@ class Freeze(Fault):
     recovery: ClassVar[tuple[str, str]] = ("resumes", "resume")
     in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"freeze": "nodes"}
-    stops: ClassVar[bool] = True  # on nodes that were taken for dead, once their tasks have been replaced
+    stops: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
 
     freeze: Aim
     for_: Times | None = Field(None, alias="for")
 
-    def unfit(self, cluster: Cluster, hit: Hit) -> str:
-        off = [name for name in hit.nodes if not cluster.hosts[name].up]
+    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+        off = [name for name in injection.nodes if not cluster.hosts[name].up]
         return f"{off[0]} is off" if off else ""
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
         from ..sim.tempo import Tempo
 
-        for name in hit.nodes:
-            Tempo.of(cluster.hosts[name]).freeze(hit.started)
+        for name in injection.nodes:
+            Tempo.of(cluster.hosts[name]).freeze(injection.started)
 
-    def undo(self, cluster: Cluster, hit: Hit, done: None, cause: int) -> None:
-        for name in hit.nodes:
+    def undo(self, cluster: Cluster, injection: Hit, state: None, cause: int) -> None:
+        for name in injection.nodes:
             tempo = cluster.hosts[name].tempo
             assert tempo is not None, f"{name} was never frozen"
             tempo.thaw(cause)

@@ -1,4 +1,4 @@
-"""`kill`: containers exit with 137, as after `docker kill` (docs/scenarios.md#faults). Over at once."""
+"""The `kill` fault: containers exit with code 137, as after `docker kill` (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -24,6 +24,6 @@ class Kill(Fault):
     def detail(self) -> str:
         return f"exit {SIGKILLED}"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
-        for node, task, _ in hit.tasks:
-            cluster.engines[node].kill(task, code=SIGKILLED, cause=hit.started)
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
+        for node, task, _ in injection.tasks:
+            cluster.engines[node].kill(task, code=SIGKILLED, cause=injection.started)

@@ -1,6 +1,7 @@
-"""`loss`: a share of the packets vanishes: datagrams are gone, streams resend and stall (docs/scenarios.md#faults).
+"""The `loss` fault: drops a percentage of packets (docs/scenarios.md#faults).
 
-The link throws the dice (`sim.links`), for only it knows what a stream's resending costs.
+Datagrams are lost, while TCP streams retransmit and stall. The link (`sim.links`) decides which packets are lost,
+because it also computes the cost of retransmitting them.
 """
 
 from __future__ import annotations
@@ -20,19 +21,19 @@ _PERCENT = re.compile(r"(\d+(?:\.\d+)?)%")
 
 
 def parse_share(value: Any) -> float:
-    """SHARE: percent, 0 to 100, as a fraction."""
-    found = _PERCENT.fullmatch(value) if isinstance(value, str) else None
-    if found is None:
+    """Parse a percentage from 0% to 100% into a fraction."""
+    match = _PERCENT.fullmatch(value) if isinstance(value, str) else None
+    if match is None:
         hint = f"{value}%" if isinstance(value, int) and not isinstance(value, bool) else "30%"
         raise ValueError(f"`{value}` is not a valid percentage; write a value such as {hint}")
-    percent = float(found[1])
+    percent = float(match[1])
     if percent > 100:
         raise ValueError(f"`{value}` is out of range; write 0% to 100%")
     return percent / 100
 
 
-def format_share(share: float) -> str:
-    return f"{share * 100:g}%"
+def format_share(probability: float) -> str:
+    return f"{probability * 100:g}%"
 
 
 Share = Annotated[float, BeforeValidator(parse_share), WithJsonSchema({"type": "string", "pattern": r"^\d+(\.\d+)?%$"})]
@@ -52,14 +53,14 @@ class Loss(LinkFault):
     def detail(self) -> str:
         return " ".join(filter(None, (format_share(self.share), self.way())))
 
-    def rule(self, cluster: Cluster, hit: Hit) -> LossRule:
-        return LossRule(hit, cluster.names, self.direction, self.share)
+    def rule(self, cluster: Cluster, injection: Hit) -> LossRule:
+        return LossRule(injection, cluster.names, self.direction, self.share)
 
 
 class LossRule(LinkRule):
-    def __init__(self, hit: Hit, names: list[str], direction: str, share: float) -> None:
-        super().__init__(hit, names, direction)
-        self.share = share
+    def __init__(self, injection: Hit, names: list[str], direction: str, probability: float) -> None:
+        super().__init__(injection, names, direction)
+        self.share = probability
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
         if not self.concerns(src, dst):
@@ -67,5 +68,5 @@ class LossRule(LinkRule):
         return ("lose", self.share) if self.share < 1 else ("drop", self.entry)
 
     def blocks(self, src: str, dst: str) -> bool:
-        """When every packet is lost, retransmitting does not help: it is a partition."""
+        """Treat 100% loss as a partition, because retransmitting cannot help."""
         return self.share >= 1 and self.concerns(src, dst)

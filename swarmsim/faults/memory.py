@@ -1,4 +1,4 @@
-"""`memory`: nodes run out of memory (docs/scenarios.md#faults)."""
+"""The `memory` fault: nodes run out of memory (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class MemoryShortage(Fault):
     recovery: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
     independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"memory": "nodes"}
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
 
     memory: Aim
     free: Size = 0
@@ -31,14 +31,14 @@ class MemoryShortage(Fault):
     def detail(self) -> str:
         return f"{format_size(self.free) if self.free else 'nothing'} is left for containers"
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        has_killed = any(hit.started in cluster.engines[node].memory.killed_by for node in hit.nodes)
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        has_killed = any(injection.started in cluster.engines[node].memory.killed_by for node in injection.nodes)
         return "" if has_killed else "no container ran out of memory"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
-        for node in hit.nodes:
-            cluster.engines[node].memory.shrink(self.free, hit.started)
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
+        for node in injection.nodes:
+            cluster.engines[node].memory.shrink(self.free, injection.started)
 
-    def undo(self, cluster: Cluster, hit: Hit, done: None, cause: int) -> None:
-        for node in hit.nodes:
-            cluster.engines[node].memory.restore(hit.started)
+    def undo(self, cluster: Cluster, injection: Hit, state: None, cause: int) -> None:
+        for node in injection.nodes:
+            cluster.engines[node].memory.restore(injection.started)

@@ -1,4 +1,4 @@
-"""`oom`: containers run out of memory (docs/scenarios.md#faults). Over at once."""
+"""The `oom` fault: containers run out of memory and are killed immediately (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ class Oom(Fault):
     verb: ClassVar[str] = "oom"
     independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"oom": "tasks"}
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
 
     oom: Aim
 
-    def begin(self, cluster: Cluster, hit: Hit) -> None:
-        for node, task, _ in hit.tasks:
+    def begin(self, cluster: Cluster, injection: Hit) -> None:
+        for node, task, _ in injection.tasks:
             engine = cluster.engines[node]
-            engine.memory.leak(engine.containers[task], hit.started)
+            engine.memory.leak(engine.containers[task], injection.started)

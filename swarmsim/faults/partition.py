@@ -1,7 +1,7 @@
-"""`partition`: packets between the sides vanish, and nothing is reset (docs/scenarios.md#faults).
+"""The `partition` fault: drops packets between two sides, without resetting connections (docs/scenarios.md#faults).
 
-With `port` only those to one of Docker's ports do, as behind a firewall: 2377 is for managers, 7946 for gossip, 4789
-for data between containers (VXLAN). On encrypted networks that data goes as ESP, a protocol without ports.
+With `port`, it acts as a firewall that blocks one of Docker's ports: 2377 for managers, 7946 for gossip, or 4789 for
+traffic between containers (VXLAN). Encrypted networks carry that traffic as ESP, a protocol without ports.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ class Partition(LinkFault):
     recovery: ClassVar[tuple[str, str]] = ("is reconnected", "are reconnected")
     in_raft_viewer: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}
-    stops: ClassVar[bool] = True  # on the nodes that were cut off, once their tasks have been replaced
+    stops: ClassVar[bool] = True  # isolated nodes stop their tasks when they reconnect, if those were replaced
     independent_of_gossip: ClassVar[bool] = True
 
     partition: Aim
@@ -38,18 +38,20 @@ class Partition(LinkFault):
     def stops_traffic(self) -> bool:
         return self.port in (None, PORT_DATA, "esp")
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        reason = super().missed(cluster, hit)
-        return "no container sent a request" if reason and hit.done.port == PORT_DATA else reason
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        reason = super().missed(cluster, injection)
+        return "no container sent a request" if reason and injection.done.port == PORT_DATA else reason
 
-    def begin(self, cluster: Cluster, hit: Hit) -> LinkRule:
+    def begin(self, cluster: Cluster, injection: Hit) -> LinkRule:
         if self.port:
-            cluster.trace.record(PortBlocked(hit.entry, str(self.port)), int(cluster.env.now), hit.started)
-        return super().begin(cluster, hit)
+            cluster.trace.record(PortBlocked(injection.entry, str(self.port)), int(cluster.env.now), injection.started)
+        return super().begin(cluster, injection)
 
-    def rule(self, cluster: Cluster, hit: Hit) -> PartitionRule:
+    def rule(self, cluster: Cluster, injection: Hit) -> PartitionRule:
         port, _, protocol = str(self.port or 0).partition("/")
-        return PartitionRule(hit, cluster.names, self.direction, PORT_DATA if port == "esp" else int(port), protocol)
+        return PartitionRule(
+            injection, cluster.names, self.direction, PORT_DATA if port == "esp" else int(port), protocol
+        )
 
 
 class PartitionRule(LinkRule):

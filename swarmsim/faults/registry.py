@@ -1,4 +1,4 @@
-"""`registry`: nodes that cannot pull images, are denied them, or pull them slowly (docs/scenarios.md#faults)."""
+"""The `registry` fault: image pulls are slow, time out or are denied (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -27,20 +27,20 @@ class RegistryFault(SlowFault):
     registry: Aim
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        return "" if hit.done.hits else "it affected no pull of an image"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        return "" if injection.done.hits else "it affected no pull of an image"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> Trouble | Expiry:
+    def begin(self, cluster: Cluster, injection: Hit) -> Trouble | Expiry:
         if self.is_ == "unauthorized":
-            expiry = Expiry(frozenset(hit.nodes), int(cluster.env.now), hit.started)
+            expiry = Expiry(frozenset(injection.nodes), int(cluster.env.now), injection.started)
             cluster.image_registry.expiries.append(expiry)
             return expiry
-        trouble = Trouble(frozenset(hit.nodes), self.by, rng.stream(hit.seed, "registry", hit.entry))
-        cluster.image_registry.troubles.append(trouble)
-        return trouble
+        fault = Trouble(frozenset(injection.nodes), self.by, rng.stream(injection.seed, "registry", injection.entry))
+        cluster.image_registry.troubles.append(fault)
+        return fault
 
-    def undo(self, cluster: Cluster, hit: Hit, done: Trouble | Expiry, cause: int) -> None:
-        if isinstance(done, Expiry):
-            cluster.image_registry.expiries.remove(done)
+    def undo(self, cluster: Cluster, injection: Hit, state: Trouble | Expiry, cause: int) -> None:
+        if isinstance(state, Expiry):
+            cluster.image_registry.expiries.remove(state)
         else:
-            cluster.image_registry.troubles.remove(done)
+            cluster.image_registry.troubles.remove(state)

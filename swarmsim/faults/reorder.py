@@ -1,6 +1,6 @@
-"""`reorder`: packets are overtaken by later ones (docs/scenarios.md#faults).
+"""The `reorder` fault: delays some packets so that later ones overtake them (docs/scenarios.md#faults).
 
-Datagrams then arrive in another order. TCP puts its segments in order again, so what follows a late one waits for it.
+Datagrams arrive out of order. TCP restores the order, so a late segment delays the segments behind it.
 """
 
 from __future__ import annotations
@@ -30,23 +30,29 @@ class Reorder(LinkFault):
     def detail(self) -> str:
         return " ".join(filter(None, (f"{format_share(self.share)} by {format_times(self.by)}", self.way())))
 
-    def rule(self, cluster: Cluster, hit: Hit) -> SomeRule:
-        return SomeRule(hit, cluster.names, self.direction, "delay", self.share, self.by)
+    def rule(self, cluster: Cluster, injection: Hit) -> SomeRule:
+        return SomeRule(injection, cluster.names, self.direction, "delay", self.share, self.by)
 
 
 class SomeRule(LinkRule):
-    """Befalls a share of the packets, each for a time that is drawn."""
+    """A rule that applies `action` (delay or duplicate) to a random sample of packets, with a random delay."""
 
     def __init__(
-        self, hit: Hit, names: list[str], direction: str, what: str, share: float, by: tuple[Micros, Micros]
+        self,
+        injection: Hit,
+        names: list[str],
+        direction: str,
+        action: str,
+        probability: float,
+        by: tuple[Micros, Micros],
     ) -> None:
-        super().__init__(hit, names, direction)
-        self.what = what
-        self.share = share
+        super().__init__(injection, names, direction)
+        self.what = action
+        self.share = probability
         self.by = by
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Micros] | None:
         if not self.concerns(src, dst):
             return None
-        dice = self.dice(self.what, src, dst)
-        return (self.what, dice.randint(*self.by)) if dice.random() < self.share else None
+        random_source = self.dice(self.what, src, dst)
+        return (self.what, random_source.randint(*self.by)) if random_source.random() < self.share else None

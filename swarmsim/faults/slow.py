@@ -1,6 +1,6 @@
-"""`slow`: the software of a node is short of processor time (docs/scenarios.md#faults).
+"""The `slow` fault: a node's engine is starved of CPU time (docs/scenarios.md#faults).
 
-Each message is served later, in order, also those between the parts of one engine. Containers are not slower.
+Every message is handled late but in order, including messages within the engine. Containers are not slowed down.
 """
 
 from __future__ import annotations
@@ -35,29 +35,38 @@ class Slow(Fault):
     def detail(self) -> str:
         return f"by {format_times(self.by)}"
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        return "" if any(one.hits and one.by[1] for _, one in hit.done[1]) else "it delayed no message"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        return (
+            ""
+            if any(slowness.hits and slowness.by[1] for _, slowness in injection.done[1])
+            else "it delayed no message"
+        )
 
-    def begin(self, cluster: Cluster, hit: Hit) -> tuple[Unsteady, list[tuple[Tempo, Slowness]]]:
+    def begin(self, cluster: Cluster, injection: Hit) -> tuple[Unsteady, list[tuple[Tempo, Slowness]]]:
         from ..sim.tempo import Tempo
 
-        rule = Unsteady(hit, cluster.names, "both")
-        found = []
-        for name in hit.nodes:
-            tempo, dice = Tempo.of(cluster.hosts[name]), rng.stream(hit.seed, "slow", hit.entry, name)
-            found.append((tempo, tempo.slow_down(self.by, dice)))
+        rule = Unsteady(injection, cluster.names, "both")
+        slowdowns = []
+        for name in injection.nodes:
+            tempo, random_source = (
+                Tempo.of(cluster.hosts[name]),
+                rng.stream(injection.seed, "slow", injection.entry, name),
+            )
+            slowdowns.append((tempo, tempo.slow_down(self.by, random_source)))
         cluster.network.install(rule)
-        return rule, found
+        return rule, slowdowns
 
-    def undo(self, cluster: Cluster, hit: Hit, done: tuple[Unsteady, list[tuple[Tempo, Slowness]]], cause: int) -> None:
-        rule, found = done
-        for tempo, slowness in found:
+    def undo(
+        self, cluster: Cluster, injection: Hit, state: tuple[Unsteady, list[tuple[Tempo, Slowness]]], cause: int
+    ) -> None:
+        rule, slowdowns = state
+        for tempo, slowness in slowdowns:
             tempo.speed_up(slowness)
         cluster.network.remove(rule, cause)
 
 
 class Unsteady(LinkRule):
-    """Lets every packet pass; while it is in force, no exchange is taken for certain."""
+    """A rule that passes every packet. Its presence stops the nodes from skipping heartbeats and probes."""
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> None:
         return None

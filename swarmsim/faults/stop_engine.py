@@ -1,9 +1,9 @@
-"""`stop_engine`: engines are stopped in good order; after `for` they start (docs/scenarios.md#faults).
+"""The `stop_engine` fault: engines stop gracefully, and start again after `for` (docs/scenarios.md#faults).
 
-`systemctl stop docker`, an upgrade of the engine, a reboot. The node's agent gives up its tasks and tells no manager:
-their containers are stopped at once and removed, and heartbeats end. Managers notice nothing before the grace of the
-heartbeats is over, or the engine is back: then the tasks that should run there fail with `No such container`. A manager
-does not hand over its leadership. An engine that shall start waits until its containers have ended.
+This models `systemctl stop docker`, an engine upgrade or a reboot. The agent stops and removes its containers
+immediately and stops sending heartbeats, without notifying a manager. The managers notice when the heartbeat grace
+period expires, or when the engine returns and its tasks fail with `No such container`. A leader does not transfer its
+leadership. A starting engine first waits for its old containers to exit.
 """
 
 from __future__ import annotations
@@ -32,5 +32,5 @@ class StopEngine(HostFault):
     def detail(self) -> str:
         return "in good order"
 
-    def take_away(self, host: Host, hit: Hit) -> None:
-        host.stop_engine(hit.started)
+    def take_away(self, host: Host, injection: Hit) -> None:
+        host.stop_engine(injection.started)

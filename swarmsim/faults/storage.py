@@ -1,4 +1,4 @@
-"""`storage`: nodes lose a file server or a mount (docs/failures.md#shared-storage-is-away)."""
+"""The `storage` fault: nodes lose a file server or a mount (docs/failures.md#shared-storage-is-away)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class StorageFault(Fault):
     aims: ClassVar[dict[str, str]] = {"storage": "nodes"}
     stops: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
 
     storage: Aim
     path: str = ""
@@ -32,23 +32,23 @@ class StorageFault(Fault):
     def detail(self) -> str:
         return f"{self.path or 'shared storage'} is away"
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        what = self.path or "an NFS or plugin volume, or a path in x-sim: {shared: PATH}"
-        return "" if hit.done[0].hits else f"no task on these nodes mounted {what}"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        storage = self.path or "an NFS or plugin volume, or a path in x-sim: {shared: PATH}"
+        return "" if injection.done[0].hits else f"no task on these nodes mounted {storage}"
 
-    def begin(self, cluster: Cluster, hit: Hit) -> tuple[StorageOutage, list[Program]]:
+    def begin(self, cluster: Cluster, injection: Hit) -> tuple[StorageOutage, list[Program]]:
         outage, programs = StorageOutage(self.path), []
-        for engine in (cluster.engines[node] for node in hit.nodes):
+        for engine in (cluster.engines[node] for node in injection.nodes):
             engine.storage_outages.append(outage)
-            users = [one for one in engine.running() if outage.blocks(one.spec.spec.container)]
-            programs += [engine.program(one.task) for one in users]
+            users = [container for container in engine.running() if outage.blocks(container.spec.spec.container)]
+            programs += [engine.program(container.task) for container in users]
         for program in programs:
-            program.hang(f"fault {hit.started}", hit.started)
+            program.hang(f"fault {injection.started}", injection.started)
         return outage, programs
 
-    def undo(self, cluster: Cluster, hit: Hit, done: tuple[StorageOutage, list[Program]], cause: int) -> None:
-        outage, programs = done
-        for node in hit.nodes:
+    def undo(self, cluster: Cluster, injection: Hit, state: tuple[StorageOutage, list[Program]], cause: int) -> None:
+        outage, programs = state
+        for node in injection.nodes:
             cluster.engines[node].storage_outages.remove(outage)
         for program in programs:
-            program.recover(f"fault {hit.started}", "", cause)
+            program.recover(f"fault {injection.started}", "", cause)

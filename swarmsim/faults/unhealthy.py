@@ -1,4 +1,4 @@
-"""`unhealthy`: containers keep running but stop working (docs/scenarios.md#faults)."""
+"""The `unhealthy` fault: containers keep running but stop working (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -21,27 +21,27 @@ class Unhealthy(Fault):
     independent_of_gossip: ClassVar[bool] = True
     aims: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
     stops: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and a seed must keep its scenario
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
 
     unhealthy: Aim
     for_: Times | None = Field(None, alias="for")
 
     @property
     def instant(self) -> bool:
-        """Without `for` there is nothing to undo: the hang ends with the container."""
+        """True without `for`: the hang then lasts until the container exits, so there is nothing to undo."""
         return self.for_ is None
 
-    def begin(self, cluster: Cluster, hit: Hit) -> list[Program]:
-        programs = [cluster.engines[node].program(task) for node, task, _ in hit.tasks]
+    def begin(self, cluster: Cluster, injection: Hit) -> list[Program]:
+        programs = [cluster.engines[node].program(task) for node, task, _ in injection.tasks]
         for program in programs:
-            program.hang(_key(hit), hit.started)
+            program.hang(_key(injection), injection.started)
         return programs
 
-    def undo(self, cluster: Cluster, hit: Hit, done: list[Program], cause: int) -> None:
-        for program in done:
-            program.recover(_key(hit), "", cause)
+    def undo(self, cluster: Cluster, injection: Hit, state: list[Program], cause: int) -> None:
+        for program in state:
+            program.recover(_key(injection), "", cause)
 
 
-def _key(hit: Hit) -> str:
-    """Faults may overlap, and no service has a space in its name."""
-    return f"fault {hit.started}"
+def _key(injection: Hit) -> str:
+    """Return a key that differs from those of overlapping faults, and from service names, which have no spaces."""
+    return f"fault {injection.started}"

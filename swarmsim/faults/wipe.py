@@ -1,8 +1,9 @@
-"""`wipe`: what a node had on its disk is gone (docs/scenarios.md#faults). It shows when the node's engine starts again.
+"""The `wipe` fault: erases data on a node's disk, with effect from its next start (docs/scenarios.md#faults).
 
-`raft`: the Raft directory, log and snapshots. The node still has its certificate, asks the other managers to be let in,
-and is known to them by its node's id: it is the same member with an empty log (raft.go `Join`). `swarm`: all of
-/var/lib/docker/swarm. The engine that starts then is in no swarm; `join` makes it a new node, and a new member.
+* `what: raft` erases the log and snapshots. The node keeps its certificate, so the other managers recognize its ID when
+  it asks to join. It returns as the same member with an empty log (raft.go `Join`).
+* `what: swarm` erases /var/lib/docker/swarm. The engine starts outside any swarm, and `join` makes it a new node and a
+  new member.
 """
 
 from __future__ import annotations
@@ -16,11 +17,11 @@ if TYPE_CHECKING:
     from ..cluster import Cluster
 
 
-def machines(what: str) -> tuple[str, ...]:
-    """Whose data is in that directory."""
+def machines(directory: str) -> tuple[str, ...]:
+    """Return the names of the state machines that store their data in the `raft` or `swarm` directory."""
     from ..node import SWARM_STATE
 
-    return SWARM_STATE if what == "swarm" else ("raft",)
+    return SWARM_STATE if directory == "swarm" else ("raft",)
 
 
 class Wipe(Fault):
@@ -37,27 +38,29 @@ class Wipe(Fault):
     def detail(self) -> str:
         return {"raft": "its Raft log and snapshots", "swarm": "all that it knew of the swarm"}[self.what]
 
-    def unfit(self, cluster: Cluster, hit: Hit) -> str:
+    def unfit(self, cluster: Cluster, injection: Hit) -> str:
         wiped = machines(self.what)
-        for name in hit.nodes:
+        for name in injection.nodes:
             if not any(cluster.hosts[name].disk.peek(machine) for machine in wiped):
                 return f"{name} has nothing of that on its disk"
         logs = [name for name in cluster.managers if cluster.hosts[name].disk.peek("raft")]
-        if logs and all(name in hit.nodes for name in logs):
+        if logs and all(name in injection.nodes for name in logs):
             return "without a log on any disk there is no swarm left to look at"
         return ""
 
-    def missed(self, cluster: Cluster, hit: Hit) -> str:
-        return "" if disk_reads(cluster, hit) > hit.done else "a node reads its disk only when it starts again"
+    def missed(self, cluster: Cluster, injection: Hit) -> str:
+        return (
+            "" if disk_reads(cluster, injection) > injection.done else "a node reads its disk only when it starts again"
+        )
 
-    def begin(self, cluster: Cluster, hit: Hit) -> int:
+    def begin(self, cluster: Cluster, injection: Hit) -> int:
         cluster.network.trusted = False
         wiped = machines(self.what)
-        for name in hit.nodes:
+        for name in injection.nodes:
             host = cluster.hosts[name]
             for machine in wiped:
                 host.disk.wipe(machine, while_open=host.up)
             if self.what == "swarm":
                 cluster.nodes[name].forget()
-            cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, hit.started)
-        return disk_reads(cluster, hit)
+            cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, injection.started)
+        return disk_reads(cluster, injection)
