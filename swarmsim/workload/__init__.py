@@ -1,6 +1,8 @@
-"""What operators do, one file a step: pydantic models picked by their verb (docs/scenarios.md#steps).
+"""The steps of a scenario: operators' commands such as `scale` or `drain` (docs/scenarios.md#steps).
 
-Steps go over the control API and may be refused. To add one: its file, and its line in `STEPS`.
+Each step is a pydantic model, selected by its *verb*: the key that names it in a timeline entry. Steps use the control
+API and can be refused. Read `base.py` first. `daemon/` has the Docker daemon's rules, which the steps share with
+`swarmsim serve`. To add a step, write its file and add the class to `STEPS`.
 """
 
 from .api_request import ApiRequest

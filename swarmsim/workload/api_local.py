@@ -1,4 +1,4 @@
-"""The requests of the Docker Engine API that change the images of one host, or the containers of its tasks."""
+"""The Docker Engine API requests that change one host's images or its tasks' containers."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class LocalWrite(Write):
         return Summary("api", f"docker {self.command} {self.request.id}")
 
     def is_denied(self, daemon: Daemon, image: str) -> Asking:
-        """Ask the registry whether the client may use that image."""
+        """Ask the registry whether the client is denied access to the image."""
         daemon.check_up()
         env, registry = daemon.cluster.env, daemon.cluster.image_registry
         if not registry.reaches(daemon.name):
@@ -45,7 +45,7 @@ def _with_tag(name: str, tag: str) -> str:
 
 
 class PullImage(LocalWrite):
-    """Answers with the digest, and whether the host had the image already."""
+    """`docker pull`. The result is the digest, and whether the host already had the image."""
 
     parameters = ("fromImage", "tag")
 
@@ -59,24 +59,24 @@ class PullImage(LocalWrite):
     def run(self, daemon: Daemon) -> Asking:
         image, engine, registry = self.image, daemon.node.engine, daemon.cluster.image_registry
         if (yield from self.is_denied(daemon, image)):
-            why = f"repository does not exist or may require 'docker login': {DENIED}"
-            raise EngineError(f"pull access denied for {repository(image)}, {why}", "NotFound")
+            reason = f"repository does not exist or may require 'docker login': {DENIED}"
+            raise EngineError(f"pull access denied for {repository(image)}, {reason}", "NotFound")
         settings = of_image(image, self.request.images)
         if not registry.has(image) or settings.get("fail") == "pull":
             raise EngineError(f"manifest for {image} not found: manifest unknown: manifest unknown", "NotFound")
         digest = registry.digest(image)
-        had = (f"{repository(image)}@{digest}" if digest else kept_as(image)) in engine.images
-        if not had:
-            dice = rng.stream(daemon.host.seed, "pull", daemon.name, image)
-            takes = dice.randint(*settings.get("pull", DEFAULT_BEHAVIOUR.pull))
-            yield daemon.cluster.env.timeout(takes + registry.slower(daemon.name))
+        was_cached = (f"{repository(image)}@{digest}" if digest else kept_as(image)) in engine.images
+        if not was_cached:
+            random_source = rng.stream(daemon.host.seed, "pull", daemon.name, image)
+            pull_time = random_source.randint(*settings.get("pull", DEFAULT_BEHAVIOUR.pull))
+            yield daemon.cluster.env.timeout(pull_time + registry.slower(daemon.name))
             daemon.check_up()
         engine.keep(image, digest)
-        return digest, had
+        return digest, was_cached
 
 
 class PushImage(LocalWrite):
-    """Answers with the digest, which the tag means in the registry from now on."""
+    """`docker push`. The result is the digest that the tag now refers to in the registry."""
 
     command = "push"
     parameters = ("tag",)
@@ -109,15 +109,15 @@ class TagImage(LocalWrite):
     def run(self, daemon: Daemon) -> Asking:
         daemon.check_up()
         engine = daemon.node.engine
-        found = find_image(engine, self.request.id)
+        image = find_image(engine, self.request.id)
         engine.images.add(self.image)
-        engine.tags[self.image] = found.digest
+        engine.tags[self.image] = image.digest
         yield from ()
-        return found
+        return image
 
 
 class RemoveImage(LocalWrite):
-    """Answers with the image as it was, and the names that it lost."""
+    """`docker rmi`. The result is the image before the removal, and the names that were removed."""
 
     command = "rmi"
     parameters = ("force",)
@@ -135,16 +135,16 @@ class RemoveImage(LocalWrite):
 
 
 class ContainerWrite(LocalWrite):
-    """The path has the full ID of a task's container."""
+    """A request whose path contains the full ID of a task's container."""
 
     def find(self, daemon: Daemon) -> Container | None:
         containers = daemon.node.engine.containers.values()
-        return next((one for one in containers if container_id(one.task) == self.request.id), None)
+        return next((container for container in containers if container_id(container.task) == self.request.id), None)
 
     def summary(self, daemon: Daemon) -> Summary:
-        found = self.find(daemon)
-        name = found.name if found else self.request.id[:12]
-        return Summary("api", f"docker {self.command} {name}", stops=bool(found and found.running))
+        container = self.find(daemon)
+        name = container.name if container else self.request.id[:12]
+        return Summary("api", f"docker {self.command} {name}", stops=bool(container and container.running))
 
     def run(self, daemon: Daemon) -> Asking:
         daemon.check_up()
@@ -158,7 +158,7 @@ class ContainerWrite(LocalWrite):
 
 
 class KillContainer(ContainerWrite):
-    """`signal` is a number. A program is assumed to survive all signals but those that ask it to end."""
+    """`docker kill` with a numeric `signal`. Programs are assumed to survive signals that do not ask them to exit."""
 
     command = "kill"
     parameters = ("signal",)
@@ -182,7 +182,7 @@ class KillContainer(ContainerWrite):
 
 
 class StopContainer(ContainerWrite):
-    """`t` replaces the grace period, in seconds."""
+    """`docker stop`. The parameter `t` overrides the grace period, in seconds."""
 
     command = "stop"
     parameters = ("t",)
@@ -192,7 +192,7 @@ class StopContainer(ContainerWrite):
         text = request.query.get("t", "")
         if text and (not text.removeprefix("-").isdecimal() or len(text) > 9):
             raise invalid(f'strconv.Atoi: parsing "{text}": invalid syntax')
-        self.grace = int(text) % 10**9 * 10**6 if text else None  # a negative one has no end
+        self.grace = int(text) % 10**9 * 10**6 if text else None  # a negative value means no limit
 
     def change(self, daemon: Daemon, container: Container) -> Asking:
         if container.running:
@@ -213,7 +213,7 @@ class RemoveContainer(ContainerWrite):
         daemon.node.engine.discard(container.task)
 
 
-#: By method and path.
+#: The request classes by method and path.
 LOCAL_WRITES: dict[str, type[Write]] = {
     "POST /images/create": PullImage,
     "POST /images/{id}/push": PushImage,

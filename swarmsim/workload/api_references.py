@@ -23,7 +23,7 @@ OUT_OF_SEQUENCE = "update out of sequence"
 
 _NOT_FOUND = re.compile("not found|No such")
 _ID = r"([0-9a-z]{25})\b"
-#: The first word of a name, and where a request (its line, then its body as JSON) has an ID of that kind.
+#: Kind of ID -> the pattern that finds such IDs in a request (its request line, followed by its body as JSON).
 _PLACES = {
     "service": r"^\w+ /services/" + _ID,
     "secret": r'(?:^\w+ /secrets/|"SecretID": ?")' + _ID,
@@ -40,35 +40,35 @@ def _as_text(body: Any) -> str:
 
 
 def _ids_in(line: str, body: Any) -> dict[str, str]:
-    """The kind of each ID in a request."""
+    """Return each ID in a request, with its kind."""
     text = f"{line} {_as_text(body)}"
-    return {id: kind for kind, place in _PLACES.items() for id in re.findall(place, text)}
+    return {id: kind for kind, pattern in _PLACES.items() for id in re.findall(pattern, text)}
 
 
 def _current_names(daemon: Daemon, kind: str) -> dict[str, str]:
-    """By ID, the name of everything of that kind that exists now. A container is named after its service."""
+    """Return ID -> name for all existing objects of one kind. A container is named after its service."""
     store = daemon.cluster.store()
     swarm = store.cluster or daemon.cluster.chronicle.swarm  # the store is closed while all managers are locked
     if kind == "container":
-        containers = sorted(daemon.node.engine.containers.values(), key=lambda one: not one.running)
+        containers = sorted(daemon.node.engine.containers.values(), key=lambda container: not container.running)
         return {dj.container_id(c.task): f"container {c.service}{'' if c.running else ' exited'}" for c in containers}
     if kind == "token":
         return {swarm.join_token_worker: "token worker", swarm.join_token_manager: "token manager"} if swarm else {}
     if kind == "key":
         return {dj.unlock_key_to_json(swarm.unlock_key): "key"} if swarm else {}
     objects = getattr(store, f"{kind}s").values()
-    own = (one for one in objects if kind != "network" or not (one.predefined or one.spec.ingress))
-    return {one.id: f"{kind} {one.name}" for one in own}
+    user_objects = (obj for obj in objects if kind != "network" or not (obj.predefined or obj.spec.ingress))
+    return {obj.id: f"{kind} {obj.name}" for obj in user_objects}
 
 
 def names_in(daemon: Daemon, line: str, body: Any) -> dict[str, str]:
-    """The `names` of a request that is about to be recorded."""
-    found = {id: _current_names(daemon, kind).get(id) for id, kind in _ids_in(line, body).items()}
-    return {id: name for id, name in found.items() if name}
+    """Return the `names` field for a request that is about to be recorded."""
+    names = {id: _current_names(daemon, kind).get(id) for id, kind in _ids_in(line, body).items()}
+    return {id: name for id, name in names.items() if name}
 
 
 def _stated_names(request: ApiRequest) -> dict[str, str]:
-    """Besides `names`: an update has its object's name in the body, and so has a reference to a secret or config."""
+    """Return the request's `names`, plus the names in its body: of the updated object, and of secrets and configs."""
     write, names = request.write(), {}
     if isinstance(write, UpdateService | UpdateSecret) and write.spec.name and not request.refused:
         names[write.request.id] = f"{write.kind if isinstance(write, FileWrite) else 'service'} {write.spec.name}"
@@ -80,10 +80,10 @@ def _stated_names(request: ApiRequest) -> dict[str, str]:
 
 
 class References:
-    """Translates the requests of one session, in their order, for one run."""
+    """Translates the IDs in one session's requests, in order, to those of the current run."""
 
     def __init__(self, requests: Sequence[ApiRequest]) -> None:
-        #: By recorded ID. It grows with each name that is inferred.
+        #: Recorded ID -> name. Inferred names are added as they are found.
         self._names = {id: name for request in requests for id, name in _stated_names(request).items()}
         self._mentioned = {id for request in requests for id in _ids_in(request.api, request.body)}
         removals = (request for request in requests if request.api.startswith("DELETE") and not request.refused)
@@ -94,25 +94,27 @@ class References:
             for role in re.findall(r"rotate(Worker|Manager)Token=(?:[tT]|1)", request.api)
         }
 
-    def translated(self, daemon: Daemon, request: ApiRequest, words: Mapping[str, Any]) -> dict[str, Any]:
-        """The entry `words` with the IDs and the version that the client would send now."""
-        out = dict(words)
+    def translated(self, daemon: Daemon, request: ApiRequest, data: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the timeline entry `data` with the IDs and the version that the client would send now."""
+        entry = dict(data)
         for old, kind in _ids_in(request.api, request.body).items():
             if kind == "container" and old in request.names:
                 daemon = _host_of(daemon, request.names[old])
-                out["via"] = daemon.name
+                entry["via"] = daemon.name
             new = self._current_id(daemon, old, kind, request)
             for key in ("api", "body", "refused", "names"):
-                if key in out and new != old:
-                    out[key] = json.loads(json.dumps(out[key]).replace(old, new))
+                if key in entry and new != old:
+                    entry[key] = json.loads(json.dumps(entry[key]).replace(old, new))
         if request.refused:  # the message may go on to name another object, whose ID has changed too
-            others = (one for one in re.finditer(rf"(?<=[ (]){_ID}", out["refused"]) if one[0] not in out["api"])
-            out["refused"] = out["refused"][: next((one.start() for one in others), None)]
-        version = _current_version(daemon, request.model_copy(update={"api": out["api"]}))
+            others = (
+                match for match in re.finditer(rf"(?<=[ (]){_ID}", entry["refused"]) if match[0] not in entry["api"]
+            )
+            entry["refused"] = entry["refused"][: next((match.start() for match in others), None)]
+        version = _current_version(daemon, request.model_copy(update={"api": entry["api"]}))
         if version is not None:
             version += OUT_OF_SEQUENCE in (request.refused or "")
-            out["api"] = re.sub(r"(?<=[?&]version=)[^&]*", str(version), out["api"])
-        return out
+            entry["api"] = re.sub(r"(?<=[?&]version=)[^&]*", str(version), entry["api"])
+        return entry
 
     def _current_id(self, daemon: Daemon, old: str, kind: str, request: ApiRequest) -> str:
         current = _current_names(daemon, kind)
@@ -125,7 +127,7 @@ class References:
         return old if current.get(old) == name else next((id for id in current if current[id] == name), old)
 
     def _infer(self, old: str, kind: str, current: Mapping[str, str]) -> str | None:
-        """The name for an ID that the session does not explain, or None if there are several possibilities."""
+        """Guess the name of an ID that the session does not explain. Return None if it is ambiguous."""
         taken = () if kind in ("container", "token", "key") else set(self._names.values())
         if old in current and current[old] not in taken:
             return current[old]
@@ -140,29 +142,36 @@ class References:
 
 
 def _host_of(daemon: Daemon, name: str) -> Daemon:
-    """The host with a container of that name: this one if possible, but the scheduler may have chosen others."""
+    """Find the daemon that has the named container. Prefer `daemon`, but the scheduler may have chosen another."""
     hosts = (daemon, *(Daemon(daemon.cluster, host) for host in daemon.cluster.names))
-    return next((one for one in hosts if one.host.up and name in _current_names(one, "container").values()), daemon)
+    return next(
+        (
+            candidate
+            for candidate in hosts
+            if candidate.host.up and name in _current_names(candidate, "container").values()
+        ),
+        daemon,
+    )
 
 
 def _current_version(daemon: Daemon, request: ApiRequest) -> int | None:
-    """Of the object that the request updates. None if it updates none, or the object cannot be read."""
+    """Return the version of the object that the request updates, or None if there is none or it cannot be read."""
     write = request.write()
     try:
         view = daemon.view() if "version" in write.parameters else None
         if view is None:
             return None
         if isinstance(write, UpdateSwarm):
-            found = view.swarm
+            obj = view.swarm
         elif isinstance(write, UpdateNode):
-            found = view.node(write.request.id)
+            obj = view.node(write.request.id)
         elif isinstance(write, FileWrite):
-            found = view.ask((m.GetSecret if write.kind == "secret" else m.GetConfig)(write.request.id))
+            obj = view.ask((m.GetSecret if write.kind == "secret" else m.GetConfig)(write.request.id))
         else:
-            found = view.ask(m.GetService(write.request.id))
+            obj = view.ask(m.GetService(write.request.id))
     except ApiError:
         return None
-    return int(found.version)
+    return int(obj.version)
 
 
 __all__ = ["OUT_OF_SEQUENCE", "References", "names_in"]

@@ -1,4 +1,4 @@
-"""`api`: one request of the Docker Engine API, as `swarmsim serve` records it (docs/scenarios.md#steps)."""
+"""The `api` step: one Docker Engine API request, as `swarmsim serve` records it (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ class ApiRequest(Step):
 
     api: StrictStr
     body: Body = None
-    # A secret's data is replaced by `secret_size` bytes. Secrets of one size are equal if their numbers are.
+    # A secret's data is replaced by `secret_size` bytes. Two secrets of the same size are equal if their numbers are.
     secret_size: Annotated[StrictInt, Field(ge=0, le=1 << 24)] = 0
     secret_number: Annotated[StrictInt, Field(ge=0)] = 0
     with_registry_auth: StrictBool = False
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)
-    #: What each ID, token or key in the request stood for, such as `service web`. A replay finds the current ones.
+    #: The name of each ID, token or key in the request, such as `service web`. A replay looks up their current values.
     names: dict[str, StrictStr] = Field(default_factory=dict)
-    #: The request gets its `refused` as the answer, and does not reach the swarm.
+    #: If true, the request fails with the text of `refused` and never reaches the swarm.
     not_sent: StrictBool = False
 
     @model_validator(mode="after")
@@ -58,21 +58,21 @@ class ApiRequest(Step):
         data = self.secret_number.to_bytes(self.secret_size)
         return kind(Request(id, query, body, data, self.with_registry_auth, self.images))
 
-    def sent(self, cluster: Cluster, order: Order) -> StepSent:
+    def sent(self, cluster: Cluster, context: Order) -> StepSent:
         from .api_writes import Summary
         from .daemon import Daemon
 
-        via = self.asked(cluster, order)
+        via = self.asked(cluster, context)
         summary = self.write().summary(Daemon(cluster, via)) if via else None
         verb, target, detail, *more = summary or Summary("api", self.api.partition("?")[0])
-        return StepSent(order.entry, verb, target, detail, via, *more)  # type: ignore[arg-type]
+        return StepSent(context.entry, verb, target, detail, via, *more)  # type: ignore[arg-type]
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         from .daemon import Daemon
 
         if self.not_sent and self.refused:
             raise ClientError(self.refused)
-        via = self.asked(cluster, order)
+        via = self.asked(cluster, context)
         if not via:
             raise ClientError(NO_DAEMON)
-        return (yield from self.write().run(Daemon(cluster, via, order.cause)))
+        return (yield from self.write().run(Daemon(cluster, via, context.cause)))

@@ -1,7 +1,8 @@
-"""The requests of the Docker Engine API that change something (moby daemon/cluster, api/server/router).
+"""The Docker Engine API requests that change the swarm (moby daemon/cluster, api/server/router).
 
-Each class reads its request when it is made, and raises `ApiError` if that is malformed. `summary` names the request
-with the verb of the step that does the same, so that reports and checks treat both alike. `run` carries it out.
+Each class parses its request in its constructor, and raises `ApiError` if the request is malformed. `summary` describes
+the request with the verb of the equivalent scenario step, so that reports and checks treat the two the same. `run`
+executes it.
 """
 
 from __future__ import annotations
@@ -28,14 +29,14 @@ from .create import describe
 from .daemon import NOT_IN_A_SWARM, POLL, Daemon, View
 from .resolve import keep_credentials, with_credentials
 
-#: One service of more tasks would keep a live simulation busy for minutes.
+#: A service with more tasks would keep a live simulation busy for minutes.
 MAX_REPLICAS = 100_000
-#: So would a shorter period between heartbeats, in microseconds.
+#: The shortest heartbeat period, in microseconds, for the same reason.
 MIN_HEARTBEAT = 100_000
 
 
 class Request(NamedTuple):
-    """`id` is the part of the path that names an object. The other fields are those of the `api` step."""
+    """One HTTP request. `id` is the part of the path that names an object; the other fields mirror the `api` step."""
 
     id: str
     query: Query
@@ -57,7 +58,7 @@ class Summary(NamedTuple):
 
 
 class Write:
-    """`parameters` are the keys of the query that it reads."""
+    """Base class of the requests. `parameters` lists the query keys that a request uses."""
 
     parameters: ClassVar[tuple[str, ...]] = ()
     has_body: ClassVar[bool] = True
@@ -66,18 +67,18 @@ class Write:
         self.request = request
 
     def summary(self, daemon: Daemon) -> Summary | None:
-        """None if no other step does the same."""
+        """Describe the request as the equivalent step, or return None if there is none."""
         return None
 
     def run(self, daemon: Daemon) -> Asking:
-        """Returns what the response is made of."""
+        """Execute the request, and return the data for the response."""
         raise NotImplementedError
 
 
 def field(body: Any, key: str) -> Any:
-    """A field of a JSON object, whatever its case."""
-    found = [value for name, value in body.items() if name.lower() == key.lower()] if isinstance(body, dict) else []
-    return found[-1] if found else None
+    """Return a field of a JSON object, ignoring the case of its name."""
+    values = [value for name, value in body.items() if name.lower() == key.lower()] if isinstance(body, dict) else []
+    return values[-1] if values else None
 
 
 def _view_now(daemon: Daemon) -> View | None:
@@ -88,7 +89,7 @@ def _view_now(daemon: Daemon) -> View | None:
 
 
 def _look(daemon: Daemon, request: Any) -> Any:
-    """The object as it is now, or None if it cannot be read."""
+    """Return the object's current state, or None if it cannot be read."""
     view = _view_now(daemon)
     try:
         return view and (view.node(request.node) if type(request) is m.GetNode else view.ask(request))
@@ -107,9 +108,9 @@ def _check_heartbeat(spec: ClusterSpec) -> None:
 class InitSwarm(Write):
     def __init__(self, request: Request) -> None:
         super().__init__(request)
-        asked = dj.init_request_from_json(request.body)
-        _check_heartbeat(asked.spec)
-        self.force = asked.force_new_cluster
+        options = dj.init_request_from_json(request.body)
+        _check_heartbeat(options.spec)
+        self.force = options.force_new_cluster
 
     def summary(self, daemon: Daemon) -> Summary:
         forced = self.force and daemon.node.in_swarm
@@ -118,18 +119,18 @@ class InitSwarm(Write):
     def run(self, daemon: Daemon) -> Asking:
         yield from daemon.cluster.await_engine(daemon.name)
         daemon.check_up()
-        asked = dj.init_request_from_json(self.request.body, daemon.cluster.spec.swarm)
+        options = dj.init_request_from_json(self.request.body, daemon.cluster.spec.swarm)
         if self.force and daemon.node.in_swarm:
             yield from daemon.force_new_cluster()
         else:
-            yield from daemon.init(asked.spec, asked.advertise_addr, asked.listen_addr)
+            yield from daemon.init(options.spec, options.advertise_addr, options.listen_addr)
         view = yield from daemon.await_view()
         assert daemon.node.identity is not None, "a manager without a certificate"
         node = view.ask(m.GetNode(daemon.node.identity.node_id))
-        if asked.availability is not Availability.ACTIVE:
-            yield daemon.cluster.env.timeout(10 * POLL)  # until the new leader has written its node
+        if options.availability is not Availability.ACTIVE:
+            yield daemon.cluster.env.timeout(10 * POLL)  # wait until the new leader has stored its node
             node = yield from daemon.ask(m.GetNode(node.id))
-            spec = replace(node.spec, availability=asked.availability)
+            spec = replace(node.spec, availability=options.availability)
             yield from daemon.ask(m.UpdateNode(node.id, node.version, spec))
         return node
 
@@ -145,10 +146,10 @@ class JoinSwarm(Write):
         return Summary("join", daemon.name, roles.get(self.asked.token, "another token"), (daemon.name,))
 
     def run(self, daemon: Daemon) -> Asking:
-        asked = self.asked
+        options = self.asked
         yield from daemon.cluster.await_engine(daemon.name)
         yield from daemon.join(
-            asked.remote_addrs[0], asked.token, asked.availability, asked.advertise_addr, asked.listen_addr
+            options.remote_addrs[0], options.token, options.availability, options.advertise_addr, options.listen_addr
         )
 
 
@@ -176,9 +177,9 @@ class UpdateSwarm(Write):
 
     def summary(self, daemon: Daemon) -> Summary:
         names = ("rotate worker token", "rotate manager token", "rotate unlock key")
-        detail = ", ".join(name for name, asked in zip(names, self.rotations, strict=True) if asked)
-        now = _look(daemon, m.GetCluster())
-        if now and dj.swarm_spec_from_json(self.request.body, now.spec).force_rotate > now.spec.force_rotate:
+        detail = ", ".join(name for name, requested in zip(names, self.rotations, strict=True) if requested)
+        swarm = _look(daemon, m.GetCluster())
+        if swarm and dj.swarm_spec_from_json(self.request.body, swarm.spec).force_rotate > swarm.spec.force_rotate:
             return Summary("rotate_ca", "default")
         return Summary("update_swarm", "default", detail)
 
@@ -258,7 +259,7 @@ class RemoveNode(Write):
 
 
 class ServiceWrite(Write):
-    """`spec` is the body by itself; its references are checked when the request runs."""
+    """A request with a service spec in its body. The spec's references are resolved only when the request runs."""
 
     def __init__(self, request: Request) -> None:
         super().__init__(request)
@@ -274,20 +275,23 @@ class ServiceWrite(Write):
             view.all("network"), view.all("secret"), view.all("config"), local.local_networks(daemon)
         )
         spec = dj.service_spec_from_json(self.request.body, directory, current, self.request.images)
-        if any(mount.type == "image" for mount in spec.task.container.mounts):  # only later engines have it
+        # Only later engine versions support these.
+        if any(mount.type == "image" for mount in spec.task.container.mounts):
             raise invalid('invalid MountType: "image"')
         return with_credentials(daemon.cluster, _with_sources_as_sent(spec, current), self.request.with_registry_auth)
 
 
 def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> ServiceSpec:
-    """Marks relative bind sources, which a node rejects. Those that came from a stack file stand for absolute ones."""
+    """Mark relative bind sources, which nodes reject. Those from a stack file stand for absolute paths."""
     container = spec.task.container
-    from_file = [one.source for one in (current.task.container.mounts if current else ()) if AS_SENT not in one.options]
+    from_file = [
+        mount.source for mount in (current.task.container.mounts if current else ()) if AS_SENT not in mount.options
+    ]
     mounts = tuple(
-        replace(one, options={**one.options, AS_SENT: True})
-        if is_relative(one) and one.source not in from_file
-        else one
-        for one in container.mounts
+        replace(mount, options={**mount.options, AS_SENT: True})
+        if is_relative(mount) and mount.source not in from_file
+        else mount
+        for mount in container.mounts
     )
     return (
         spec
@@ -448,7 +452,10 @@ class CreateNetwork(Write):
         if in_swarm and not daemon.node.runs_manager:
             raise EngineError(NO_SWARM, "PermissionDenied")
         view = (yield from daemon.await_view()) if in_swarm else _view_now(daemon)
-        if any(one.name == spec.name for one in (*local.local_networks(daemon), *local.swarm_networks(daemon, view))):
+        if any(
+            network.name == spec.name
+            for network in (*local.local_networks(daemon), *local.swarm_networks(daemon, view))
+        ):
             raise EngineError(f"network with name {spec.name} already exists", "AlreadyExists")
         check_pools(spec)
         if not in_swarm:
@@ -477,7 +484,7 @@ class RemoveNetwork(Write):
 
 
 class PruneNetworks(Write):
-    """`before` is the simulated time, in microseconds, that the server found for the filter `until`."""
+    """`docker network prune`. `before` is the `until` filter, converted by the server to simulated microseconds."""
 
     parameters = ("filters", "before")
     has_body = False
@@ -509,7 +516,7 @@ class PruneNetworks(Write):
         return removed
 
 
-#: By method and path.
+#: The request classes by method and path.
 WRITES: dict[str, type[Write]] = {
     "POST /swarm/init": InitSwarm,
     "POST /swarm/join": JoinSwarm,
@@ -534,10 +541,10 @@ WRITES: dict[str, type[Write]] = {
 
 
 def find_write(line: str, writes: Mapping[str, type[Write]]) -> tuple[type[Write], str, Query]:
-    """The class, the object's ID and the query of a line such as `DELETE /nodes/w1?force=1`. Raises `ValueError`."""
+    """Return the class, object ID and query for a line such as `DELETE /nodes/w1?force=1`, or raise `ValueError`."""
     route, _, query = line.partition("?")
     for pattern, kind in writes.items():
-        found = re.fullmatch(pattern.replace("{id}", "([^/]+)"), route)
-        if found:
-            return kind, unquote("".join(found.groups())), dict(parse_qsl(query))
+        match = re.fullmatch(pattern.replace("{id}", "([^/]+)"), route)
+        if match:
+            return kind, unquote("".join(match.groups())), dict(parse_qsl(query))
     raise ValueError(f"`{line}` is not a request that changes a swarm; the routes are {', '.join(writes)}")

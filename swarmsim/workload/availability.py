@@ -1,4 +1,4 @@
-"""`drain`, `pause`, `activate`: as `docker node update --availability` (docs/scenarios.md#steps)."""
+"""The `drain`, `pause` and `activate` steps: `docker node update --availability` (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ if TYPE_CHECKING:
 
 
 class SetAvailability(Step):
-    """Base of the three."""
+    """Base class of the steps that set a node's availability."""
 
     availability: ClassVar[Availability]
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        yield from update_nodes(cluster, order, lambda spec: replace(spec, availability=self.availability))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        yield from update_nodes(cluster, context, lambda spec: replace(spec, availability=self.availability))
 
 
 class Drain(SetAvailability):

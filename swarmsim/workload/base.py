@@ -1,7 +1,8 @@
-"""What all steps share: a client sends one command to a manager over the control API, and waits up to 20 s.
+"""Base classes for steps: commands that a client sends to a manager's control API, with a timeout of 20 s.
 
-A step is a pydantic model picked by its verb (docs/scenarios.md#steps); its `ask` reads straight down as the docker
-client does: look the object up, then change it. A refusal is a fact of the run, not an error of the scenario.
+A step is a pydantic model, selected by its verb (docs/scenarios.md#steps). Its `send` method makes the same requests as
+Docker's client: it typically looks up an object and then changes it. A refused command is recorded in the trace, and is
+not an error in the scenario.
 """
 
 from __future__ import annotations
@@ -34,18 +35,20 @@ if TYPE_CHECKING:
 
 #: How long Docker's client waits for an answer.
 CLIENT_TIMEOUT = 20_000_000
-#: The label of a stack's service that says its image as the file does (cli/compose/convert).
+#: The label that holds a service's image as written in its stack file (cli/compose/convert).
 IMAGE = "com.docker.stack.image"
 
+#: A SimPy generator that makes API calls and waits for their answers.
 Asking = Generator[Any, Any, Any]
 
 
-#: Beginnings of texts that earlier versions printed otherwise than Docker: files that quote them still match.
+#: Error texts that earlier versions of swarmsim printed -> Docker's texts. Scenarios that quote the old ones still
+#: match.
 _FORMERLY = {
     "Cannot connect to the Docker daemon. Is": "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is",
     "Failed to remove some resources from stack": "failed to remove some resources from stack",
 }
-#: What engine and client say themselves stood in a frame of gRPC's.
+#: Earlier versions also put gRPC's prefix before errors that come from the engine or the client.
 _FRAMED = re.compile(
     r"^rpc error: code = \w+ desc = "
     r"(?=Cannot connect|This node is|Timeout was|error during connect|scale can|max-concurrent can|\w+ \S+ not found$)"
@@ -53,17 +56,17 @@ _FRAMED = re.compile(
 
 
 def text(value: Any) -> str:
-    """TEXT: a part of the real text, case and all; numbers need no quotes."""
+    """Validate a case-sensitive part of an error message, and update outdated wording. Numbers need no quotes."""
     if isinstance(value, bool) or not isinstance(value, str | int | float):
         raise ValueError(f"`{value}` is not a string; put it in quotes")
     if not str(value).strip():
         raise ValueError(
             "an empty string would match every error; write part of Docker's message, such as `no suitable node`"
         )
-    found = _FRAMED.sub("", str(value))
-    for before, now in _FORMERLY.items():
-        found = found.replace(before, now)
-    return found
+    updated = _FRAMED.sub("", str(value))
+    for old, new in _FORMERLY.items():
+        updated = updated.replace(old, new)
+    return updated
 
 
 def _name(value: Any) -> str:
@@ -75,7 +78,7 @@ def _name(value: Any) -> str:
 Name = Annotated[str, BeforeValidator(_name), WithJsonSchema({"type": "string", "description": "a name"})]
 Text = Annotated[str, BeforeValidator(text), WithJsonSchema({"type": "string", "minLength": 1})]
 Aim = Annotated[
-    Any,  # the words of a selector (docs/scenarios.md#selectors); scenario.selectors reads them
+    Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
     WithJsonSchema(
         {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
     ),
@@ -86,46 +89,48 @@ ManagerName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a
 
 
 class Written(NamedTuple):
-    """A spec that was sent, and its words: those of `stack` (compose.Stack) with `patch` merged over them."""
+    """A spec that was sent, and its Compose source: `stack` (a compose.Stack) with `patch` merged over it."""
 
     spec: ServiceSpec
     stack: Any
     patch: Mapping[str, Any]
-    #: The Compose keys of each update that `patch` sums up, oldest first.
+    #: The Compose keys of each update that went into `patch`, oldest first.
     updates: tuple[Mapping[str, Any], ...] = ()
 
 
 @dataclass
 class Book:
-    """What operators have written down in one run: the services' specs, and what they sent of each."""
+    """The operators' records in one run: the specs in their files, the specs they sent, and the tokens they saw."""
 
     services: dict[str, ServiceSpec] = field(default_factory=dict)
-    stack: Any = None  # compose.Stack: merges an update's keys over what the file says
+    stack: Any = None  # the scenario's compose.Stack, over which updates are merged
     deploys: dict[str, Any] = field(default_factory=dict)  # entry -> the compose.Stack that it deploys
-    printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it has shown
+    printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
     _sent: dict[str, list[Written]] = field(default_factory=dict)
 
-    def words_of(self, now: ServiceSpec) -> Written:
-        """The words of the spec in force, over which an update is merged: others were refused or rolled back."""
-        first = self.services.get(now.name)
+    def words_of(self, current: ServiceSpec) -> Written:
+        """Return the source of the current spec. Later sources may have been refused or rolled back."""
+        first = self.services.get(current.name)
         sent = [Written(first, self.stack, {})] if first is not None else []
-        sent += self._sent.get(now.name, [])
+        sent += self._sent.get(current.name, [])
         if not sent:
-            raise ClientError(f"{now.name} was created through the API and has no Compose keys; use `api` to update it")
-        return next((written for written in reversed(sent) if _file_words(written.spec) == _file_words(now)), sent[-1])
+            raise ClientError(
+                f"{current.name} was created through the API and has no Compose keys; use `api` to update it"
+            )
+        return next((source for source in reversed(sent) if _file_words(source.spec) == _file_words(current)), sent[-1])
 
     def specs(self, service: str) -> list[ServiceSpec]:
-        """What the files say of a service: the scenario's own first, then those of its deploys."""
+        """Return a service's specs from all files: the scenario's own first, then those of its deploys."""
         own = [self.services[service]] if service in self.services else []
         return own + [spec for stack in self.deploys.values() for spec in stack.services if spec.name == service]
 
     def networks(self, name: str) -> list[NetworkSpec]:
-        """What the files say of a network, in the same order."""
+        """Return a network's specs from all files, in the same order as `specs`."""
         stacks = [self.stack, *self.deploys.values()]
         return [spec for stack in stacks if stack is not None for spec in stack.networks if spec.name == name]
 
     def encrypts(self, network: str) -> bool:
-        """Do the files say so of that network (`driver_opts: {encrypted: "true"}`)?"""
+        """Return whether any file encrypts the network (`driver_opts: {encrypted: "true"}`)."""
         return any("encrypted" in spec.driver_opts for spec in self.networks(network))
 
     def note(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any], *updates: Mapping[str, Any]) -> None:
@@ -133,7 +138,7 @@ class Book:
 
 
 def _file_words(spec: ServiceSpec) -> ServiceSpec:
-    """Without what other commands change, too: how many replicas, the image with its platforms, `--force`'s count."""
+    """Clear the fields that other commands also change: replicas, image, platforms and the `--force` counter."""
     placement = replace(spec.task.placement or Placement(), platforms=())
     container = replace(spec.task.container, image="")
     task = replace(spec.task, container=container, placement=placement, force_update=0)
@@ -143,70 +148,72 @@ def _file_words(spec: ServiceSpec) -> ServiceSpec:
 
 @dataclass
 class Order:
-    """One step of one run, with its target found: service (its full name) or nodes."""
+    """One execution of a step in one run, with its targets resolved to node names or a full service name."""
 
+    #: The name of the timeline entry.
     entry: str
     targets: tuple[str, ...]
     via: str | None = None
     book: Book = field(default_factory=Book)
     cause: int = 0
-    error: str = ""  # what the client was told, once it was answered
-    others: dict[str, tuple[str, ...]] = field(default_factory=dict)  # the nodes that its settings name
-    answer: Any = None  # what `ask` returned, or the `ApiError` that it raised
+    error: str = ""  # the error text that the client received, if any
+    others: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
+    answer: Any = None  # the result of `send`, or the `ApiError` that it raised
 
 
 class Step(BaseModel):
-    """Base of all steps. `verb` is its key in the file; `aims` names the fields that hold selectors."""
+    """Base class of all steps. `verb` is the step's key in a scenario file."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
     verb: ClassVar[str]
+    #: Field that holds a selector -> the kind of object it selects.
     aims: ClassVar[dict[str, str]]
-    generated: ClassVar[bool] = True  # does `explore` use it?
-    stops: ClassVar[bool] = False  # may running containers be stopped because of it?
-    updates: ClassVar[bool] = False  # may it begin rolling updates?
+    generated: ClassVar[bool] = True  # `explore` uses the step in generated scenarios
+    stops: ClassVar[bool] = False  # the step can cause running containers to be stopped
+    updates: ClassVar[bool] = False  # the step can start a rolling update
 
     via: ManagerName = None
     refused: Text | None = None
 
-    def detail(self, order: Order) -> str:
-        """Its settings, for reports."""
+    def detail(self, context: Order) -> str:
+        """Format the step's settings for reports."""
         return ""
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        """The requests, one after the other; raises `ApiError` where one is refused."""
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        """Send the step's requests in order. Raise `ApiError` if one is refused."""
         raise NotImplementedError
 
-    def refusal(self, order: Order, error: ApiError) -> str:
-        """What whoever gave the command reads when it fails."""
+    def refusal(self, context: Order, error: ApiError) -> str:
+        """Return the error text that the operator sees when the command fails."""
         return error.printed
 
     def asked(self, cluster: Cluster, order: Order) -> str:
-        """The node whose engine the client speaks to."""
+        """Return the node whose engine the client connects to."""
         return order.via or first_up(cluster)
 
-    def sent(self, cluster: Cluster, order: Order) -> StepSent:
-        """The event with which it begins."""
-        target, via = ", ".join(order.targets), self.asked(cluster, order)
-        nodes = order.targets if self.aims.get(self.verb) in ("nodes", "host") else ()
-        return StepSent(order.entry, self.verb, target, self.detail(order), via, nodes, self.stops, self.updates)
+    def sent(self, cluster: Cluster, context: Order) -> StepSent:
+        """Return the event that records the start of the step."""
+        target, via = ", ".join(context.targets), self.asked(cluster, context)
+        nodes = context.targets if self.aims.get(self.verb) in ("nodes", "host") else ()
+        return StepSent(context.entry, self.verb, target, self.detail(context), via, nodes, self.stops, self.updates)
 
-    def carry_out(self, cluster: Cluster, order: Order) -> Asking:
-        """Send it and wait for the answer, with both facts in the trace."""
+    def carry_out(self, cluster: Cluster, context: Order) -> Asking:
+        """Send the step and wait for the answer, recording both in the trace."""
         trace, env = cluster.trace, cluster.env
-        sent = self.sent(cluster, order)
-        order.cause = trace.record(sent, int(env.now), order.cause)
-        order.error = ""
+        sent = self.sent(cluster, context)
+        context.cause = trace.record(sent, int(env.now), context.cause)
+        context.error = ""
         try:
-            order.answer = yield from self.ask(cluster, order)
+            context.answer = yield from self.ask(cluster, context)
         except ApiError as error:
-            order.answer, order.error = error, self.refusal(order, error)
-        answered = StepAnswered(order.entry, sent.verb, sent.target, order.error)
-        trace.record(answered, int(env.now), order.cause)
+            context.answer, context.error = error, self.refusal(context, error)
+        answered = StepAnswered(context.entry, sent.verb, sent.target, context.error)
+        trace.record(answered, int(env.now), context.cause)
 
 
 class DirectStep(Step):
-    """Base of what is said to the targets themselves, one after the other: `via` would mean nothing."""
+    """Base class of steps that run on each target in turn instead of through a manager, and so reject `via`."""
 
     no_via: ClassVar[str] = "`{verb}` runs on the node itself, not through a manager"
 
@@ -221,16 +228,15 @@ class DirectStep(Step):
 
 
 def first_up(cluster: Cluster) -> str:
-    """The manager that a client asks by default: the first in order that is up; "" where none is."""
+    """Return the default manager for clients: the first that is up, or "" if none is."""
     return cluster.first_manager()
 
 
-def call(cluster: Cluster, order: Order, request: Any) -> Asking:
-    """One request to an engine, and its answer.
+def call(cluster: Cluster, context: Order, request: Any) -> Asking:
+    """Send one request to an engine and return its answer.
 
-    The engine looks up each network that a service names before it passes the service on, and refuses the service when
-    there is no such network (moby daemon/cluster/services.go `populateNetworkID`). SwarmKit itself would take it.
-    It also checks the subnets of a new network.
+    The engine refuses a service that names an unknown network, although SwarmKit itself would accept it (moby
+    daemon/cluster/services.go `populateNetworkID`). It also checks the subnets of a new network.
     """
     if isinstance(request, CreateNetwork) and request.spec.ipam:
         from ..api.ipam_checks import check_pools
@@ -238,36 +244,36 @@ def call(cluster: Cluster, order: Order, request: Any) -> Asking:
         check_pools(request.spec)
     if isinstance(request, CreateService | UpdateService) and request.spec is not None:
         for attachment in request.spec.task.networks:
-            yield from cluster.ask(order.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, order.cause)
-    return (yield from cluster.ask(order.via, request, CLIENT_TIMEOUT, order.cause))
+            yield from cluster.ask(context.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
+    return (yield from cluster.ask(context.via, request, CLIENT_TIMEOUT, context.cause))
 
 
-def find_files(cluster: Cluster, order: Order, spec: ServiceSpec, now: ServiceSpec | None = None) -> Asking:
-    """The client looks for the secrets and configs that a command adds (docker/cli cli/command/service/parse.go)."""
+def find_files(cluster: Cluster, context: Order, spec: ServiceSpec, current: ServiceSpec | None = None) -> Asking:
+    """Check that the secrets and configs that a command adds exist (docker/cli cli/command/service/parse.go)."""
     for kind in ("secret", "config"):
-        known = getattr(now.task.container, f"{kind}s") if now is not None else ()
+        known = getattr(current.task.container, f"{kind}s") if current is not None else ()
         names = tuple(file.name for file in getattr(spec.task.container, f"{kind}s") if file not in known)
         if names:
-            there = [found.name for found in (yield from call(cluster, order, ListObjects(kind, names)))]
-            missing = [name for name in names if name not in there]
+            existing = [obj.name for obj in (yield from call(cluster, context, ListObjects(kind, names)))]
+            missing = [name for name in names if name not in existing]
             if missing:
                 raise ClientError(f"{kind} not found: {missing[0]}")
 
 
-def update_nodes(cluster: Cluster, order: Order, change: Callable[[NodeSpec], NodeSpec]) -> Asking:
-    """Docker's command takes one node; several are asked for one after the other, as a loop in a shell would."""
-    for name in order.targets:
-        node = yield from call(cluster, order, GetNode(name))
-        yield from call(cluster, order, UpdateNode(node.id, node.version, change(node.spec)))
+def update_nodes(cluster: Cluster, context: Order, change: Callable[[NodeSpec], NodeSpec]) -> Asking:
+    """Update the target nodes one at a time, as a shell loop would, because Docker's command takes only one."""
+    for name in context.targets:
+        node = yield from call(cluster, context, GetNode(name))
+        yield from call(cluster, context, UpdateNode(node.id, node.version, change(node.spec)))
 
 
-def find_service(cluster: Cluster, order: Order) -> Generator[Any, Any, Service]:
-    """The service object as the manager has it now, with the version that an update must name."""
-    service: Service = yield from call(cluster, order, GetService(order.targets[0]))
+def find_service(cluster: Cluster, context: Order) -> Generator[Any, Any, Service]:
+    """Fetch the target service, including the version that an update must specify."""
+    service: Service = yield from call(cluster, context, GetService(context.targets[0]))
     return service
 
 
-def find_cluster(cluster: Cluster, order: Order) -> Asking:
-    """The swarm's only cluster object, with the version that an update must name."""
-    (found,) = yield from call(cluster, order, ListObjects("cluster"))
-    return found
+def find_cluster(cluster: Cluster, context: Order) -> Asking:
+    """Fetch the swarm's only cluster object, including the version that an update must specify."""
+    (swarm,) = yield from call(cluster, context, ListObjects("cluster"))
+    return swarm

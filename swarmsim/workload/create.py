@@ -1,4 +1,4 @@
-"""`create`: a service that the scenario writes down, as `docker service create` does (docs/scenarios.md#steps)."""
+"""The `create` step: `docker service create` for a service in the scenario (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Concurrent = Annotated[int, BeforeValidator(whole), WithJsonSchema({"type": "int
 
 
 class Create(Step):
-    """Create a service of this file at this time instead of at 0s."""
+    """Create one of this file's services at this time instead of at 0s."""
 
     verb: ClassVar[str] = "create"
     aims: ClassVar[dict[str, str]] = {"create": "service"}
@@ -31,41 +31,41 @@ class Create(Step):
     max_concurrent: Concurrent | None = None
     with_registry_auth: StrictBool = False
 
-    def detail(self, order: Order) -> str:
-        return describe(self._spec(order))
+    def detail(self, context: Order) -> str:
+        return describe(self._spec(context))
 
-    def _spec(self, order: Order) -> ServiceSpec:
-        """What the file says; Compose has no word for `docker service create --max-concurrent`."""
-        spec = order.book.services[order.targets[0]]
+    def _spec(self, context: Order) -> ServiceSpec:
+        """Return the file's spec, with `--max-concurrent` applied. Compose has no key for that flag."""
+        spec = context.book.services[context.targets[0]]
         if self.max_concurrent is None or not isinstance(spec.mode, ReplicatedJob):
             return spec
         return replace(spec, mode=ReplicatedJob(self.max_concurrent, spec.mode.total_completions))
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         if self.max_concurrent is not None and not isinstance(
-            order.book.services[order.targets[0]].mode, ReplicatedJob
+            context.book.services[context.targets[0]].mode, ReplicatedJob
         ):
             raise ClientError("max-concurrent can only be used with replicated-job mode")
-        spec = with_credentials(cluster, self._spec(order), self.with_registry_auth)
-        yield from find_files(cluster, order, spec)
-        sent, warning = yield from resolve(cluster, order, spec)
-        yield from call(cluster, order, CreateService(sent))
-        warn(cluster, order, warning, spec.task.container.image)
+        spec = with_credentials(cluster, self._spec(context), self.with_registry_auth)
+        yield from find_files(cluster, context, spec)
+        resolved, warning = yield from resolve(cluster, context, spec)
+        yield from call(cluster, context, CreateService(resolved))
+        warn(cluster, context, warning, spec.task.container.image)
 
 
 class CreateObject(Step):
-    """What a stack needs beside its services: a network, secret or config, created at 0s. No verb of the language."""
+    """Create a stack's network, secret or config at 0s. This step is internal: scenarios cannot use it."""
 
     verb: ClassVar[str] = "create"
     aims: ClassVar[dict[str, str]] = {}
 
     create: Any
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return _REQUESTS[type(self.create)][0]
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        yield from call(cluster, order, _REQUESTS[type(self.create)][1](self.create))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        yield from call(cluster, context, _REQUESTS[type(self.create)][1](self.create))
 
 
 _REQUESTS: dict[type, tuple[str, Any]] = {
@@ -76,7 +76,7 @@ _REQUESTS: dict[type, tuple[str, Any]] = {
 
 
 def describe(spec: ServiceSpec) -> str:
-    """`12 × nginx:1.27`, as a person would say it."""
+    """Format a service's size and image, such as `12 × nginx:1.27`."""
     return f"{_mode(spec)} × {spec.task.container.image}"
 
 

@@ -1,11 +1,11 @@
-"""The rules of the Docker daemon on one host: starting, joining, leaving and unlocking a swarm, and reading its state.
+"""The Docker daemon's rules for starting, joining, leaving and unlocking a swarm, and for reading its state.
 
-moby daemon/cluster/swarm.go and errors.go. Scenario steps and the Engine API server share these rules. A refusal is an
-`ApiError` whose code determines the HTTP status.
+Follows moby daemon/cluster/swarm.go and errors.go. Scenario steps and the Engine API server share these rules. A
+refusal is an `ApiError` whose code determines the HTTP status.
 
-Departure: a read takes no simulated time and sends no packets. It follows the same route as a write (this node, its
-proxy, the leader's control API), and waits or fails where a write would. So a client that polls does not change the
-simulation, and a saved scenario needs only the writes.
+Unlike in Docker, a read takes no simulated time and sends no packets. It follows the same route as a write (this node,
+its proxy, the leader's control API), and waits or fails where a write would. A client that polls therefore does not
+change the simulation, and a saved scenario needs only the writes.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 #: How often a waiting request checks whether it can go on.
 POLL: Micros = 10_000
-#: How long the daemon waits for the leader when it only wants statistics.
+#: How long the daemon waits for the leader's statistics about managers.
 STATS_TIMEOUT: Micros = 5_000_000
 PORT = 2377
 
@@ -71,7 +71,7 @@ class Daemon:
     # -- state --
     @property
     def state(self) -> str:
-        """`LocalNodeState` in `docker info`."""
+        """The value of `LocalNodeState` in `docker info`."""
         node = self.node
         if node.is_locked:
             return "locked"
@@ -100,7 +100,7 @@ class Daemon:
             raise ClientError(NO_DAEMON)
 
     def check_free(self) -> None:
-        """A host can start or join a swarm if its daemon is up and is in none."""
+        """Raise an error unless the daemon is up and not in a swarm, so that it can start or join one."""
         self.check_up()
         if self.node.in_swarm:
             raise EngineError(IN_A_SWARM)
@@ -113,7 +113,7 @@ class Daemon:
 
     # -- reading --
     def view(self) -> View | None:
-        """The swarm as its leader has it now, or None if a request to this manager would have to wait for a leader."""
+        """Return a view of the leader's state, or None if a request to this manager would have to wait for a leader."""
         self.check_manager()
         raft = self.node.raft
         assert raft is not None, "a control API without a Raft member"
@@ -123,9 +123,9 @@ class Daemon:
                 raise ApiError("Unknown", NO_LEADER)
             return None
         leader = Daemon(self.cluster, name)
-        reached = name == self.name or self.cluster.network.open(self.name, name)
+        reachable = name == self.name or self.cluster.network.open(self.name, name)
         serves = leader.is_manager and leader.node.raft is not None and leader.node.raft.leader_host() == name
-        return View(leader) if reached and serves and not leader.frozen else None
+        return View(leader) if reachable and serves and not leader.frozen else None
 
     def await_view(self) -> Generator[Any, Any, View]:
         env = self.cluster.env
@@ -159,7 +159,7 @@ class Daemon:
             self.node.init(cause)
             yield from awaited(cluster, (self.name,), self.cause)
         finally:
-            if not cluster.begun.triggered:  # the scenario's services wait for this, also to be refused
+            if not cluster.begun.triggered:  # the scenario's services wait for this, even if init fails
                 cluster.begun.succeed()
 
     def force_new_cluster(self) -> Asking:
@@ -194,14 +194,16 @@ class Daemon:
             raise EngineError(error.text.replace(f"tcp {manager}:{PORT}", f"tcp {dialled}"), error.code) from None
 
     def _manager_at(self, host: str, port: int) -> str | None:
-        """The host with that name or address that listens on that port, or would if it were a manager."""
+        """Find the host with that name or address that listens on the port, or would if it were a manager."""
         nodes = self.cluster.nodes
-        found = [name for name, node in nodes.items() if host in (name, node.addr, node.own_addr) and node.port == port]
-        found.sort(key=lambda name: not nodes[name].is_manager)
-        return next((name for name in found if name != self.name), None)
+        matches = [
+            name for name, node in nodes.items() if host in (name, node.addr, node.own_addr) and node.port == port
+        ]
+        matches.sort(key=lambda name: not nodes[name].is_manager)
+        return next((name for name in matches if name != self.name), None)
 
     def _advertise(self, advertise: str, listen: str) -> None:
-        """Any address may be advertised, as if the host had it. An interface stands for the host's own address."""
+        """Set the advertised address. Any address is accepted, and an interface name means the host's own address."""
         (host, port), (listen_host, listen_port) = _split(advertise), _split(listen)
         self.node.addr = _specific_ip(host or listen_host) or self.node.own_addr
         self.node.port = port or listen_port or PORT
@@ -218,20 +220,20 @@ class Daemon:
         yield from self.cluster.take_out(self.name, self.cause)
 
     def _why_not_leave(self) -> Asking:
-        """What a manager answers when it is told to leave without force."""
+        """Return the error that a manager gives for `docker swarm leave` without `--force`."""
         if not self.is_manager:
             return A_MANAGER + NOT_ACTIVE + ONLY_WAY
         try:
-            found = yield from self.cluster.ask(self.name, ListManagers(), STATS_TIMEOUT, self.cause)
+            managers = yield from self.cluster.ask(self.name, ListManagers(), STATS_TIMEOUT, self.cause)
         except ApiError:
             return A_MANAGER + ONLY_WAY
-        reachable = sum(active for _, active in found)
-        unreachable = len(found) - reachable
+        reachable = sum(active for _, active in managers)
+        unreachable = len(managers) - reachable
         assert self.node.identity is not None, "a manager has a certificate"
-        if dict(found).get(self.node.identity.node_id) and reachable - 2 <= unreachable:
+        if dict(managers).get(self.node.identity.node_id) and reachable - 2 <= unreachable:
             if (reachable, unreachable) == (1, 0):
                 return A_MANAGER + THE_LAST
-            return A_MANAGER + NO_QUORUM.format(reachable - 1, len(found)) + ONLY_WAY
+            return A_MANAGER + NO_QUORUM.format(reachable - 1, len(managers)) + ONLY_WAY
         return A_MANAGER + ONLY_WAY
 
     def unlock(self, key: str) -> Asking:
@@ -252,7 +254,7 @@ class View:
 
     @property
     def version(self) -> tuple[object, int]:
-        """Views with equal versions show the same objects."""
+        """A value that is equal for two views only if they show the same objects."""
         return self._store, self._store.index
 
     def ask(self, request: Any) -> Any:
@@ -263,10 +265,10 @@ class View:
 
     @property
     def swarm(self) -> Any:
-        found = self.all("cluster")
-        if not found:
+        clusters = self.all("cluster")
+        if not clusters:
             raise EngineError(NOT_IN_A_SWARM)
-        return found[0]
+        return clusters[0]
 
     @property
     def unlock_key(self) -> str:
@@ -277,19 +279,19 @@ class View:
         store = self._store
         return docker_json.Directory(store.networks.values(), store.secrets.values(), store.configs.values())
 
-    def node(self, wanted: str) -> Any:
-        """The node with that Docker ID, else with that hostname, else with that ID prefix."""
+    def node(self, reference: str) -> Any:
+        """Find a node by Docker ID, else by hostname, else by ID prefix."""
         nodes = [(docker_json.docker_id(node.id), node) for node in self._store.nodes.values()]
-        found = (
-            [node for id, node in nodes if id == wanted]
-            or [node for _, node in nodes if node.description and node.description.hostname == wanted]
-            or [node for id, node in nodes if wanted and id.startswith(wanted)]
+        matches = (
+            [node for id, node in nodes if id == reference]
+            or [node for _, node in nodes if node.description and node.description.hostname == reference]
+            or [node for id, node in nodes if reference and id.startswith(reference)]
         )
-        if not found:
-            raise EngineError(f"node {wanted} not found", "NotFound")
-        if len(found) > 1:
-            raise EngineError(f"node {wanted} is ambiguous ({len(found)} matches found)", "InvalidArgument")
-        return found[0]
+        if not matches:
+            raise EngineError(f"node {reference} not found", "NotFound")
+        if len(matches) > 1:
+            raise EngineError(f"node {reference} is ambiguous ({len(matches)} matches found)", "InvalidArgument")
+        return matches[0]
 
     @cached_property
     def managers(self) -> dict[str, docker_json.ManagerStatus]:
@@ -306,17 +308,17 @@ class View:
 
 
 def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool = True) -> Asking:
-    """Wait until starting nodes are ready. With `clears`, one that fails leaves again (cluster.go `Join`)."""
+    """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `Join`)."""
     env = cluster.env
     limit = env.now + CLIENT_TIMEOUT
-    refused: ApiError | None = None
+    first_error: ApiError | None = None
     waiting = list(names)
     while waiting:
         for name in list(waiting):
             node = cluster.nodes[name]
             if node.error is not None:
                 code = "Unknown" if isinstance(node.error, EngineError) else node.error.code
-                refused = refused or EngineError(str(node.error), code)
+                first_error = first_error or EngineError(str(node.error), code)
                 if clears:
                     node.end_leaving(cause)
                 waiting.remove(name)
@@ -326,19 +328,19 @@ def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool =
             raise EngineError(JOIN_TIMED_OUT)
         if waiting:
             yield env.timeout(POLL)
-    if refused is not None:
-        raise refused
+    if first_error is not None:
+        raise first_error
 
 
 def _split(address: str) -> tuple[str, int]:
-    """The host and the port of `host`, `host:port` or `[host]:port`. The port is 0 if there is none."""
+    """Split `host`, `host:port` or `[host]:port`. The port is 0 if there is none."""
     address = address.removeprefix("tcp://")
-    found = re.fullmatch(r"(\[.*\]|[^:]*):([0-9]{1,5})", address)
-    return (found[1].strip("[]"), int(found[2])) if found else (address.strip("[]"), 0)
+    match = re.fullmatch(r"(\[.*\]|[^:]*):([0-9]{1,5})", address)
+    return (match[1].strip("[]"), int(match[2])) if match else (address.strip("[]"), 0)
 
 
 def _as_hex(digest: str) -> str:
-    """The base 36 digest of a join token."""
+    """Convert a join token's digest from base 36 to hexadecimal."""
     return f"{int(digest, 36) % 2**256:064x}" if re.fullmatch("[0-9a-zA-Z]+", digest) else digest
 
 

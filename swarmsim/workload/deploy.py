@@ -1,14 +1,14 @@
-"""`deploy`: as `docker stack deploy -c FILE STACK`, for the first time or again (docs/scenarios.md#steps).
+"""The `deploy` step: `docker stack deploy -c FILE STACK`, for a new or existing stack (docs/scenarios.md#steps).
 
-docker/cli cli/command/stack/swarm/deploy_composefile.go, in its order: is the engine a manager's; prune; networks that
-are external are looked for; networks that the stack lacks are made; secrets, then configs, are updated where there is
-one of the name and made where not; services are updated, every one of them, or made. One request after the other, each
-awaited; the first that is refused ends it, and nothing is undone. What the manager makes of an update that changes
-nothing is the orchestrator's to say: no task is touched.
+Follows docker/cli cli/command/stack/swarm/deploy_composefile.go: check that the engine is a manager, prune, look up
+external networks, create missing networks, and then create or update every secret, config and service. Requests are
+sent one at a time. The first refusal ends the command, and nothing is undone. Unchanged services are updated too, but
+the orchestrator leaves their tasks alone.
 
-Departure: services come in file order (Docker's is random). `resolve_image` says when a registry is asked what an image
-means now, and whether a service whose image has the text of the last deploy keeps the image that it runs by now
-(`changed`, `never`), or gets the file's again (`always`).
+`resolve_image` determines when the registry is asked for an image's current digest. If the image is written as in the
+last deploy, `changed` and `never` keep the image that the service runs, while `always` uses the file's image again.
+
+Unlike in Docker, where the order is random, services are deployed in file order.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ from .resolve import keep_credentials, resolve, warn, with_credentials
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-#: Which stack a thing belongs to (cli/compose/convert).
+#: The label that names the stack to which an object belongs (cli/compose/convert).
 NAMESPACE = "com.docker.stack.namespace"
 
 NO_MANAGER = (
@@ -54,22 +54,22 @@ RESOLVE = ("always", "changed", "never")
 
 
 def files(value: Any) -> list[str]:
-    """One file, or several that lie over one another."""
-    found = value if isinstance(value, list | tuple) else [value]
-    if not found or not all(isinstance(file, str) and file for file in found):
+    """Validate a stack file name, or a list of files to merge."""
+    names = value if isinstance(value, list | tuple) else [value]
+    if not names or not all(isinstance(file, str) and file for file in names):
         raise ValueError(f"`{value}` is not a valid stack file name; write shop.yml, or [shop.yml, shop.override.yml]")
-    return list(found)
+    return list(names)
 
 
 def resolve_image(value: Any) -> str:
-    """cli/command/stack/options: the flag's values, and what the client says of others."""
+    """Validate the value of `--resolve-image`, with the client's error text (cli/command/stack/options)."""
     if value not in RESOLVE:
         raise ValueError(f"Invalid option {value} for flag --resolve-image; write {', '.join(RESOLVE)}")
     return str(value)
 
 
 def variables(value: Any) -> dict[str, str]:
-    """Of the client's environment, for this deploy."""
+    """Validate the variables that this deploy adds to the client's environment."""
     if not isinstance(value, dict) or any(isinstance(item, dict | list) for item in value.values()):
         raise ValueError("variables must be a mapping of strings; write env: {TAG: '1.28'}")
     return {str(key): _plain(item) for key, item in value.items()}
@@ -87,7 +87,7 @@ Resolve = Annotated[str, BeforeValidator(resolve_image), WithJsonSchema({"enum":
 Variables = Annotated[dict[str, str], BeforeValidator(variables), WithJsonSchema({"type": "object"})]
 StackName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a stack's name"})]
 
-#: What comes before this in a path is left out of the trace, so that a scenario can move and keep its digest.
+#: The part of a path before this marker is left out of the trace, so that a scenario can move and keep its digest.
 FOLDER_END = "/./"
 
 
@@ -100,22 +100,22 @@ class Deploy(Step):
     updates: ClassVar[bool] = True
 
     deploy: Files
-    stack: StackName = None  # the stack's name; default: that of the scenario's own
+    stack: StackName = None  # defaults to the name of the scenario's own stack
     env: Variables = Field(default_factory=dict)
     stand_in: StrictBool = False
     prune: StrictBool = False
     resolve_image: Resolve = "always"
     with_registry_auth: StrictBool = False
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         flags = ["prune"] * self.prune + ["with-registry-auth"] * self.with_registry_auth
         flags += [f"resolve-image {self.resolve_image}"] if self.resolve_image != "always" else []
         return ", ".join([" + ".join(file.split(FOLDER_END, 1)[-1] for file in self.deploy), *flags])
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        client = Client(cluster, order)
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        client = Client(cluster, context)
         client.check_manager()
-        stack = order.book.deploys[order.entry]
+        stack = context.book.deploys[context.entry]
         if self.prune:
             yield from self._prune(client, stack)
         yield from _external_networks(client, stack)
@@ -124,43 +124,43 @@ class Deploy(Step):
         yield from _files(client, stack, "config", GetConfig, UpdateConfig, CreateConfig)
         yield from _references(client, stack)
         for spec in stack.services:
-            order.book.note(spec, stack, {})
+            context.book.note(spec, stack, {})
         yield from self._services(client, stack)
 
     def _prune(self, client: Client, stack: Any) -> Asking:
-        """Services of the stack that its file has no more; what goes wrong with one is said, and no error."""
+        """Remove the stack's services that are no longer in its file. Failures are printed, but are not errors."""
         kept = {spec.name for spec in stack.services}
-        there = yield from client.of_stack("service")
-        yield from remove_all(client, "service", [s for s in there if s.name not in kept])
+        existing = yield from client.of_stack("service")
+        yield from remove_all(client, "service", [s for s in existing if s.name not in kept])
 
     def _services(self, client: Client, stack: Any) -> Asking:
-        there = {service.name: service for service in (yield from client.of_stack("service"))}
+        existing = {service.name: service for service in (yield from client.of_stack("service"))}
         for spec in stack.services:
-            service = there.get(spec.name)
+            service = existing.get(spec.name)
             if service is None:
                 client.say(f"Creating service {spec.name}", "service", spec.name)
-                made = with_credentials(client.cluster, spec, self.with_registry_auth)
+                new_spec = with_credentials(client.cluster, spec, self.with_registry_auth)
                 if self.resolve_image != "never":
-                    made, _ = yield from resolve(client.cluster, client.order, made)  # its warning is not shown
-                yield from client.must(f"failed to create service {spec.name}", CreateService(made))
+                    new_spec, _ = yield from resolve(client.cluster, client.order, new_spec)  # its warning is not shown
+                yield from client.must(f"failed to create service {spec.name}", CreateService(new_spec))
                 continue
             client.say(f"Updating service {spec.name} (id: {service.id})", "service", spec.name)
-            wanted, warning = with_credentials(client.cluster, self.wanted(service, spec), self.with_registry_auth), ""
+            desired, warning = with_credentials(client.cluster, self.wanted(service, spec), self.with_registry_auth), ""
             if self.asks_registry(service, spec):
-                wanted, warning = yield from resolve(client.cluster, client.order, wanted)
-            request = UpdateService(service.id, service.version, keep_credentials(wanted, service.spec))
+                desired, warning = yield from resolve(client.cluster, client.order, desired)
+            request = UpdateService(service.id, service.version, keep_credentials(desired, service.spec))
             yield from client.must(f"failed to update service {spec.name}", request)
             warn(client.cluster, client.order, warning, spec.task.container.image)
 
     def asks_registry(self, service: Service, spec: ServiceSpec) -> bool:
-        """For the digest of the image (`QueryRegistry`)."""
+        """Return whether the client asks the registry for the image's digest (`QueryRegistry`)."""
         return self.resolve_image == "always" or (self.resolve_image == "changed" and not same_text(service, spec))
 
     def wanted(self, service: Service, spec: ServiceSpec) -> ServiceSpec:
-        """What the client sends: the file's words, with what is not the file's to say taken from what runs.
+        """Return the spec to send: the file's spec, with some fields taken from the running service.
 
-        `docker service update --force` is remembered, so that it is not undone. Where the registry is not asked
-        because the text of the image is that of the last deploy, the image of the running spec stays.
+        The counter of `docker service update --force` is kept, so that the deploy does not undo it. The running image
+        is kept if the registry is not asked because the file's image has not changed.
         """
         container = spec.task.container
         if same_text(service, spec) and self.resolve_image != "always":
@@ -169,32 +169,32 @@ class Deploy(Step):
 
 
 def same_text(service: Service, spec: ServiceSpec) -> bool:
-    """Does the file say the image as it did at the last deploy?"""
+    """Return whether the file names the same image as in the last deploy."""
     return service.spec.labels.get(IMAGE, "") == spec.labels.get(IMAGE)
 
 
 class Client:
-    """Docker's client during one command on one stack: what it asks, and what it prints meanwhile."""
+    """Docker's client during one stack command. It sends the requests and records the lines that it prints."""
 
-    def __init__(self, cluster: Cluster, order: Order) -> None:
+    def __init__(self, cluster: Cluster, context: Order) -> None:
         self.cluster = cluster
-        self.order = order
-        self.stack = order.targets[0]
+        self.order = context
+        self.stack = context.targets[0]
 
     def say(self, text: str, kind: str = "", name: str = "") -> None:
-        """A line of its output. `kind` and `name`: what it is about to make, change or remove."""
-        said = ClientSaid(self.order.entry, text, kind, name)
-        self.cluster.trace.record(said, int(self.cluster.env.now), self.order.cause)
+        """Print a line. `kind` and `name` identify the object that is about to be created, updated or removed."""
+        event = ClientSaid(self.order.entry, text, kind, name)
+        self.cluster.trace.record(event, int(self.cluster.env.now), self.order.cause)
 
     def networks_of_engine(self) -> set[str]:
-        """Names of the stack's networks that its containers there are on."""
-        asked = self.order.via or self.cluster.first_manager()
-        tasks = [container.spec.spec for container in self.cluster.nodes[asked].engine.running()] if asked else []
-        ours = [task for task in tasks if task.container.labels.get(NAMESPACE) == self.stack]
-        return {attachment.target for task in ours for attachment in task.networks}
+        """Return the networks that the stack's containers use on the engine that the client connects to."""
+        node = self.order.via or self.cluster.first_manager()
+        tasks = [container.spec.spec for container in self.cluster.nodes[node].engine.running()] if node else []
+        stack_tasks = [task for task in tasks if task.container.labels.get(NAMESPACE) == self.stack]
+        return {attachment.target for task in stack_tasks for attachment in task.networks}
 
     def check_manager(self) -> None:
-        """The engine's own word, for which it asks nobody (`checkDaemonIsSwarmManager`)."""
+        """Fail unless the engine is a manager. This check is local to the engine (`checkDaemonIsSwarmManager`)."""
         via = self.order.via
         if via is not None and self.cluster.hosts[via].up and via not in self.cluster.managers:
             raise ClientError(NO_MANAGER)
@@ -202,15 +202,15 @@ class Client:
     def ask(self, request: Any) -> Asking:
         return (yield from call(self.cluster, self.order, request))
 
-    def must(self, frame: str, request: Any) -> Asking:
-        """Its refusal ends the command, in the client's words."""
+    def must(self, prefix: str, request: Any) -> Asking:
+        """Send a request. If it is refused, end the command with `prefix` and the error text."""
         try:
             return (yield from self.ask(request))
         except ApiError as error:
-            raise ClientError(f"{frame}: {error.printed}" if frame else error.printed) from None
+            raise ClientError(f"{prefix}: {error.printed}" if prefix else error.printed) from None
 
     def look(self, request: Any) -> Asking:
-        """None where there is no such thing."""
+        """Fetch an object, or return None if it does not exist."""
         try:
             return (yield from self.ask(request))
         except ApiError as error:
@@ -219,13 +219,13 @@ class Client:
             raise ClientError(error.printed) from None
 
     def of_stack(self, kind: str) -> Generator[Any, Any, list[Any]]:
-        """All of that kind that have the stack's label."""
+        """List the objects of one kind that have the stack's label."""
         request = ListObjects(kind, labels=((NAMESPACE, self.stack),))
         return list((yield from self.must("", request)))
 
 
 def remove_all(client: Client, kind: str, objects: Iterable[Any], request: Any = RemoveService) -> Asking:
-    """One after the other, by name for services; gives whether any could not be removed."""
+    """Remove the objects one at a time, services in name order. Return whether any removal failed."""
     failed = False
     for obj in sorted(objects, key=lambda o: o.name) if kind == "service" else objects:
         client.say(f"Removing {kind} {obj.name}", kind, obj.name)
@@ -237,7 +237,7 @@ def remove_all(client: Client, kind: str, objects: Iterable[Any], request: Any =
     return failed
 
 
-# ---- what services need, before them -----------------------------------------------------------------------
+# ---- networks, secrets and configs, which must exist before the services -----------------------------------
 
 
 def _external_networks(client: Client, stack: Any) -> Asking:
@@ -250,24 +250,24 @@ def _external_networks(client: Client, stack: Any) -> Asking:
 
 
 def _networks(client: Client, stack: Any) -> Asking:
-    """Those that the stack has are left as they are, whatever the file says of them by now.
+    """Create the missing networks. Existing ones are not changed, even if the file has changed.
 
-    The engine that is asked lists its own networks with the swarm's. One that was removed stays with it until the last
-    container on it has stopped: the client takes it to be there, and its services are refused (moby#29293).
+    The engine lists its own networks together with the swarm's, and keeps a removed network until its last container
+    has stopped. The client then assumes that the network exists, and its services are refused (moby#29293).
     """
-    there = {network.name for network in (yield from client.of_stack("network"))} | client.networks_of_engine()
+    existing = {network.name for network in (yield from client.of_stack("network"))} | client.networks_of_engine()
     for spec in stack.networks:
-        if spec.name in there or spec.name in stack.external["network"]:
+        if spec.name in existing or spec.name in stack.external["network"]:
             continue
         client.say(f"Creating network {spec.name}", "network", spec.name)
-        if (yield from client.look(GetNetwork(spec.name))) is not None:  # the engine's look, and its word for it
+        if (yield from client.look(GetNetwork(spec.name))) is not None:  # the engine's own check for duplicates
             taken = f"network with name {spec.name} already exists"
             raise ClientError(f"failed to create network {spec.name}: Error response from daemon: {taken}")
         yield from client.must(f"failed to create network {spec.name}", CreateNetwork(spec))
 
 
 def _files(client: Client, stack: Any, kind: str, get: Any, update: Any, create: Any) -> Asking:
-    """Secrets or configs. One that is there is updated, be it another stack's: only its labels may change."""
+    """Create or update secrets or configs, even those of another stack. An update can change only the labels."""
     for spec in stack.secrets if kind == "secret" else stack.configs:
         if spec.name in stack.external[kind]:
             continue
@@ -281,7 +281,7 @@ def _files(client: Client, stack: Any, kind: str, get: Any, update: Any, create:
 
 
 def _references(client: Client, stack: Any) -> Asking:
-    """What services refer to must be there by now; only what is external can be missing (`ParseSecrets`)."""
+    """Check that the services' secrets and configs exist. Only external ones can be missing (`ParseSecrets`)."""
     for spec in stack.services:
         container = spec.task.container
         for kind, get, references in (

@@ -1,6 +1,6 @@
-"""The steps that are sent to a Raft server itself, such as `propose` and `campaign` (docs/scenarios.md#steps).
+"""The steps that are sent directly to a Raft server, such as `propose` and `campaign` (docs/scenarios.md#steps).
 
-For `only: raft`. The server that is named is asked, as by a program that runs beside it; no swarm lies between.
+They are for Raft-only clusters (`only: raft`), and behave like a program that runs on the server's own host.
 """
 
 from __future__ import annotations
@@ -21,28 +21,30 @@ if TYPE_CHECKING:
 
 
 class RaftStep(DirectStep):
-    """Base of these steps: each target is asked itself, one after the other."""
+    """Base class of the steps that send a request to each target server in turn."""
 
     no_via: ClassVar[str] = "the request goes to the server that the entry names"
 
-    def request(self, cluster: Cluster, order: Order) -> Any:
+    def request(self, cluster: Cluster, context: Order) -> Any:
         raise NotImplementedError
 
     def said(self, answer: Any) -> str:
-        """What the answer means, for reports."""
+        """Format the server's answer for reports."""
         return ""
 
-    def refusal(self, order: Order, error: ApiError) -> str:
-        """No client of Docker's prints it."""
+    def refusal(self, context: Order, error: ApiError) -> str:
+        """Return the plain error, because Docker's client is not involved."""
         return str(error)
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        request = self.request(cluster, order)
-        for name in order.targets:
-            answer = yield from cluster.ask(name, request, CLIENT_TIMEOUT, order.cause, machine="raft")
-            said = self.said(answer)
-            if said:
-                cluster.trace.record(ClientSaid(order.entry, f"{name} {said}", "", ""), cluster.env.now, order.cause)
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        request = self.request(cluster, context)
+        for name in context.targets:
+            answer = yield from cluster.ask(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
+            text = self.said(answer)
+            if text:
+                cluster.trace.record(
+                    ClientSaid(context.entry, f"{name} {text}", "", ""), cluster.env.now, context.cause
+                )
 
 
 class Propose(RaftStep):
@@ -55,10 +57,10 @@ class Propose(RaftStep):
     entries: Annotated[StrictInt, Field(ge=1, le=1000)] = 1
     value: Annotated[Text, Field(max_length=100)] | None = None
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
 
-    def request(self, cluster: Cluster, order: Order) -> Any:
+    def request(self, cluster: Cluster, context: Order) -> Any:
         return ProposeEntries(self.entries) if self.value is None else ProposeEntries(self.entries, self.value)
 
     def said(self, answer: Any) -> str:
@@ -81,14 +83,14 @@ class ChangeMembers(RaftStep):
             raise ValueError("nothing would change; write add: m4, or drop: [m1, m2]")
         return self
 
-    def detail(self, order: Order) -> str:
-        return ", ".join(f"{key} {' '.join(names)}" for key, names in order.others.items())
+    def detail(self, context: Order) -> str:
+        return ", ".join(f"{key} {' '.join(names)}" for key, names in context.others.items())
 
-    def request(self, cluster: Cluster, order: Order) -> Any:
+    def request(self, cluster: Cluster, context: Order) -> Any:
         from ..manager.membership import Member
 
-        add = tuple((_raft_id(cluster, name), Member(name, name)) for name in order.others.get("add", ()))
-        return Change(add, tuple(_raft_id(cluster, name) for name in order.others.get("drop", ())))
+        add = tuple((_raft_id(cluster, name), Member(name, name)) for name in context.others.get("add", ()))
+        return Change(add, tuple(_raft_id(cluster, name) for name in context.others.get("drop", ())))
 
     def said(self, answer: Any) -> str:
         return f"has the change at index {answer}"
@@ -108,7 +110,7 @@ class Read(RaftStep):
 
     read: Aim
 
-    def request(self, cluster: Cluster, order: Order) -> Any:
+    def request(self, cluster: Cluster, context: Order) -> Any:
         return AskToRead()
 
     def said(self, answer: Any) -> str:
@@ -123,12 +125,12 @@ class Campaign(RaftStep):
 
     campaign: Aim
 
-    def request(self, cluster: Cluster, order: Order) -> Any:
+    def request(self, cluster: Cluster, context: Order) -> Any:
         return StartElection()
 
 
 class SetTimer(RaftStep):
-    """Make election timers run out after `left`. With `apart`, each further server gets that much longer."""
+    """Make election timers expire after `left`. With `apart`, each further server gets that much longer."""
 
     verb: ClassVar[str] = "set_timer"
     aims: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
@@ -138,10 +140,10 @@ class SetTimer(RaftStep):
     left: Duration
     apart: Duration = 0
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return f"{format_duration(self.left)} left" + (f", {format_duration(self.apart)} apart" if self.apart else "")
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        for place, name in enumerate(order.targets):
-            request = SetElectionTimer(self.left + place * self.apart)
-            yield from cluster.ask(name, request, CLIENT_TIMEOUT, order.cause, machine="raft")
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        for position, name in enumerate(context.targets):
+            request = SetElectionTimer(self.left + position * self.apart)
+            yield from cluster.ask(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")

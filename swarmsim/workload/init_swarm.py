@@ -1,7 +1,8 @@
-"""`init_swarm`: as `docker swarm init` on a computer that is in no swarm (docs/scenarios.md#steps).
+"""The `init_swarm` step: `docker swarm init` on a host that is not in a swarm (docs/scenarios.md#steps).
 
-moby daemon/cluster/swarm.go `Init`. The node makes its own root and certificate, and is a Raft group of one; the client
-has its answer when it is ready. A run follows one swarm at a time: the next can begin once all managers have left.
+Follows moby daemon/cluster/swarm.go `Init`. The node creates its own root CA and certificate, and forms a Raft group of
+one. The command returns when the node is ready. A run follows one swarm at a time, so another can start only after all
+managers have left.
 """
 
 from __future__ import annotations
@@ -29,13 +30,13 @@ class InitSwarm(DirectStep):
     init_swarm: Aim
     force_new_cluster: StrictBool = False
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return "force new cluster" if self.force_new_cluster else ""
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         from .daemon import Daemon
 
-        daemon = Daemon(cluster, order.targets[0], order.cause)
+        daemon = Daemon(cluster, context.targets[0], context.cause)
         yield from cluster.await_engine(daemon.name)
         if self.force_new_cluster and daemon.node.in_swarm and daemon.host.up:
             yield from daemon.force_new_cluster()

@@ -1,4 +1,4 @@
-"""`join`: as `docker swarm join` on a computer that is in no swarm yet (docs/scenarios.md#steps)."""
+"""The `join` step: `docker swarm join` on a host that is not in a swarm (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Join(Step):
     """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
 
     A host of the cluster that is not in a swarm can join too, and keeps its settings, but its `availability` applies
-    only the first time. Several hosts join at once.
+    only the first time. Several hosts join concurrently.
     `token` overrides the current join token: use one that a `join_token` entry has shown, or a literal token.
     """
 
@@ -32,28 +32,30 @@ class Join(Step):
     availability: Literal["active", "pause", "drain"] = "active"
     token: Text | None = None
 
-    def detail(self, order: Order) -> str:
-        token = f", token of {self.token}" if self.token in order.book.printed else ", another token" * bool(self.token)
+    def detail(self, context: Order) -> str:
+        token = (
+            f", token of {self.token}" if self.token in context.book.printed else ", another token" * bool(self.token)
+        )
         return f"as {self.role}" + ("" if self.availability == "active" else f", {self.availability}") + token
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        """The client waits until the engine says that the node is in, or for 20 s."""
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        """Start all joins, and wait up to 20 s for the nodes to be in the swarm."""
         from .daemon import Daemon, awaited
 
-        for name in order.targets:
+        for name in context.targets:
             if name in cluster.hosts:
                 yield from cluster.await_start(name)
-        remote = order.via or first_up(cluster)
+        remote = context.via or first_up(cluster)
         if not remote:
             raise EngineError("rpc error: code = Unavailable desc = connection error: no manager is up")
         if cluster.chronicle.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
         availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
-        token = order.book.printed.get(self.token or "", self.token or "")
-        for name in order.targets:
+        token = context.book.printed.get(self.token or "", self.token or "")
+        for name in context.targets:
             if name in cluster.hosts:
                 Daemon(cluster, name).check_free()
             else:
                 cluster.add_host(name, cluster.spec.newcomer)
-            cluster.join(name, self.role, remote, order.cause, token, availability)
-        yield from awaited(cluster, order.targets, order.cause)
+            cluster.join(name, self.role, remote, context.cause, token, availability)
+        yield from awaited(cluster, context.targets, context.cause)

@@ -1,4 +1,4 @@
-"""`join_token`: as `docker swarm join-token` (docs/scenarios.md#steps). What it prints, a later `join` can use."""
+"""The `join_token` step: `docker swarm join-token` (docs/scenarios.md#steps). A later `join` can use the token."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ class JoinToken(Step):
     join_token: Literal["worker", "manager"]
     rotate: StrictBool = False
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return "rotate" if self.rotate else ""
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        found = yield from find_cluster(cluster, order)
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        swarm = yield from find_cluster(cluster, context)
         worker = self.join_token == "worker"
         if self.rotate:
-            request = UpdateCluster(found.version, found.spec, worker, not worker)
-            found = yield from call(cluster, order, request)
-        order.book.printed[order.entry] = found.join_token_worker if worker else found.join_token_manager
+            request = UpdateCluster(swarm.version, swarm.spec, worker, not worker)
+            swarm = yield from call(cluster, context, request)
+        context.book.printed[context.entry] = swarm.join_token_worker if worker else swarm.join_token_manager

@@ -1,7 +1,7 @@
-"""`label`: as `docker node update --label-add` and `--label-rm` (docs/scenarios.md#steps).
+"""The `label` step: `docker node update --label-add` and `--label-rm` (docs/scenarios.md#steps).
 
-docker/cli cli/command/node/update.go: a label that a node lacks cannot be taken away. The client sees it before it
-sends the update, so nothing of that node changes, and the nodes after it are not asked.
+As in docker/cli cli/command/node/update.go, removing a label that a node lacks is an error. The client detects it
+before sending the update, so neither that node nor the remaining nodes are changed.
 """
 
 from __future__ import annotations
@@ -54,11 +54,11 @@ class Label(Step):
     label: Aim
     labels: Labels
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return ", ".join(f"{k}={v}" if v is not None else f"without {k}" for k, v in self.labels.items())
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        yield from update_nodes(cluster, order, self._labelled)
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        yield from update_nodes(cluster, context, self._labelled)
 
     def _labelled(self, spec: NodeSpec) -> NodeSpec:
         labels = {**spec.labels, **{key: text for key, text in self.labels.items() if text is not None}}

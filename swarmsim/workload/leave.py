@@ -1,8 +1,8 @@
-"""`leave`: as `docker swarm leave`, said to the node's own engine (docs/scenarios.md#steps).
+"""The `leave` step: `docker swarm leave`, run on the node's own engine (docs/scenarios.md#steps).
 
-moby daemon/cluster/swarm.go `Leave`. A worker goes without ado; a manager only with `force: true`, after words that
-depend on what the leader says of the group. No manager is told: a node that has left stays READY until its heartbeats
-are missed, and a manager that has left stays a member of the Raft group, unreachable, and counts for its quorum.
+Follows moby daemon/cluster/swarm.go `Leave`. A worker can always leave. A manager needs `force: true`, and otherwise
+gets an error that depends on the state of the Raft group. The managers are not notified: the node stays READY until its
+heartbeats time out, and a manager remains an unreachable Raft member that counts toward the quorum.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ class Leave(DirectStep):
     leave: Aim
     force: StrictBool = False
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return "force" if self.force else ""
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         from .daemon import Daemon
 
-        for name in order.targets:
-            yield from Daemon(cluster, name, order.cause).leave(self.force)
+        for name in context.targets:
+            yield from Daemon(cluster, name, context.cause).leave(self.force)

@@ -1,4 +1,4 @@
-"""The images of one daemon (moby daemon/images). An image is one version: all names that have the same digest."""
+"""Finds and removes the images of one daemon (moby daemon/images). Names with the same digest are one image."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .api_filters import invalid
 
 
 class Image(NamedTuple):
-    """`names` are its tags, and its references by digest."""
+    """One version of an image. `names` holds its tags and its references by digest."""
 
     digest: str
     names: tuple[str, ...]
@@ -34,7 +34,7 @@ class Image(NamedTuple):
 
 
 def image_name(text: str) -> str:
-    """With its tag and without `docker.io/library/`, as the simulated registry knows it."""
+    """Normalize a name to the simulated registry's form: with a tag, and without `docker.io/library/`."""
     try:
         return sent(text)
     except ValueError as error:
@@ -45,43 +45,43 @@ def images_of(engine: Engine) -> list[Image]:
     names: dict[str, list[str]] = {}
     for name in sorted(engine.images):
         names.setdefault(name.partition("@")[2] or engine.tags.get(name, name), []).append(name)
-    return [Image(digest, tuple(some)) for digest, some in names.items()]
+    return [Image(digest, tuple(aliases)) for digest, aliases in names.items()]
 
 
 def image_of(container: Container) -> Image:
-    """Without its names."""
+    """Return the container's image, without its names."""
     name = container.version or container.spec.spec.container.image
     return Image(name.partition("@")[2] or name, ())
 
 
 def find_image(engine: Engine, text: str) -> Image:
-    """By name, else by a prefix of its ID."""
+    """Find an image by name, else by ID prefix."""
     name, images = kept_as(image_name(text)), images_of(engine)
-    found = [one for one in images if name in one.names] or [one for one in images if one.has_id(text)]
-    if len(found) != 1:
+    matches = [image for image in images if name in image.names] or [image for image in images if image.has_id(text)]
+    if len(matches) != 1:
         raise EngineError(f"No such image: {name}", "NotFound")
-    return found[0]
+    return matches[0]
 
 
 def names_to_remove(image: Image, text: str, force: bool, containers: list[Container]) -> list[str]:
-    """What `docker rmi TEXT` untags (image_delete.go). Raises `EngineError` if that is not allowed."""
-    users = [one for one in containers if image_of(one).digest == image.digest]
-    users.sort(key=lambda one: not one.running)
-    user, short = container_id(users[0].task)[:12] if users else "", image.id[7:19]
+    """Return the names that `docker rmi TEXT` removes, or raise `EngineError` if it is refused (image_delete.go)."""
+    users = [container for container in containers if image_of(container).digest == image.digest]
+    users.sort(key=lambda container: not container.running)
+    user, short_id = container_id(users[0].task)[:12] if users else "", image.id[7:19]
     is_single = len(image.tags) <= 1 and len(set(map(repository, image.names))) == 1
     name = kept_as(image_name(text))
     if name in image.names:
         if users and is_single and not force:
-            why = f"container {user} is using its referenced image {short}"
-            raise _conflict(f'remove repository reference "{text}" (must force) - {why}')
-        same = [one for one in image.names if repository(one) == repository(name) and one != name]
-        return [name, *same] if "@" not in name and all("@" in one for one in same) else [name]
+            reason = f"container {user} is using its referenced image {short_id}"
+            raise _conflict(f'remove repository reference "{text}" (must force) - {reason}')
+        siblings = [other for other in image.names if repository(other) == repository(name) and other != name]
+        return [name, *siblings] if "@" not in name and all("@" in other for other in siblings) else [name]
     if users and users[0].running:
-        raise _conflict(f"delete {short} (cannot be forced) - image is being used by running container {user}")
+        raise _conflict(f"delete {short_id} (cannot be forced) - image is being used by running container {user}")
     if not force and not is_single:
-        raise _conflict(f"delete {short} (must be forced) - image is referenced in multiple repositories")
+        raise _conflict(f"delete {short_id} (must be forced) - image is referenced in multiple repositories")
     if not force and users:
-        raise _conflict(f"delete {short} (must be forced) - image is being used by stopped container {user}")
+        raise _conflict(f"delete {short_id} (must be forced) - image is being used by stopped container {user}")
     return list(image.names)
 
 

@@ -20,42 +20,42 @@ POOL = (*(f"172.{i}.0.0/16" for i in range(19, 32)), *(f"192.168.{i}.0/20" for i
 
 def local_networks(daemon: Daemon) -> list[Network]:
     built_in = PREDEFINED | ({GATEWAY_BRIDGE: ("bridge", "172.18.0.0/16")} if daemon.node.in_swarm else {})
-    found = [
+    networks = [
         _network(hex_id(f"network {daemon.name} {name}"), NetworkSpec(name, driver=driver), [IpamConfig(subnet)])
         for name, (driver, subnet) in built_in.items()
     ]
-    return [*found, *daemon.node.engine.networks.values()]
+    return [*networks, *daemon.node.engine.networks.values()]
 
 
 def swarm_networks(daemon: Daemon, view: View | None) -> list[Network]:
-    """A manager lists all networks of the swarm. Other nodes know only those that they are attached to."""
+    """Return the swarm's networks: all of them on a manager, and otherwise those that the node is attached to."""
     if view is not None:
         return [network for network in view.all("network") if not network.predefined]
-    identity, chronicle = daemon.node.identity, daemon.cluster.chronicle
-    if identity is None or chronicle.swarm is None or chronicle.swarm.id != identity.organisation:
+    identity, recorder = daemon.node.identity, daemon.cluster.chronicle
+    if identity is None or recorder.swarm is None or recorder.swarm.id != identity.organisation:
         return []
-    node = chronicle.told(Node, identity.node_id)
-    found = [chronicle.told(Network, one.network_id) for one in node.attachments] if node else []
-    return [network for network in found if network is not None]
+    node = recorder.told(Node, identity.node_id)
+    networks = [recorder.told(Network, attachment.network_id) for attachment in node.attachments] if node else []
+    return [network for network in networks if network is not None]
 
 
 def is_local(network: Network) -> bool:
     return len(network.id) == 64
 
 
-def find_network(networks: list[Network], wanted: str) -> Network:
-    """By ID, else by name, else by ID prefix."""
-    for how, found in (
-        ("ID", [network for network in networks if network.id == wanted]),
-        ("name", [network for network in networks if network.name == wanted]),
-        ("ID prefix", [network for network in networks if wanted and network.id.startswith(wanted)]),
+def find_network(networks: list[Network], reference: str) -> Network:
+    """Find a network by ID, else by name, else by ID prefix."""
+    for criterion, matches in (
+        ("ID", [network for network in networks if network.id == reference]),
+        ("name", [network for network in networks if network.name == reference]),
+        ("ID prefix", [network for network in networks if reference and network.id.startswith(reference)]),
     ):
-        if len(found) > 1:
-            text = f"network {wanted} is ambiguous ({len(found)} matches found based on {how})"
+        if len(matches) > 1:
+            text = f"network {reference} is ambiguous ({len(matches)} matches found based on {criterion})"
             raise EngineError(text, "InvalidArgument")
-        if found:
-            return found[0]
-    raise EngineError(f"network {wanted} not found", "NotFound")
+        if matches:
+            return matches[0]
+    raise EngineError(f"network {reference} not found", "NotFound")
 
 
 def create_local(daemon: Daemon, spec: NetworkSpec) -> Network:
@@ -71,7 +71,7 @@ def create_local(daemon: Daemon, spec: NetworkSpec) -> Network:
     taken = [
         ipaddress.ip_network(subnet)
         for network in existing
-        for subnet in (network.subnet, *(one.subnet for one in network.more_subnets))
+        for subnet in (network.subnet, *(extra.subnet for extra in network.more_subnets))
         if subnet
     ]
 

@@ -1,4 +1,4 @@
-"""`create_network`, `remove_network`: `docker network create` and `rm` (docs/scenarios.md#steps)."""
+"""The `create_network` and `remove_network` steps: `docker network create` and `rm` (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ class CreateNetwork(Step):
 
     create_network: Name
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        name = order.targets[0]
-        plain = NetworkSpec(name, driver="overlay", ingress=name == "ingress")
-        yield from call(cluster, order, messages.CreateNetwork(next(iter(order.book.networks(name)), plain)))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        name = context.targets[0]
+        default = NetworkSpec(name, driver="overlay", ingress=name == "ingress")
+        yield from call(cluster, context, messages.CreateNetwork(next(iter(context.book.networks(name)), default)))
 
 
 class RemoveNetwork(Step):
@@ -34,5 +34,5 @@ class RemoveNetwork(Step):
 
     remove_network: Name
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        yield from call(cluster, order, messages.RemoveNetwork(order.targets[0]))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        yield from call(cluster, context, messages.RemoveNetwork(context.targets[0]))

@@ -1,4 +1,4 @@
-"""Whether a service is a reverse proxy that keeps its own list of tasks (docs/requests.md#behind-a-reverse-proxy)."""
+"""Detects reverse proxies that keep their own list of tasks (docs/requests.md#behind-a-reverse-proxy)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _VIRTUAL_IP = ("traefik.swarm.lbswarm", "traefik.docker.lbswarm", "traefik.backe
 
 
 def refresh_period(proxy: ServiceSpec, service: ServiceSpec) -> Micros:
-    """How often `proxy` refreshes its list of the tasks of `service`; 0 if it uses the service's virtual IP."""
+    """Return how often `proxy` refreshes its list of the service's tasks, or 0 if it uses the virtual IP."""
     labels = {key.lower(): value.lower() for key, value in service.labels.items()}
     if any(labels.get(key) == "true" for key in _VIRTUAL_IP):
         return 0
@@ -30,14 +30,14 @@ def refresh_period(proxy: ServiceSpec, service: ServiceSpec) -> Micros:
 
 
 def _configured(proxy: ServiceSpec) -> Micros:
-    """From Traefik's command line or environment: seconds, or a duration."""
+    """Read the refresh period (seconds, or a duration) from Traefik's command line or environment, or return 0."""
     container = proxy.task.container
-    words = [part.lower() for word in (*container.command, *container.args) for part in word.split("=", 1)]
-    given = {key.removeprefix("--"): value for key, value in pairwise(words)}
+    tokens = [part.lower() for argument in (*container.command, *container.args) for part in argument.split("=", 1)]
+    options = {key.removeprefix("--"): value for key, value in pairwise(tokens)}
     for variable in container.env:
         key, _, value = variable.lower().partition("=")
-        given.setdefault(key.removeprefix("traefik_").replace("_", "."), value)
-    for value in filter(None, map(given.get, _OPTIONS)):
+        options.setdefault(key.removeprefix("traefik_").replace("_", "."), value)
+    for value in filter(None, map(options.get, _OPTIONS)):
         with suppress(ValueError):
             return int(value) * UNITS["s"] if value.isdigit() else parse_duration(value)
     return 0

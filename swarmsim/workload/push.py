@@ -1,6 +1,6 @@
-"""`push`: as `docker push` of an image that runs already, or that was missing (docs/scenarios.md#steps).
+"""The `push` step: `docker push` of an image that is already in use, or was missing (docs/scenarios.md#steps).
 
-The registry alone learns of it. Services that were deployed by digest run what they ran, until somebody deploys again.
+Only the registry changes. Services that were deployed by digest keep their version until they are deployed again.
 """
 
 from __future__ import annotations
@@ -31,16 +31,16 @@ class Push(DirectStep):
     push: Image
     platforms: Platforms = ()
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return f"for {', '.join(map(str, self.platforms))}" if self.platforms else ""
 
     def asked(self, cluster: Cluster, order: Order) -> str:
         return "the registry"
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        image = order.targets[0]
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        image = context.targets[0]
         digest = cluster.image_registry.push(image, self.platforms)
         tag = image.rpartition(":")[2]
-        said = ClientSaid(order.entry, f"{tag}: digest: {digest}", "", "")
-        cluster.trace.record(said, int(cluster.env.now), order.cause)
+        event = ClientSaid(context.entry, f"{tag}: digest: {digest}", "", "")
+        cluster.trace.record(event, int(cluster.env.now), context.cause)
         yield from ()

@@ -1,4 +1,4 @@
-"""`remove`: as `docker service rm` (docs/scenarios.md#steps)."""
+"""The `remove` step: `docker service rm` (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -20,6 +20,6 @@ class Remove(Step):
 
     remove: ServiceName
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        service = yield from find_service(cluster, order)
-        yield from call(cluster, order, RemoveService(service.id))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        service = yield from find_service(cluster, context)
+        yield from call(cluster, context, RemoveService(service.id))

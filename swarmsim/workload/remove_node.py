@@ -1,7 +1,6 @@
-"""`remove_node`: as `docker node rm` (docs/scenarios.md#steps).
+"""The `remove_node` step: `docker node rm` (docs/scenarios.md#steps).
 
-docker/cli cli/command/node/remove.go: each node is asked for, whatever became of the one before; the errors are printed
-together at the end.
+As in docker/cli cli/command/node/remove.go, a failure does not stop the command, and all errors are printed at the end.
 """
 
 from __future__ import annotations
@@ -27,15 +26,15 @@ class RemoveNodes(Step):
     remove_node: Aim
     force: StrictBool = False
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return "force" if self.force else ""
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         errors = []
-        for name in order.targets:
+        for name in context.targets:
             try:
-                node = yield from call(cluster, order, GetNode(name))
-                yield from call(cluster, order, RemoveNode(node.id, self.force))
+                node = yield from call(cluster, context, GetNode(name))
+                yield from call(cluster, context, RemoveNode(node.id, self.force))
             except ApiError as error:
                 errors.append(error.printed)
         if errors:

@@ -1,8 +1,8 @@
-"""`remove_stack`: as `docker stack rm` (docs/scenarios.md#steps).
+"""The `remove_stack` step: `docker stack rm` (docs/scenarios.md#steps).
 
-docker/cli cli/command/stack/swarm/remove.go: all of the stack is looked up first; then services by name, secrets,
-configs and networks go, each by a request of its own, whatever became of the one before. A network whose tasks have
-not been told to stop by then is still in use: that is said, and it stays.
+Follows docker/cli cli/command/stack/swarm/remove.go. The client lists the stack's objects, and then removes services
+(in name order), secrets, configs and networks, one request each, continuing after failures. A network whose tasks have
+not yet been asked to stop is still in use, so its removal fails and it remains.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from .deploy import Client, StackName, remove_all
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-#: Kinds in the order in which they are looked up, and in which they are removed.
+#: The order in which the kinds of objects are listed, and the order in which they are removed.
 _LOOKED_UP = ("service", "network", "secret", "config")
 _REMOVED: tuple[tuple[str, Any], ...] = (
     ("service", RemoveService),
@@ -36,16 +36,16 @@ class RemoveStack(Step):
 
     remove_stack: StackName
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        client = Client(cluster, order)
-        there = {}
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        client = Client(cluster, context)
+        objects = {}
         for kind in _LOOKED_UP:
-            there[kind] = yield from client.of_stack(kind)
-        if not any(there.values()):
+            objects[kind] = yield from client.of_stack(kind)
+        if not any(objects.values()):
             client.say(f"Nothing found in stack: {client.stack}")
             return
         failed = False
         for kind, request in _REMOVED:
-            failed = (yield from remove_all(client, kind, there[kind], request)) or failed
+            failed = (yield from remove_all(client, kind, objects[kind], request)) or failed
         if failed:
             raise ClientError(f"failed to remove some resources from stack: {client.stack}")

@@ -1,7 +1,7 @@
-"""`request`: a client that sends requests to a service (docs/requests.md).
+"""The `request` step: a client that sends requests to a service (docs/requests.md).
 
-Nothing is sent to a manager, and no request is an event: the trace says who asks whom how often, and
-`history.requests` counts how the requests fared.
+No manager is involved, and individual requests are not simulated. The trace records the client, its target and its
+rate, and `history.requests` computes how many requests succeeded.
 """
 
 from __future__ import annotations
@@ -21,26 +21,26 @@ from .proxy import refresh_period
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-MAX_RATE = 1_000_000  # a second
+MAX_RATE = 1_000_000  # requests per second
 #: After this long IPVS forgets an idle TCP connection.
 IDLE_LIMIT: Micros = 900_000_000
 _RATE = re.compile(r"(\d+)\s*/\s*(s|m|min|h)")
 
 
 class Rate(NamedTuple):
-    """`count` requests every `per`."""
+    """A rate of `count` requests every `per` microseconds."""
 
     count: int  # type: ignore[assignment]
     per: Micros
 
 
 def rate(value: Any) -> Rate:
-    found = _RATE.fullmatch(str(value).strip())
-    if not found or not int(found[1]):
+    match = _RATE.fullmatch(str(value).strip())
+    if not match or not int(match[1]):
         raise ValueError(
             f"`{value}` is not a valid rate; write requests per second, minute or hour, such as 50/s or 10/m"
         )
-    result = Rate(int(found[1]), UNITS[found[2].removesuffix("in")])
+    result = Rate(int(match[1]), UNITS[match[2].removesuffix("in")])
     if result.count * UNITS["s"] > MAX_RATE * result.per:
         raise ValueError(f"`{value}` is too high; the limit is {MAX_RATE}/s")
     return result
@@ -75,35 +75,35 @@ class Request(Step):
         return self
 
     def unfit(self, specs: Iterable[ServiceSpec], service: str, source: str | None) -> str:
-        """Why no request can ever arrive, by what the files say of the services; "" if one can."""
-        found = [spec for spec in specs if spec.name == service]
+        """Return the reason why no request can ever arrive, judging by the services' specs, or ""."""
+        target_specs = [spec for spec in specs if spec.name == service]
         if source is None:
-            if any(self.published(spec) for spec in found):
+            if any(self.published(spec) for spec in target_specs):
                 return ""
-            which = f"port {self.port}" if self.port else "no port"
+            port_text = f"port {self.port}" if self.port else "no port"
             verb = "does not publish" if self.port else "publishes"
             return (
-                f"{service} {verb} {which}; add ports: to the service, or use from: to send the requests "
+                f"{service} {verb} {port_text}; add ports: to the service, or use from: to send the requests "
                 "from another service (on the command line: --request OTHER:SERVICE@RATE)"
             )
-        if _common([spec for spec in specs if spec.name == source], found):
+        if _common([spec for spec in specs if spec.name == source], target_specs):
             return ""
         return f"{source} and {service} have no network in common, so {source} cannot reach it by name"
 
     def published(self, spec: ServiceSpec) -> PortConfig | None:
-        """The port that is asked: the one given, or the first."""
+        """Return the published port to send requests to: `port` if given, or else the first."""
         ports = spec.endpoint.ports if spec.endpoint else ()
         return next((port for port in ports if self.port in (None, port.published_port)), None)
 
-    def carry_out(self, cluster: Cluster, order: Order) -> Asking:
-        """It is over at once, or after `for`."""
+    def carry_out(self, cluster: Cluster, context: Order) -> Asking:
+        """Record the start of the client, and then wait for the duration `for`, if there is one."""
         now = int(cluster.env.now)
-        source = order.others.get("from_", ("",))[0]
-        port = None if source else next(filter(None, map(self.published, order.book.specs(order.targets[0]))), None)
-        nodes = () if source else order.others.get("to") or tuple(cluster.names)
+        source = context.others.get("from_", ("",))[0]
+        port = None if source else next(filter(None, map(self.published, context.book.specs(context.targets[0]))), None)
+        nodes = () if source else context.others.get("to") or tuple(cluster.names)
         started = ClientStarted(
-            order.entry,
-            order.targets[0],
+            context.entry,
+            context.targets[0],
             source,
             nodes,
             port.published_port if port else 0,
@@ -112,35 +112,36 @@ class Request(Step):
             self.rate.per,
             self.takes,
             None if self.for_ is None else now + self.for_,
-            bool(source) and order.book.encrypts(_common(order.book.specs(source), order.book.specs(order.targets[0]))),
+            bool(source)
+            and context.book.encrypts(_common(context.book.specs(source), context.book.specs(context.targets[0]))),
         )
-        self._record_route(cluster, order, started, cluster.trace.record(started, now, order.cause))
+        self._record_route(cluster, context, started, cluster.trace.record(started, now, context.cause))
         if self.for_ is not None:
-            import simpy  # a file is checked without it
+            import simpy  # imported late, because validating a file does not need it
 
             yield simpy.Timeout(cluster.env, self.for_)
 
-    def _record_route(self, cluster: Cluster, order: Order, e: ClientStarted, seq: int) -> None:
-        """What differs from the usual way, which is a new connection through the load balancer for each request."""
+    def _record_route(self, cluster: Cluster, context: Order, started: ClientStarted, seq: int) -> None:
+        """Record any deviation from the default route: a new connection through the load balancer for each request."""
         now = int(cluster.env.now)
-        service, *sources = (order.book.specs(name)[0] for name in (e.service, e.source) if name)
+        service, *sources = (context.book.specs(name)[0] for name in (started.service, started.source) if name)
         refresh = refresh_period(sources[0], service) if sources else 0
         by_dns = bool(sources) and service.endpoint is not None and service.endpoint.mode is ResolutionMode.DNSRR
         keepalives = [self.keepalive, *map(_keepalive, (service, *sources))]
-        kept = any(time is not None and time < IDLE_LIMIT for time in keepalives)
+        kept_alive = any(time is not None and time < IDLE_LIMIT for time in keepalives)
         if refresh:
-            cluster.trace.record(ProxyListsTasks(e.entry, e.source, e.service, refresh), now, seq)
-        elif self.reuse and not (kept or by_dns or e.host_mode):
-            cluster.trace.record(ConnectionsIdle(e.entry, IDLE_LIMIT), now, seq)
+            cluster.trace.record(ProxyListsTasks(started.entry, started.source, started.service, refresh), now, seq)
+        elif self.reuse and not (kept_alive or by_dns or started.host_mode):
+            cluster.trace.record(ConnectionsIdle(started.entry, IDLE_LIMIT), now, seq)
 
 
 def _keepalive(spec: ServiceSpec) -> Micros | None:
-    """From the service's `sysctls`; its program is assumed to enable keepalives."""
+    """Return the keepalive time in the service's `sysctls`. Its program is assumed to enable keepalives."""
     seconds = str(spec.task.container.options.get("sysctls", {}).get("net.ipv4.tcp_keepalive_time", ""))
     return int(seconds) * UNITS["s"] if seconds.isdecimal() else None
 
 
-def _common(theirs: Iterable[ServiceSpec], specs: Iterable[ServiceSpec]) -> str:
-    """The first network on which both services are; "" if there is none."""
-    there = {network.target for spec in specs for network in spec.task.networks}
-    return next((n.target for spec in theirs for n in spec.task.networks if n.target in there), "")
+def _common(source_specs: Iterable[ServiceSpec], specs: Iterable[ServiceSpec]) -> str:
+    """Return the first network that both services are on, or ""."""
+    target_networks = {network.target for spec in specs for network in spec.task.networks}
+    return next((n.target for spec in source_specs for n in spec.task.networks if n.target in target_networks), "")

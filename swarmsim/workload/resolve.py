@@ -1,8 +1,8 @@
-"""What Docker's client does about an image before it sends a service: it asks a registry what its name means now.
+"""Resolves an image's tag to a digest, as Docker's client does before it sends a service spec.
 
-moby client/service_create.go `resolveContainerSpecImage`: the engine that the client speaks to is asked for the digest
-and the platforms of the image. The service then runs that version, whatever the tag means later. Without an answer the
-image is sent as it is written, and every node finds out for itself, each time that it starts a task.
+Follows moby client/service_create.go `resolveContainerSpecImage`: the client asks its engine for the image's digest and
+platforms. The service then runs that version even if the tag moves. If the lookup fails, the image is sent as written,
+and each node resolves it whenever it starts a task.
 """
 
 from __future__ import annotations
@@ -27,40 +27,43 @@ NO_DIGEST = (
 )
 
 
-def resolve(cluster: Cluster, order: Order, spec: ServiceSpec) -> Asking:
-    """The spec with what the registry says of its image, and the client's warning if that is nothing."""
+def resolve(cluster: Cluster, context: Order, spec: ServiceSpec) -> Asking:
+    """Return the spec with its image's digest and platforms, and the client's warning if the lookup failed."""
     registry, container = cluster.image_registry, spec.task.container
     if not registry.digests:
         return spec, ""
-    if not registry.reaches(order.via or cluster.first_manager()):
-        import simpy  # a file is checked without it
+    if not registry.reaches(context.via or cluster.first_manager()):
+        import simpy  # imported late, because validating a file does not need it
 
         yield simpy.Timeout(cluster.env, PATIENCE)
         return spec, NO_DIGEST.format(image=container.image)
-    denied = registry.denies(order.via or cluster.first_manager(), container.image, container.credentials)
+    denied = registry.denies(context.via or cluster.first_manager(), container.image, container.credentials)
     digest = registry.digest(container.image) if container.behaviour.fail != "pull" and not denied else ""
     if not digest:
         return spec, NO_DIGEST.format(image=container.image)
     if "@" not in container.image:
         container = replace(container, image=f"{container.image}@{digest}")
     placement = spec.task.placement
-    # A Raspberry Pi calls itself armv7l, its images are for arm: of these the client leaves out the architecture.
+    # The client omits the architecture `arm`, because a Raspberry Pi reports armv7l and would not match its own images.
     platforms = tuple(
-        Platform(one.os) if one.architecture == "arm" else one for one in registry.platforms(container.image)
+        Platform(platform.os) if platform.architecture == "arm" else platform
+        for platform in registry.platforms(container.image)
     )
     if platforms:
         placement = replace(placement or Placement(), platforms=platforms)
     return replace(spec, task=replace(spec.task, container=container, placement=placement)), ""
 
 
-def with_credentials(cluster: Cluster, spec: ServiceSpec, sent: bool) -> ServiceSpec:
-    """The spec as the client has it: with fresh credentials if `--with-registry-auth` was given, else with none."""
-    return _credentials(spec, int(cluster.env.now) if sent else None)
+def with_credentials(cluster: Cluster, spec: ServiceSpec, with_registry_auth: bool) -> ServiceSpec:
+    """Attach fresh credentials to the spec if `--with-registry-auth` was given, and otherwise remove them."""
+    return _credentials(spec, int(cluster.env.now) if with_registry_auth else None)
 
 
-def keep_credentials(spec: ServiceSpec, now: ServiceSpec) -> ServiceSpec:
-    """An update that brings no credentials keeps those of the service (moby daemon/cluster/services.go)."""
-    return spec if spec.task.container.credentials is not None else _credentials(spec, now.task.container.credentials)
+def keep_credentials(spec: ServiceSpec, current: ServiceSpec) -> ServiceSpec:
+    """Keep the service's credentials if the update has none (moby daemon/cluster/services.go)."""
+    return (
+        spec if spec.task.container.credentials is not None else _credentials(spec, current.task.container.credentials)
+    )
 
 
 def _credentials(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
@@ -69,7 +72,7 @@ def _credentials(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
     return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials=sent_at)))
 
 
-def warn(cluster: Cluster, order: Order, warning: str, image: str) -> None:
-    """The client prints it once the service is made or updated."""
+def warn(cluster: Cluster, context: Order, warning: str, image: str) -> None:
+    """Record the warning that the client prints after it has created or updated the service."""
     if warning:
-        cluster.trace.record(ClientSaid(order.entry, warning, "image", image), int(cluster.env.now), order.cause)
+        cluster.trace.record(ClientSaid(context.entry, warning, "image", image), int(cluster.env.now), context.cause)

@@ -1,6 +1,6 @@
-"""`promote`, `demote`: as `docker node promote` and `demote` (docs/scenarios.md#steps).
+"""The `promote` and `demote` steps: `docker node promote` and `demote` (docs/scenarios.md#steps).
 
-The command returns when the desired role is written; the node's certificate and the Raft group follow by themselves.
+The command returns once the desired role is stored. The node's certificate and the Raft membership change afterwards.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ if TYPE_CHECKING:
 
 
 class SetRole(Step):
-    """Base of both."""
+    """Base class of the steps that set a node's desired role."""
 
     role: ClassVar[NodeRole]
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        yield from update_nodes(cluster, order, lambda spec: replace(spec, desired_role=self.role))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        yield from update_nodes(cluster, context, lambda spec: replace(spec, desired_role=self.role))
 
 
 class Promote(SetRole):

@@ -1,4 +1,4 @@
-"""`rollback`: as `docker service rollback` (docs/scenarios.md#steps)."""
+"""The `rollback` step: `docker service rollback` (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -19,6 +19,6 @@ class Rollback(Step):
 
     rollback: ServiceName
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        service = yield from find_service(cluster, order)
-        yield from call(cluster, order, UpdateService(service.id, service.version, None, rollback=True))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        service = yield from find_service(cluster, context)
+        yield from call(cluster, context, UpdateService(service.id, service.version, None, rollback=True))

@@ -1,7 +1,8 @@
-"""`rotate_ca`: as `docker swarm ca --rotate` (docs/scenarios.md#steps).
+"""The `rotate_ca` step: `docker swarm ca --rotate` (docs/scenarios.md#steps).
 
-SwarmKit ca/reconciler.go. The answer comes at once; then the nodes are told to renew their certificates, thirty every
-three seconds. Only when all have, also those that are off now, the new root is the root, and there are new join tokens.
+Follows SwarmKit ca/reconciler.go. The command returns immediately, and the leader then has 30 nodes renew their
+certificates every 3 s. The new root and new join tokens take effect once all nodes have renewed, including offline
+ones.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ class RotateCa(Step):
 
     rotate_ca: ClusterName
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        found = yield from find_cluster(cluster, order)
-        spec = replace(found.spec, force_rotate=found.spec.force_rotate + 1)
-        yield from call(cluster, order, UpdateCluster(found.version, spec))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        swarm = yield from find_cluster(cluster, context)
+        spec = replace(swarm.spec, force_rotate=swarm.spec.force_rotate + 1)
+        yield from call(cluster, context, UpdateCluster(swarm.version, spec))

@@ -1,7 +1,7 @@
-"""`scale`: as `docker service scale` (docs/scenarios.md#steps).
+"""The `scale` step: `docker service scale` (docs/scenarios.md#steps).
 
-docker/cli cli/command/service/scale.go: only the number changes, so a job keeps its max concurrent. The client
-names the service in front of every error, for it takes several at a time.
+Follows docker/cli cli/command/service/scale.go. Only the replica count changes, so a job keeps its `max_concurrent`.
+The client prefixes each error with the service's name, because the command accepts several services.
 """
 
 from __future__ import annotations
@@ -41,16 +41,16 @@ class Scale(Step):
     scale: ServiceName
     replicas: Replicas
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return f"to {self.replicas}"
 
-    def refusal(self, order: Order, error: ApiError) -> str:
-        return f"{order.targets[0]}: {error.printed}"
+    def refusal(self, context: Order, error: ApiError) -> str:
+        return f"{context.targets[0]}: {error.printed}"
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        service = yield from find_service(cluster, order)
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        service = yield from find_service(cluster, context)
         spec = replace(service.spec, mode=self._mode(service.spec.mode))
-        yield from call(cluster, order, UpdateService(service.id, service.version, spec))
+        yield from call(cluster, context, UpdateService(service.id, service.version, spec))
 
     def _mode(self, mode: ServiceMode) -> ServiceMode:
         if isinstance(mode, Replicated):

@@ -1,4 +1,4 @@
-"""`unlock_key`: as `docker swarm unlock-key` (docs/scenarios.md#steps). What it prints, `unlock_swarm` can use."""
+"""The `unlock_key` step: `docker swarm unlock-key` (docs/scenarios.md#steps). `unlock_swarm` can use the key."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ class UnlockKey(Step):
 
     unlock_key: Literal["show", "rotate"]
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         if self.unlock_key == "rotate":
-            found = yield from find_cluster(cluster, order)
-            if not found.spec.autolock:
+            swarm = yield from find_cluster(cluster, context)
+            if not swarm.spec.autolock:
                 raise ClientError("cannot rotate because autolock is not turned on")
-            rotate = messages.UpdateCluster(found.version, found.spec, rotate_unlock_key=True)
-            yield from call(cluster, order, rotate)
-        yield from call(cluster, order, messages.ListObjects("cluster"))  # an engine that is no manager's says so
-        via = order.via or first_up(cluster)
+            rotate = messages.UpdateCluster(swarm.version, swarm.spec, rotate_unlock_key=True)
+            yield from call(cluster, context, rotate)
+        yield from call(cluster, context, messages.ListObjects("cluster"))  # fails unless the engine is a manager
+        via = context.via or first_up(cluster)
         identity = cluster.nodes[via].identity
         assert identity is not None, "a manager has a certificate"
         request = messages.GetUnlockKey(identity.node_id)
-        key = yield from cluster.ask(via, request, CLIENT_TIMEOUT, order.cause, "ca")
+        key = yield from cluster.ask(via, request, CLIENT_TIMEOUT, context.cause, "ca")
         if not key.key:
             raise ClientError("no unlock key is set")
-        order.book.printed[order.entry] = key.shown
+        context.book.printed[context.entry] = key.shown

@@ -1,4 +1,4 @@
-"""`unlock_swarm`: as `docker swarm unlock`, said to a manager's own engine (docs/scenarios.md#steps)."""
+"""The `unlock_swarm` step: `docker swarm unlock`, run on a manager's own engine (docs/scenarios.md#steps)."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ class UnlockSwarm(DirectStep):
     unlock_swarm: Aim
     key: Text | None = None
 
-    def detail(self, order: Order) -> str:
-        return f"key of {self.key}" if self.key in order.book.printed else "another key" * bool(self.key)
+    def detail(self, context: Order) -> str:
+        return f"key of {self.key}" if self.key in context.book.printed else "another key" * bool(self.key)
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         from .daemon import Daemon
 
-        for name in order.targets:
-            needed = messages.UnlockKey(cluster.nodes[name].lock.key, 0).shown
-            given = order.book.printed.get(self.key, self.key) if self.key is not None else needed
-            yield from Daemon(cluster, name, order.cause).unlock(given)
+        for name in context.targets:
+            correct_key = messages.UnlockKey(cluster.nodes[name].lock.key, 0).shown
+            key = context.book.printed.get(self.key, self.key) if self.key is not None else correct_key
+            yield from Daemon(cluster, name, context.cause).unlock(key)

@@ -1,11 +1,11 @@
-"""`update`: as `docker service update` (docs/scenarios.md#steps): Compose keys merged over the file's, or `force`.
+"""The `update` step: `docker service update` with Compose keys or `force` (docs/scenarios.md#steps).
 
-An update is merged over the words of the spec in force, so updates add up, and one that was refused or rolled back is
-gone. What it does not name keeps its present value, also what `scale` or `rollback` changed. A zero, false or empty
-value replaces the present one, as `--update-delay 0s` does.
+An update is merged over the Compose source of the current spec, so updates accumulate, and a refused or rolled-back
+update has no lasting effect. Keys that it does not mention keep their values, including changes by `scale` or
+`rollback`. A zero, false or empty value replaces the current one, as `--update-delay 0s` does.
 
-Where Docker's client has no flag, or refuses it (docker/cli cli/command/service/update.go), so do we: only a replicated
-service has `--replicas`, and a job keeps its max concurrent.
+The step has the limits of Docker's client (docker/cli cli/command/service/update.go): only a replicated service accepts
+`--replicas`, and a job keeps its `max_concurrent`.
 """
 
 from __future__ import annotations
@@ -47,78 +47,78 @@ class Update(Step):
         """The Compose keys of the entry."""
         return dict(self.model_extra or {})
 
-    def detail(self, order: Order) -> str:
-        words = [f"{key} {value}" if isinstance(value, str) else key for key, value in self.patch.items()]
-        return ", ".join(words + ["force"] * self.force + ["with-registry-auth"] * self.with_registry_auth)
+    def detail(self, context: Order) -> str:
+        parts = [f"{key} {value}" if isinstance(value, str) else key for key, value in self.patch.items()]
+        return ", ".join(parts + ["force"] * self.force + ["with-registry-auth"] * self.with_registry_auth)
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        service = yield from find_service(cluster, order)
-        spec = with_credentials(cluster, self._wanted(order, service.spec), self.with_registry_auth)
-        yield from find_files(cluster, order, spec, service.spec)
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        service = yield from find_service(cluster, context)
+        spec = with_credentials(cluster, self._wanted(context, service.spec), self.with_registry_auth)
+        yield from find_files(cluster, context, spec, service.spec)
         image, warning = spec.task.container.image, ""
-        if "image" in self.patch:  # else the registry is not asked (cli/command/service/update.go)
-            spec, warning = yield from resolve(cluster, order, spec)
+        if "image" in self.patch:  # only then is the registry asked (cli/command/service/update.go)
+            spec, warning = yield from resolve(cluster, context, spec)
         yield from call(
-            cluster, order, UpdateService(service.id, service.version, keep_credentials(spec, service.spec))
+            cluster, context, UpdateService(service.id, service.version, keep_credentials(spec, service.spec))
         )
-        warn(cluster, order, warning, image)
+        warn(cluster, context, warning, image)
 
-    def _wanted(self, order: Order, now: ServiceSpec) -> ServiceSpec:
-        spec = now
+    def _wanted(self, context: Order, current: ServiceSpec) -> ServiceSpec:
+        spec = current
         if self.patch:
-            written = order.book.words_of(now)
-            patch = merged(cleared(written.patch, self.patch), self.patch)
-            spec = _merged_over(written, now.name, patch)
-            order.book.note(spec, written.stack, patch, *written.updates, self.patch)
-            spec = replace(spec, labels=_kept(spec.labels, now.labels), mode=self._mode(spec.mode, now.mode))
+            source = context.book.words_of(current)
+            patch = merged(cleared(source.patch, self.patch), self.patch)
+            spec = _merged_over(source, current.name, patch)
+            context.book.note(spec, source.stack, patch, *source.updates, self.patch)
+            spec = replace(spec, labels=_kept(spec.labels, current.labels), mode=self._mode(spec.mode, current.mode))
             if "image" not in self.patch:
-                spec = _image_of(now, spec)
-        forced = now.task.force_update + self.force
+                spec = _image_of(current, spec)
+        forced = current.task.force_update + self.force
         if spec.task.force_update != forced:
             spec = replace(spec, task=replace(spec.task, force_update=forced))
         return spec
 
-    def _mode(self, mode: ServiceMode, now: ServiceMode) -> ServiceMode:
-        """Another kind of mode is sent, for SwarmKit to refuse."""
+    def _mode(self, mode: ServiceMode, current: ServiceMode) -> ServiceMode:
+        """Return the mode to send. A different kind of mode is passed on, so that SwarmKit refuses it."""
         deploy = self.patch.get("deploy") or {}
-        if "mode" in deploy and type(mode) is not type(now):
+        if "mode" in deploy and type(mode) is not type(current):
             return mode
         if "replicas" not in deploy:
-            return now
-        if not isinstance(now, Replicated):
+            return current
+        if not isinstance(current, Replicated):
             raise ClientError("replicas can only be used with replicated mode")
         return mode
 
 
-def _merged_over(written: Written, name: str, patch: dict[str, Any]) -> ServiceSpec:
-    """A patch that fitted the file which the scenario begins with may not fit the one that was deployed since."""
+def _merged_over(source: Written, name: str, patch: dict[str, Any]) -> ServiceSpec:
+    """Apply the patch. It was valid for the scenario's own file, but may not be for a file deployed since."""
     try:
-        spec: ServiceSpec = written.stack.update(name, patch, written.updates)
+        spec: ServiceSpec = source.stack.update(name, patch, source.updates)
     except ScenarioError as error:
         raise ClientError(error.problems[0].text) from None
     return spec
 
 
-def _image_of(now: ServiceSpec, spec: ServiceSpec) -> ServiceSpec:
-    """With the image that runs by now, and the platforms that it is made for."""
-    container = replace(spec.task.container, image=now.task.container.image)
+def _image_of(current: ServiceSpec, spec: ServiceSpec) -> ServiceSpec:
+    """Return `spec` with the current spec's image and platforms."""
+    container = replace(spec.task.container, image=current.task.container.image)
     placement = spec.task.placement
-    if now.task.placement is not None and now.task.placement.platforms:
-        placement = replace(placement or Placement(), platforms=now.task.placement.platforms)
+    if current.task.placement is not None and current.task.placement.platforms:
+        placement = replace(placement or Placement(), platforms=current.task.placement.platforms)
     return replace(spec, task=replace(spec.task, container=container, placement=placement))
 
 
-def _kept(labels: Mapping[str, str], now: Mapping[str, str]) -> Mapping[str, str]:
-    """`docker service update --image` leaves the label alone that says which image the stack's file has."""
-    return {**labels, IMAGE: now[IMAGE]} if IMAGE in labels and IMAGE in now else labels
+def _kept(labels: Mapping[str, str], current: Mapping[str, str]) -> Mapping[str, str]:
+    """Keep the label that holds the stack file's image, as `docker service update --image` does."""
+    return {**labels, IMAGE: current[IMAGE]} if IMAGE in labels and IMAGE in current else labels
 
 
 def merged(before: Mapping[str, Any], after: Mapping[str, Any]) -> dict[str, Any]:
-    """Mappings are merged, all else is replaced."""
-    both = dict(before)
+    """Merge mappings recursively. All other values are replaced."""
+    result = dict(before)
     for key, value in after.items():
-        if isinstance(value, Mapping) and isinstance(both.get(key), Mapping):
-            both[key] = merged(both[key], value)
+        if isinstance(value, Mapping) and isinstance(result.get(key), Mapping):
+            result[key] = merged(result[key], value)
         else:
-            both[key] = value
-    return both
+            result[key] = value
+    return result

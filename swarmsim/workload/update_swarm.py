@@ -1,8 +1,8 @@
-"""`update_swarm`: as `docker swarm update` (docs/scenarios.md#steps): settings of the stored cluster object.
+"""The `update_swarm` step: `docker swarm update`, which changes the cluster object (docs/scenarios.md#steps).
 
-Snapshot settings are looked up by each manager whenever it applies something, so they act at once. Agents learn another
-heartbeat period with the answer to their next heartbeat; another certificate expiry is that of certificates issued from
-then on. Ticks are stored and change nothing: a manager keeps to those that it was started with, and says so at its next
+Snapshot settings take effect immediately, because each manager reads them whenever it applies an entry. Agents receive
+a new heartbeat period in the response to their next heartbeat. A new certificate expiry applies to certificates issued
+later. Ticks are stored but have no effect: a manager keeps those it was started with, and reports that at its next
 start (manager.go `Run`).
 """
 
@@ -22,7 +22,7 @@ from .base import Asking, Duration, Order, Step, call, find_cluster
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-#: What may be set, and how the cluster's spec calls it.
+#: Key of the step -> field of the cluster's spec.
 SETTINGS = {
     "task_history_limit": "task_history_limit",
     "snapshot_interval": "snapshot_interval",
@@ -45,7 +45,7 @@ def count(value: Any) -> int:
 
 
 def history(value: Any) -> int:
-    """Docker takes a negative number, too: old tasks are never deleted then."""
+    """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
     if isinstance(value, bool) or not isinstance(value, int):
         raise ValueError(
             quoted_number(value) or f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks"
@@ -62,7 +62,7 @@ def only_default(value: Any) -> str:
 
 
 def external(value: Any) -> Any:
-    """What the specification holds of it: one CA for the root in force, or none."""
+    """Convert a URL or `none` to the spec's external CAs: one for the current root, or none."""
     if value == "none":
         return ()
     if not isinstance(value, str) or not value.startswith(("https://", "http://")):
@@ -113,11 +113,11 @@ class UpdateSwarm(Step):
     def changes(self) -> dict[str, Any]:
         return {name: value for name in SETTINGS if (value := getattr(self, name)) is not None}
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         changes = self.changes().items()
         return ", ".join(f"{name} {_said(name, value)}" for name, value in changes)
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        found = yield from find_cluster(cluster, order)
-        spec = replace(found.spec, **{SETTINGS[name]: value for name, value in self.changes().items()})
-        yield from call(cluster, order, UpdateCluster(found.version, spec))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        swarm = yield from find_cluster(cluster, context)
+        spec = replace(swarm.spec, **{SETTINGS[name]: value for name, value in self.changes().items()})
+        yield from call(cluster, context, UpdateCluster(swarm.version, spec))

@@ -1,4 +1,4 @@
-"""`create_volume`, `update_volume`, `remove_volume`: `docker volume` (docs/scenarios.md#cluster-volumes)."""
+"""The `create_volume`, `update_volume` and `remove_volume` steps (docs/scenarios.md#cluster-volumes)."""
 
 from __future__ import annotations
 
@@ -39,19 +39,19 @@ class CreateVolume(Step):
     group: Name = ""
     topology: dict[str, Name] | None = None
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return f"{self.driver}, scope {self.scope}, sharing {self.sharing}"
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
         spec = VolumeSpec(
-            order.targets[0],
+            context.targets[0],
             Driver(self.driver),
             VolumeAccessMode(SCOPES[self.scope], SHARINGS[self.sharing]),
             group=self.group,
             accessibility=TopologyRequirement((self.topology,)) if self.topology else None,
             availability=Availability[self.availability.upper()],
         )
-        yield from call(cluster, order, messages.CreateVolume(spec))
+        yield from call(cluster, context, messages.CreateVolume(spec))
 
 
 class UpdateVolume(Step):
@@ -64,13 +64,13 @@ class UpdateVolume(Step):
     update_volume: Name
     availability: AvailabilityWord
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return self.availability
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        volume = yield from call(cluster, order, messages.GetVolume(order.targets[0]))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        volume = yield from call(cluster, context, messages.GetVolume(context.targets[0]))
         spec = replace(volume.spec, availability=Availability[self.availability.upper()])
-        yield from call(cluster, order, messages.UpdateVolume(volume.id, volume.version, spec))
+        yield from call(cluster, context, messages.UpdateVolume(volume.id, volume.version, spec))
 
 
 class RemoveVolume(Step):
@@ -82,8 +82,8 @@ class RemoveVolume(Step):
     remove_volume: Name
     force: StrictBool = False
 
-    def detail(self, order: Order) -> str:
+    def detail(self, context: Order) -> str:
         return "by force" if self.force else ""
 
-    def ask(self, cluster: Cluster, order: Order) -> Asking:
-        yield from call(cluster, order, messages.RemoveVolume(order.targets[0], self.force))
+    def ask(self, cluster: Cluster, context: Order) -> Asking:
+        yield from call(cluster, context, messages.RemoveVolume(context.targets[0], self.force))
