@@ -1,8 +1,8 @@
-"""A cluster: hosts with their nodes, one network, one trace. Who leads now, what really runs.
+"""The simulated cluster: its hosts, network and trace, with access to the current leader and the running containers.
 
-`Cluster(description, seed)` is handed over formed, at 0 s: all managers are members, the first leads, every node is
-READY with its agent connected. (`tests/cluster` compares it with one that joined node by node.)
-`swarmsim.Cluster`, in `interactive.py`, wraps one and adds faults and Docker's commands as methods.
+`Cluster(description, seed)` is *pre-formed*: at 0 s all managers are Raft members, the first one is the leader, and
+every node is READY with its agent connected. (`tests/cluster` compares this with a cluster formed node by node.)
+`swarmsim.Cluster`, in `interactive.py`, wraps this class and adds faults and Docker's commands as methods.
 """
 
 from __future__ import annotations
@@ -60,17 +60,17 @@ from .store.chronicle import Chronicle
 from .trace.events import DiskWiped, HostsReady, NewClusterForced, NodeLeft, SwarmReady
 from .trace.recorder import Trace
 
-#: An fsync on the disks of the recorded cluster: fitted to its proposals, which take 5 to 7 ms.
+#: The duration of an fsync, fitted to the recorded cluster, whose proposals take 5 to 7 ms.
 FSYNC: tuple[Micros, Micros] = (1_000, 3_000)
-#: From the launch of dockerd until it starts its node: containerd, storage, old containers, networks and firewall
-#: rules. Engine 28.2.2 took about 1 s on an idle machine and up to 6 s on an overloaded one.
+#: The time from the launch of dockerd until it starts its node, spent on containerd, storage, old containers, networks
+#: and firewall rules. Engine 28.2.2 took about 1 s on an idle machine and up to 6 s on an overloaded one.
 ENGINE_START: tuple[Micros, Micros] = (1 * SECOND, 6 * SECOND)
-POLL: Micros = 10_000  # how often `await_ready` looks
-LEAVING: Micros = 20_000  # until agent and manager of a node that leaves have ended, as recorded
-FORMED_AT = 1  # the Raft index at which the objects of a cluster that is handed over were written
+POLL: Micros = 10_000  # for `await_ready`
+LEAVING: Micros = 20_000  # the time that a leaving node's agent and manager take to stop, as recorded
+FORMED_AT = 1  # the Raft index at which a pre-formed cluster's objects were written
 CLIENT_TIMEOUT: Micros = 20_000_000  # daemon/cluster `swarmRequestTimeout`
 
-#: What an engine says to a command for managers (daemon/cluster/errors.go).
+#: An engine's errors for commands that need a manager (daemon/cluster/errors.go).
 NOT_A_MANAGER = "This node is not a swarm manager. "
 NO_SWARM = NOT_A_MANAGER + (
     'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.'
@@ -84,10 +84,7 @@ A_WORKER = NOT_A_MANAGER + (
 
 @dataclass(frozen=True)
 class HostSpec:
-    """One computer of the cluster. `cpus` in cores, `memory` in bytes; `csi`: what its storage plugins say of it.
-
-    The storage itself is `engine.storage` of its node.
-    """
+    """The settings of one host. `cpus` is in cores and `memory` in bytes."""
 
     name: str
     role: str  # manager or worker
@@ -95,17 +92,18 @@ class HostSpec:
     memory: int = 8 << 30
     labels: Mapping[str, str] = field(default_factory=dict)
     availability: Availability = Availability.ACTIVE
+    #: The node information of its storage plugins; see also `engine.storage`.
     csi: tuple[NodeCsiInfo, ...] = ()
     platform: Platform = LINUX
     generic: tuple[GenericResource, ...] = ()
     engine_labels: Mapping[str, str] = field(default_factory=dict)
-    plugins: tuple[tuple[str, str], ...] = ()  # (type, name), besides those that every engine brings
-    images: tuple[str, ...] = ()  # that it has at 0s
+    plugins: tuple[tuple[str, str], ...] = ()  # (type, name), in addition to the built-in plugins
+    images: tuple[str, ...] = ()  # cached at 0s
 
 
 @dataclass(frozen=True)
 class ClusterDescription:
-    """What a scenario's `cluster:` says. `latency` of one packet one way, `fsync` of one sync, in microseconds."""
+    """The settings in a scenario's `cluster:` section. Times are in microseconds, and `latency` is one-way."""
 
     hosts: tuple[HostSpec, ...]
     latency: Latency = (200, 1_000)
@@ -113,26 +111,26 @@ class ClusterDescription:
     swarm: ClusterSpec = field(default_factory=ClusterSpec)
     fsync: tuple[Micros, Micros] = FSYNC
     probes: str = "lazy"
-    gossip: bool = True  # do nodes tell one another who is alive, and which endpoints they have?
-    newcomer: HostSpec = HostSpec("", "worker")  # what a host is like that joins later
-    ways: tuple[Way, ...] = ()  # between which hosts latency or loss differ
-    without: tuple[str, ...] = ()  # rules that are off, by the names of `ablation.RULES`
-    components: tuple[type, ...] = ()  # what is put in the place of SwarmKit's, or beside it (`swarmsim.components`)
-    only: str = ""  # raft: the managers are a Raft group and nothing else, no swarm
+    gossip: bool = True  # simulate the gossip about membership and endpoints
+    newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
+    ways: tuple[Way, ...] = ()  # links with their own latency or loss
+    without: tuple[str, ...] = ()  # disabled rules, by their names in `ablation.RULES`
+    components: tuple[type, ...] = ()  # users' classes that replace or extend parts of SwarmKit (`swarmsim.components`)
+    only: str = ""  # "raft" for a Raft-only cluster, whose managers run Raft without a swarm
     bare: bool = False  # no host is in a swarm yet
     images: Images = field(default_factory=dict)
     private_images: tuple[str, ...] = ()  # images, repositories or registries that need credentials
-    digests: bool = True  # does the registry say them? Where an image can neither change nor fail, they say nothing
+    digests: bool = True  # the registry reports digests; they matter only if an image can change or fail
     engine_start: tuple[Micros, Micros] = (0, 0)  # scenarios default to ENGINE_START
 
     @property
     def differences(self) -> tuple[Difference, ...]:
-        """All in which the software differs from SwarmKit; where two say otherwise, the first one counts."""
+        """The components and disabled rules that differ from SwarmKit. If two conflict, the first one wins."""
         return (*(kind for kind in self.components if not issubclass(kind, Invariant)), *self.without)
 
 
 def describe(managers: int = 3, workers: int = 3, **settings: Any) -> ClusterDescription:
-    """`m1..mN` and `w1..wN`, all alike."""
+    """Describe a cluster of identical hosts named `m1..mN` and `w1..wN`."""
     hosts = [HostSpec(f"m{i + 1}", "manager") for i in range(managers)]
     hosts += [HostSpec(f"w{i + 1}", "worker") for i in range(workers)]
     return ClusterDescription(tuple(hosts), **settings)
@@ -155,8 +153,8 @@ class Cluster:
         self.dependencies = Dependencies(self.env, self.trace)
         self.external_cas = ExternalCas()
         self.storages: dict[str, Storage] = {}  # by the name of their CSI plugin
-        self.names = [h.name for h in spec.hosts]
-        self.all_names = tuple(self.names)  # one for all nodes
+        self.names = [host_spec.name for host_spec in spec.hosts]
+        self.all_names = tuple(self.names)  # one tuple that all nodes share
         self.common = Common()
         self.keyrings = Keyrings(self.network)
         self._endings: dict[str, simpy.Event] = {}
@@ -164,13 +162,15 @@ class Cluster:
         self.hosts: dict[str, Host] = {
             name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names
         }
-        self.nodes: dict[str, SwarmNode] = {h.name: self._make_node(i, h) for i, h in enumerate(spec.hosts)}
+        self.nodes: dict[str, SwarmNode] = {
+            host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)
+        }
         if not spec.only:
             self.network.guard = Guard(self.network, self.nodes)
         self.network.acknowledged = not spec.only
         self.engines: dict[str, Engine] = {name: node.engine for name, node in self.nodes.items()}
-        self.founder = ""  # the host that began the swarm
-        self.begun = simpy.Event(self.env)  # `docker swarm init` was answered
+        self.founder = ""  # the host that initialized the swarm
+        self.begun = simpy.Event(self.env)  # fires when `docker swarm init` has returned
         if spec.bare:
             swarm = spec.swarm
             self.trace.record(HostsReady(tuple(self.names), swarm.heartbeat_period, self._election_seconds), 0, 0)
@@ -179,7 +179,7 @@ class Cluster:
 
     @property
     def managers(self) -> list[str]:
-        """The nodes that are members of the Raft group now, as far as each knows itself."""
+        """The nodes that currently consider themselves members of the Raft group."""
         former = self.chronicle.former
         return [name for name in self.names if self.nodes[name].is_manager and name not in former]
 
@@ -192,11 +192,11 @@ class Cluster:
     def _election_seconds(self) -> int:
         return -(-self.spec.swarm.election_tick * self.spec.swarm.raft.tick // SECOND)
 
-    def _make_node(self, index: int, h: HostSpec) -> SwarmNode:
-        make = RaftServer if self.spec.only == "raft" else SwarmNode
-        node = make(
-            self.hosts[h.name],
-            _description(h),
+    def _make_node(self, index: int, host_spec: HostSpec) -> SwarmNode:
+        node_class = RaftServer if self.spec.only == "raft" else SwarmNode
+        node = node_class(
+            self.hosts[host_spec.name],
+            _description(host_spec),
             _address(index),
             self.spec.swarm,
             self.all_names if self.spec.gossip else (),
@@ -209,20 +209,24 @@ class Cluster:
         node.host.start_time = self.spec.engine_start
         node.engine.registry = self.image_registry
         node.engine.dependencies = self.dependencies
-        node.engine.memory.total = h.memory
-        for image in h.images:
+        node.engine.memory.total = host_spec.memory
+        for image in host_spec.images:
             node.engine.cache(image)
-        if h.csi:
-            node.engine.storage = self.storages.setdefault(h.csi[0].plugin, Storage(h.csi[0].plugin))
+        if host_spec.csi:
+            node.engine.storage = self.storages.setdefault(host_spec.csi[0].plugin, Storage(host_spec.csi[0].plugin))
         node.external_cas = self.external_cas
         return node
 
     def _hand_over(self) -> None:
-        """Form the cluster outside of time: its store, its Raft group, its sessions."""
+        """Set up the store, the Raft group and the agents' sessions, without any simulated time passing."""
         spare = self.spec.swarm.raft.spare
-        managers = tuple(h.name for h in self.spec.hosts if h.role == "manager" and h.name not in spare)
+        managers = tuple(
+            host_spec.name
+            for host_spec in self.spec.hosts
+            if host_spec.role == "manager" and host_spec.name not in spare
+        )
         self.founder = managers[0]
-        workers = tuple(h.name for h in self.spec.hosts if h.role != "manager")
+        workers = tuple(host_spec.name for host_spec in self.spec.hosts if host_spec.role != "manager")
         stream = rng.stream(self.seed, "form")
         out = RecordingOutbox(Address("", "form"))
         out.rng = stream
@@ -232,7 +236,7 @@ class Cluster:
         keys = {name: self.nodes[name].keys() for name in managers}
         group = form({name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences)
         leader = managers[0] if self.spec.swarm.raft.elected else ""
-        if leader and not self.spec.only:  # it has led for a long time, so its next quorum check can be due at any tick
+        if leader and not self.spec.only:  # an established leader's next quorum check can be due at any tick
             raw = group[leader]
             raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
         recorder = RecordingOutbox(Address("", "form"))
@@ -273,32 +277,32 @@ class Cluster:
             assert isinstance(node, RaftServer), f"{name} runs more than Raft"
             node.boot_with(Identity(name, NodeRole.MANAGER, managers, i), members, group.get(name))
 
-    # -- the long way: node by node --
+    # -- forming and changing the swarm node by node --
     @classmethod
     def joined(cls, spec: ClusterDescription, seed: int = 1) -> Self:
-        """A cluster of which every node came by `docker swarm init` or `join`, one after the other, and is READY."""
+        """Build a cluster with `docker swarm init` and `join`, waiting for each node to be READY in turn."""
         cluster = cls(spec, seed, formed=False)
-        first = next(h.name for h in spec.hosts if h.role == "manager")
+        first = next(host_spec.name for host_spec in spec.hosts if host_spec.role == "manager")
         cluster.nodes[first].init(0)
         cluster.await_ready(first)
-        for h in spec.hosts:
-            if h.name != first:
-                cluster.join(h.name, h.role)
-                cluster.await_ready(h.name)
+        for host_spec in spec.hosts:
+            if host_spec.name != first:
+                cluster.join(host_spec.name, host_spec.role)
+                cluster.await_ready(host_spec.name)
         return cluster
 
-    def add_host(self, name: str, like: HostSpec | None = None) -> None:
-        """One more computer, switched on, in no swarm yet."""
+    def add_host(self, name: str, template: HostSpec | None = None) -> None:
+        """Add a running host that is not in a swarm."""
         assert name not in self.hosts, f"there is a host {name} already"
-        h = replace(like, name=name) if like is not None else HostSpec(name, "worker")
-        self.spec = replace(self.spec, hosts=(*self.spec.hosts, h))
+        host_spec = replace(template, name=name) if template is not None else HostSpec(name, "worker")
+        self.spec = replace(self.spec, hosts=(*self.spec.hosts, host_spec))
         self.names.append(name)
         self.hosts[name] = Host(self.env, self.trace, self.network, name, self.seed, self.spec.fsync)
-        node = self.nodes[name] = self._make_node(len(self.names) - 1, h)
+        node = self.nodes[name] = self._make_node(len(self.names) - 1, host_spec)
         self.engines[name] = node.engine
 
     def token_for(self, role: str) -> str:
-        """The join token in force, as an operator has it written down: also while no manager is up."""
+        """Return the current join token. This works while no manager is up, as if an operator had saved it."""
         swarm = self.chronicle.swarm
         assert swarm is not None, "no manager has written the cluster object yet"
         return swarm.join_token_manager if role == "manager" else swarm.join_token_worker
@@ -312,7 +316,7 @@ class Cluster:
         token: str = "",
         availability: Availability | None = None,
     ) -> None:
-        """`docker swarm join` on a host that is in no swarm, with the token for that role unless another is given.
+        """Run `docker swarm join` on a host that is not in a swarm. `token` defaults to the role's current token.
 
         Availability belongs to the node object and not to the host, so a host that joins again is active by default.
         """
@@ -324,10 +328,10 @@ class Cluster:
         node.join(Join(token, remote, availability), cause)
 
     def take_out(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
-        """The engine of `name` leaves the swarm: a SimPy generator, over when it has (daemon/cluster/swarm.go `Leave`).
+        """Make a node leave the swarm, and wait until it has (daemon/cluster/swarm.go `Leave`).
 
-        Its connections are reset, and that is all that others see of it. Agent and manager end in some milliseconds;
-        then the engine kills every container that is left, without a grace period.
+        Other nodes see only that their connections are reset. The agent and manager stop within milliseconds, and the
+        engine then kills the remaining containers without a grace period.
         """
         node = self.nodes[name]
         node.begin_leaving(cause)
@@ -337,29 +341,29 @@ class Cluster:
         self.trace.record(DiskWiped(name, SWARM_STATE), self.env.now, seq)
 
     def await_engine(self, name: str) -> Generator[simpy.Event, Any, None]:
-        """While one command ends its node, the next one waits (daemon/cluster `controlMutex`)."""
+        """Wait until the engine has started and no command is stopping its node (daemon/cluster `controlMutex`)."""
         yield from self.await_start(name)
         while name in self._endings and not self._endings[name].processed:
             yield self._endings[name]
 
     def await_start(self, name: str) -> Generator[simpy.Event, Any, None]:
-        """An engine opens its socket before anything else, so a command waits while the engine starts."""
+        """Wait while the engine starts. It opens its socket first, so commands block instead of failing."""
         if name and (starting := self.hosts[name].starting) is not None:
             yield starting
 
     def _hang_up(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
-        """Its node ends, and all that others see of it is that their connections are reset."""
+        """Reset all connections to a node and wait for it to stop."""
         self.hosts[name].serves = False
         self.network.silence(name, cause)
         self.network.reset_connections(name, cause)
         self.network.disturb(name, cause)
         ending = self._endings[name] = simpy.Timeout(self.env, LEAVING)
         yield ending
-        if not self.hosts[name].up:  # what it knows of the swarm is on its disk still
+        if not self.hosts[name].up:  # it crashed, so its swarm state is still on its disk
             raise ApiError("Unavailable", "error during connect: the engine went away")
 
     def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
-        """The manager `name` goes on alone (`docker swarm init --force-new-cluster`)."""
+        """Restart a manager as the only member of its Raft group (`docker swarm init --force-new-cluster`)."""
         node = self.nodes[name]
         node.on_new_cluster = partial(self.follow_alone, name)
         node.begin_leaving(cause)
@@ -367,7 +371,10 @@ class Cluster:
         node.begin_anew(cause)
 
     def follow_alone(self, name: str, cause: int) -> int:
-        """It has its key, and can write its log. Its old companions count no more, until they join anew."""
+        """Make the trace follow a new cluster with `name` as its only manager, once that can write its log.
+
+        The other managers are ignored until they join again.
+        """
         former = tuple(other for other in self.managers if other != name)
         seq = self.trace.record(NewClusterForced(name, former), self.env.now, cause)
         for other in (*former, name):
@@ -376,7 +383,7 @@ class Cluster:
         return seq
 
     def await_ready(self, name: str, within: Micros = 60_000_000) -> None:
-        """Let time pass until the node is READY, a manager also a member of the Raft group."""
+        """Advance the simulation until the node is READY and, if it is a manager, a member of the Raft group."""
         limit = self.env.now + within
         while not self._is_ready(name):
             if self.env.now >= limit:
@@ -395,14 +402,14 @@ class Cluster:
         return node.role is NodeRole.WORKER or name in raft.members()
 
     def _host(self, name: str) -> HostSpec:
-        return next(h for h in self.spec.hosts if h.name == name)
+        return next(host_spec for host_spec in self.spec.hosts if host_spec.name == name)
 
     def _objects(self, out: RecordingOutbox) -> list[Any]:
-        """What `swarm init` and the joins have left in the store."""
+        """Return the objects that `swarm init` and the joins would have written to the store."""
         pool = AddressPool(IpamConfig(free_subnet(self.spec.swarm)))
         subnet, gateway = str(pool.subnet), pool.gateway.partition("/")[0]
         ingress = Network(new_id(out.rng), NetworkSpec("ingress", ingress=True), subnet, gateway, vni=4096)
-        first = next(h.name for h in self.spec.hosts if h.role == "manager")
+        first = next(host_spec.name for host_spec in self.spec.hosts if host_spec.role == "manager")
         cluster = new_cluster(self.spec.swarm, out, first)
         objects: list[Any] = [first_keys(cluster, out), ingress]
         objects += [Network(new_id(out.rng), predefined_spec(n), predefined=True) for n in ("bridge", "host")]
@@ -413,14 +420,14 @@ class Cluster:
             not_after=self.spec.swarm.node_cert_expiry,
             organisation=cluster.id,
         )
-        for i, h in enumerate(self.spec.hosts):
+        for i, host_spec in enumerate(self.spec.hosts):
             attachments = _attachments(ingress.id, pool)
-            objects.append(_node(h, i, attachments, certificate))
+            objects.append(_node(host_spec, i, attachments, certificate))
         return [obj.evolve(version=FORMED_AT) for obj in objects]
 
-    # -- the world's truth --
+    # -- the actual state, regardless of what the nodes believe --
     def leader(self) -> str | None:
-        """The manager that is up and leads in the highest term; None while there is none."""
+        """Return the running manager that leads in the highest term, or None."""
         best: tuple[int, str] | None = None
         for name in self.managers:
             raft = self.nodes[name].raft
@@ -429,12 +436,12 @@ class Cluster:
         return best[1] if best else None
 
     def containers(self, service: str | None = None) -> list[Container]:
-        """All containers that really run (of a service), oldest first."""
-        found = [c for e in self.engines.values() for c in e.running() if service in (None, c.service)]
-        return sorted(found, key=lambda c: (c.started_at or 0, c.task))
+        """Return the running containers, optionally of one service only, oldest first."""
+        containers = [c for e in self.engines.values() for c in e.running() if service in (None, c.service)]
+        return sorted(containers, key=lambda c: (c.started_at or 0, c.task))
 
     def store(self, manager: str | None = None) -> MemoryStore:
-        """The store of `manager`; by default the leader's, else that of the manager that is furthest, if any is up."""
+        """Return the store of `manager`. The default is the leader's, or else the most up-to-date store."""
         name = manager or self.leader()
         if name is not None:
             store = self.nodes[name].store
@@ -445,16 +452,16 @@ class Cluster:
 
     # -- operators --
     def first_manager(self) -> str:
-        """The manager that a client asks by default: the first in order whose engine is up and has a node.
+        """Return the default manager for clients: the first whose engine is up and responsive.
 
-        Failing that, it is the first whose engine is starting. Before there is a swarm, it is the first host.
+        Failing that, return the first whose engine is starting, or "". Before a swarm exists, all hosts are candidates.
         """
-        among = self.managers if self.founder else self.names
-        serving = next((name for name in among if self.hosts[name].up and self.hosts[name].serves), "")
-        return serving or next((name for name in among if self.hosts[name].starting is not None), "")
+        candidates = self.managers if self.founder else self.names
+        serving = next((name for name in candidates if self.hosts[name].up and self.hosts[name].serves), "")
+        return serving or next((name for name in candidates if self.hosts[name].starting is not None), "")
 
     def refusal(self, name: str) -> str:
-        """Why its engine does not pass a command on to the managers; "" where it does."""
+        """Return the reason why the host's engine refuses commands that need a manager, or ""."""
         node, drivers = self.nodes[name], self.hosts[name].drivers
         if node.error is not None and node.error.text in (LOCKED, EXPIRED):
             return node.error.text
@@ -472,10 +479,10 @@ class Cluster:
         cause: int = 0,
         machine: str = "control",
     ) -> Generator[simpy.Event, Any, Any]:
-        """Send a request to the control API of manager `via` (default: the first that is up) and wait.
+        """Send a request to the control API of manager `via` (default: the first that is up), and wait for the answer.
 
-        A SimPy generator: `answer = yield from cluster.ask("m2", CreateService(spec))`. Raises `ApiError`. `machine` is
-        who is asked there, if not the control API.
+        This is a SimPy generator: `answer = yield from cluster.send("m2", CreateService(spec))`. It raises `ApiError`
+        if the request fails. `machine` selects a receiver other than the control API.
         """
         via = via or self.first_manager()
         yield from self.await_start(via)
@@ -489,8 +496,8 @@ class Cluster:
         client.out.cause = cause
         client.out.now = self.env.now
         event = client.request(Request(Address(via, machine), request, timeout))
-        gone = simpy.Timeout(self.env, timeout + 1)
-        yield event | gone
+        expiry = simpy.Timeout(self.env, timeout + 1)
+        yield event | expiry
         if not event.triggered:
             raise ClientError("error during connect: the engine went away")
         if type(event.value) is Failure:
@@ -498,38 +505,42 @@ class Cluster:
         return event.value
 
     def run(self, until: Micros) -> None:
-        """Simulate up to that moment."""
+        """Advance the simulation to the given time."""
         self.env.run(until=until)
 
 
-def _description(h: HostSpec) -> NodeDescription:
-    resources = Resources(round(h.cpus * 1e9), h.memory, h.generic)
-    csi = tuple(about.evolve(node_id=about.node_id or h.name) for about in h.csi)
-    plugins = (*BUILT_IN, *h.plugins)
-    return NodeDescription(h.name, h.platform, resources, h.engine_labels, plugins=plugins, csi=csi)
+def _description(host_spec: HostSpec) -> NodeDescription:
+    resources = Resources(round(host_spec.cpus * 1e9), host_spec.memory, host_spec.generic)
+    csi = tuple(info.evolve(node_id=info.node_id or host_spec.name) for info in host_spec.csi)
+    plugins = (*BUILT_IN, *host_spec.plugins)
+    return NodeDescription(
+        host_spec.name, host_spec.platform, resources, host_spec.engine_labels, plugins=plugins, csi=csi
+    )
 
 
 def _address(index: int) -> str:
-    """A host's address; up to 20,000 hosts."""
+    """Return a host's IP address. There is room for 20,000 hosts."""
     return f"192.168.{index // 250}.{index % 250 + 1}"
 
 
 def _attachments(ingress: str, pool: AddressPool) -> tuple[NetworkAttachment, ...]:
-    """A node's address on the ingress network. Those that come when it is full have none, as in Docker."""
+    """Allocate a node's address on the ingress network. Once that is full, nodes get none, as in Docker."""
     try:
         return (NetworkAttachment(ingress, (pool.take_any(None),)),)
     except AllocationError:
         return ()
 
 
-def _node(h: HostSpec, index: int, attachments: tuple[NetworkAttachment, ...], certificate: Certificate) -> Node:
-    role = NodeRole.MANAGER if h.role == "manager" else NodeRole.WORKER
+def _node(
+    host_spec: HostSpec, index: int, attachments: tuple[NetworkAttachment, ...], certificate: Certificate
+) -> Node:
+    role = NodeRole.MANAGER if host_spec.role == "manager" else NodeRole.WORKER
     return Node(
-        h.name,
-        NodeSpec(dict(h.labels), role, availability=h.availability),
+        host_spec.name,
+        NodeSpec(dict(host_spec.labels), role, availability=host_spec.availability),
         role,
         NodeStatus(NodeState.READY, "", _address(index)),
-        _description(h).evolve(tls_issuer=certificate.issuer),
+        _description(host_spec).evolve(tls_issuer=certificate.issuer),
         certificate.evolve(role=role),
         attachments,
     )

@@ -1,9 +1,9 @@
-"""The simulated world, the only place for SimPy's mechanics. It knows no protocol.
+"""The simulated world: hosts, network, disks and container engines. It uses SimPy and implements no protocol.
 
-`driver` runs each machine as a SimPy process, with its timers and calls; read it first. `host` starts and crashes them.
-`network` and `links` carry messages, `peers` restores the connections between managers, `disk` keeps what was synced,
-`engine` runs containers, and `rng` gives named streams.
+Read `driver` first. It runs each *machine* (protocol code without I/O) as a SimPy process, with its timers and calls.
+`host` starts and crashes machines. `network` and `links` carry messages, `peers` restores connections between managers,
+`disk` stores synced writes, `engine` runs containers, and `rng` provides named random streams.
 
-Where does time pass? On a link (latency 200 us to 1 ms a packet by default), in an fsync (1 to 3 ms, fitted to the
-recordings of a real cluster, where a proposal takes 5 to 7 ms), in a pull, a start and a stop (x-sim), in timers.
+Simulated time passes on links (by default 200 us to 1 ms per packet), in fsyncs (1 to 3 ms, fitted to recordings of a
+real cluster in which a proposal takes 5 to 7 ms), in timers, and while containers are pulled, started or stopped.
 """

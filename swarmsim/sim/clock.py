@@ -1,9 +1,9 @@
-"""The clock of the simulated world: SimPy's environment, counting whole microseconds.
+"""The simulation clock: a SimPy environment that counts whole microseconds.
 
-SimPy keeps integers as long as all delays are, so a fractional delay from a user's process or component is rounded.
+SimPy's time stays an integer as long as all delays are integers, so fractional delays from users' code are rounded.
 
-Most events of a run are packets that arrive and timers that ring. They are `Happening`s: they tell what happened
-themselves, and cost one small object where a SimPy timeout with its value costs several.
+Most events are packet arrivals and timer expirations. These are `LightEvent` objects, which carry their own data and
+cost one small allocation, where a SimPy timeout with a value costs several.
 
 This is the only file that uses SimPy's private attributes, which is why `pyproject.toml` limits SimPy's version.
 """
@@ -23,7 +23,7 @@ from ..api.values import Micros
 
 
 class Happening:
-    """What SimPy's loop needs of an event. Nobody can wait for it: `callbacks` are set before, and never changed."""
+    """The minimal event that SimPy can process. No process can wait for it: set `callbacks` before posting it."""
 
     __slots__ = ("callbacks",)
     callbacks: list[Callable[[Any], None]] | None
@@ -32,7 +32,7 @@ class Happening:
 
 
 class Clock(simpy.Environment):
-    """`now` is in microseconds since the swarm was ready."""
+    """A SimPy environment whose `now` is the number of microseconds since the swarm was ready."""
 
     if TYPE_CHECKING:
 
@@ -40,16 +40,16 @@ class Clock(simpy.Environment):
         def now(self) -> Micros: ...
 
     else:
-        now = property(attrgetter("_now"))  # read three times an event: no Python code runs for it
+        now = property(attrgetter("_now"))  # read three times per event, so avoid running Python code
 
-    def post(self, happening: Happening, delay: Micros) -> None:
-        """As `schedule`, which takes a SimPy event."""
+    def post(self, event: Happening, delay: Micros) -> None:
+        """Schedule a `LightEvent`, as `schedule` does for a SimPy event."""
         if type(delay) is not int:
             delay = _whole(delay)
-        heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), happening))  # type: ignore[misc]
+        heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), event))  # type: ignore[misc]
 
     def schedule(self, event: simpy.Event, priority: int = NORMAL, delay: Micros = 0) -> None:  # type: ignore[override]
-        """As SimPy's, but the end of an `ImmediateProcess` that nobody waits for takes no event."""
+        """Schedule an event, except for the end of an `ImmediateProcess` that no process is waiting for."""
         if type(event) is ImmediateProcess and not event.callbacks:
             event.callbacks = None  # type: ignore[assignment]
         else:
@@ -58,11 +58,11 @@ class Clock(simpy.Environment):
             heappush(self._queue, (self._now + delay, priority, next(self._eid), event))  # type: ignore[misc]
 
     def pending(self) -> list[tuple[Micros, Any]]:
-        """Everything that is scheduled, with its time, in the order in which it will happen."""
+        """Return all scheduled events with their times, in the order in which they will run."""
         return [(int(at), event) for at, _, _, event in sorted(self._queue, key=lambda item: item[:3])]
 
     def after_each_microsecond(self, observe: Callable[[], None]) -> None:
-        """Call `observe` whenever the last event of a microsecond has run. A clock without observers pays nothing."""
+        """Call `observe` after the last event of each microsecond. This adds no overhead until it is first used."""
         step, queue = self.step, self._queue
 
         def observed_step() -> None:
@@ -73,8 +73,8 @@ class Clock(simpy.Environment):
         self.step = observed_step  # type: ignore[method-assign]
 
     def scheduled(self) -> int:
-        """How many events have been scheduled so far: what a run costs, exactly."""
-        number = next(self._eid) - self._asked  # asking takes a number, too
+        """Return the number of events scheduled so far, which is an exact measure of a run's cost."""
+        number = next(self._eid) - self._asked  # each call of this method uses up an event ID too
         self._asked += 1
         return number
 
@@ -82,7 +82,7 @@ class Clock(simpy.Environment):
 
 
 def _whole(delay: Any) -> Any:
-    """The nearest whole number of microseconds. A positive delay takes at least one, so that a loop makes progress."""
+    """Round to whole microseconds. A positive delay is at least 1, so that loops make progress."""
     return delay if delay == inf else max(round(delay), int(delay > 0))
 
 
@@ -97,14 +97,14 @@ def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
 
 
 def trigger(env: Clock, event: simpy.Event, priority: int, delay: Micros = 0, value: Any = None) -> None:
-    """Schedule `event` with that priority. `Event.succeed` always uses SimPy's normal priority."""
+    """Schedule `event` with the given priority. `Event.succeed` always uses SimPy's normal priority."""
     event._ok = True
     event._value = value
     env.schedule(event, priority, delay)
 
 
 class Wakeup(simpy.Event):
-    """An event that one process can wait for again and again. It never enters SimPy's queue."""
+    """An event that one process can wait for repeatedly. It never enters SimPy's queue."""
 
     _ok = True
 

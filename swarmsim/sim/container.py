@@ -1,4 +1,4 @@
-"""A container, and what the engine lets the parts that act on containers do (`program`, `memory`)."""
+"""A container's state, and the part of the engine's interface that `program` and `memory` use."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .host import Host
 
 @dataclass(eq=False, slots=True)
 class Container:
-    """A task's container on a node. `exit_code` None while it has not ended."""
+    """A task's container on a node."""
 
     task: str
     name: str
@@ -25,21 +25,22 @@ class Container:
     node: str
     spec: Task
     started_at: Micros | None = None
+    #: None until the container has exited.
     exit_code: int | None = None
     created_at: Micros = 0
     ended_at: Micros = 0
     out_of_memory: bool = False  # the kernel killed it
-    deleted: bool = False  # by `docker rm`
-    version: str = ""  # what the image's tag meant here, where no digest says it
-    stopping: bool = False  # it was told to, by this engine
-    adopted: bool = False  # it was started by an engine that died since
+    deleted: bool = False  # removed with `docker rm`
+    version: str = ""  # `image@digest` that the tag resolved to on this host, if the spec has no digest
+    stopping: bool = False  # the current engine process has asked it to stop
+    adopted: bool = False  # started by an engine process that has since ended
     ended: simpy.Event | None = None  # fires with the exit code
     health: Health = Health.STARTING
-    watchers: list[simpy.Event] = field(default_factory=list)  # fire when the health changes, or with None at the end
+    watchers: list[simpy.Event] = field(default_factory=list)  # fire with the new health, or None on exit
     start_event: int = 0  # the seq of its ContainerStarted
-    life: int = 0  # of the engine that started it, which alone probes it
-    able: Micros = 0  # how long after its start its health probes can succeed
-    program: Any = None  # its `Program`, if it has needs, or has been made to hang
+    life: int = 0  # of the engine process that started it; only that process runs its health checks
+    able: Micros = 0  # the time from its start until its health checks can succeed
+    program: Any = None  # its `Program`, if it depends on other services or has been made to hang
 
     @property
     def running(self) -> bool:
@@ -53,7 +54,7 @@ class Runtime(Protocol):
 
     def running(self) -> list[Container]: ...
 
-    def draw(self, what: str, task: Task, times: Times) -> Micros: ...
+    def draw(self, action: str, task: Task, times: Times) -> Micros: ...
 
     def record(self, event: Any, cause: int) -> int: ...
 
@@ -61,6 +62,6 @@ class Runtime(Protocol):
 
     def set_health(self, container: Container, health: Health, cause: int) -> None: ...
 
-    def end(self, container: Container, code: int, why: str, cause: int) -> None: ...
+    def end(self, container: Container, code: int, reason: str, cause: int) -> None: ...
 
     def kill(self, task_id: str, *, cause: int) -> None: ...

@@ -1,11 +1,11 @@
-"""Which services are serving, as seen by the containers that need them (`x-sim: {needs: ...}`).
+"""Tracks whether the services that containers need (`x-sim: {needs: ...}`) are available to them.
 
 A need is met while at least one container of the needed service accepts connections, is in the load balancers, has no
 problem of its own, and is not behind a partition. A job meets a need once one of its containers has exited with 0.
-Services that need each other serve together as soon as nothing else is wrong with any of them. A container with a
-health check is not in DNS until it is healthy, so peers whose probes need each other never get there (moby#35451).
+Services that need each other (*peers*) recover together as soon as none of them has another problem. A container with a
+health check is not in DNS until it is healthy, so peers whose checks need each other never recover (moby#35451).
 
-All of this is read from the trace, starting when the first container with a need starts. Other runs pay nothing.
+The state is derived from the trace, starting with the first container that has a need. Other runs have no overhead.
 """
 
 from __future__ import annotations
@@ -46,14 +46,15 @@ class _Provider:
 
 @dataclass
 class _Partition:
-    """`seq` is that of its FaultStarted. A request needs both directions, so it does not matter which is blocked."""
+    """An active partition. Its direction does not matter, because a request needs both directions."""
 
+    #: Of its FaultStarted event.
     seq: int
     nodes: frozenset[str]
     peers: frozenset[str]
 
 
-#: Where a node is in each partition: among its nodes, and among its peers. Nodes on one side reach the same others.
+#: A node's position in each partition, as (is in `nodes`, is in `peers`). Nodes on the same side reach the same nodes.
 _Side = tuple[tuple[bool, bool], ...]
 
 
@@ -64,24 +65,25 @@ def _reaches(a: _Side, b: _Side) -> bool:
 
 
 class Dependencies:
-    """One for the whole cluster."""
+    """The availability of needed services across the whole cluster."""
 
     def __init__(self, env: simpy.Environment, trace: Trace) -> None:
         self.env = env
         self.trace = trace
         self._dependents: dict[str, dict[str, Program]] = {}  # needed service -> task -> its program
         self._providers: dict[str, _Provider] = {}  # by task
-        self._obstacles: dict[str, set[str]] = {}  # task -> why it does not serve
+        self._obstacles: dict[str, set[str]] = {}  # task -> the reasons why it is not serving
         self._serving: dict[str, dict[str, str]] = {}  # service -> task -> node
         self._sides: dict[str, Counter[_Side]] = {}  # service -> how many of those tasks are on each side
         self._services: dict[str, ServiceChanged] = {}
+        # Jobs with a container that exited with 0.
         self._finished: set[str] = set()
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
         self._boots: dict[str, Recorded] = {}  # by task
         self._partitions: dict[str, _Partition] = {}  # by timeline entry
-        self._needs: dict[str, set[str]] = {}  # service -> what its containers have needed
+        self._needs: dict[str, set[str]] = {}  # service -> the services that its containers have needed
         self._peers: list[str] = []  # the services that need themselves, directly or through others
-        self._changed: dict[str, int] = {}  # services to look at again, each with the cause
+        self._changed: dict[str, int] = {}  # service to recheck -> the event that changed it
         self._handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._service,
             ContainerBoots: self._booting,
@@ -97,7 +99,7 @@ class Dependencies:
         }
 
     def add(self, program: Program, cause: int) -> None:
-        """A container with needs is about to start."""
+        """Register a container with needs that is about to start."""
         if not self._dependents:
             for recorded in self.trace.of(*self._handlers):
                 self._hear(recorded)
@@ -111,7 +113,7 @@ class Dependencies:
             self._check(program, service, self._reason(service) or cause)
 
     def _reason(self, service: str) -> int:
-        """Why a container may not find the service: if it is serving somewhere, because of a partition."""
+        """Return the event that made the service unavailable. If it is serving somewhere, that is a partition."""
         if self._serving.get(service) and self._partitions:
             return max(partition.seq for partition in self._partitions.values())
         return self._reasons.get(service, 0)
@@ -131,7 +133,7 @@ class Dependencies:
         return tuple((node in partition.nodes, node in partition.peers) for partition in self._partitions.values())
 
     def _look_again(self, service: str, cause: int) -> None:
-        """Later in this microsecond, because a listener of the trace must not record events."""
+        """Recheck the service later in this microsecond, because a trace listener must not record events."""
         if self._dependents.get(service):
             if not self._changed:
                 self.env.timeout(0).callbacks.append(self._look)
@@ -146,9 +148,9 @@ class Dependencies:
             self._check_peers(max(changed.values()))
 
     def _check_peers(self, cause: int) -> None:
-        """Assume that all peers serve which lack nothing but peers, and drop those that then still lack one."""
-        programs = {task: one for service in self._peers for task, one in self._dependents[service].items()}
-        able = {
+        """Assume that all containers that lack only peers are serving, then remove those with an unmet need."""
+        programs = {task: program for service in self._peers for task, program in self._dependents[service].items()}
+        candidates = {
             task: (provider.service, self._side(provider.node))
             for task, provider in self._providers.items()
             if task in self._serving.get(provider.service, ())
@@ -159,20 +161,22 @@ class Dependencies:
                 and programs[task].has_only_problems(self._peers)
             )
         }
-        counts = Counter(able.values())
+        counts = Counter(candidates.values())
 
         def is_met(task: str, service: str) -> bool:
             side = self._side(programs[task].container.node)
-            others = (key for key, count in counts.items() if key[0] == service and count > (able.get(task) == key))
+            others = (
+                key for key, count in counts.items() if key[0] == service and count > (candidates.get(task) == key)
+            )
             return service in self._finished or any(_reaches(side, other) for _, other in others)
 
         needs = [(task, service) for service in self._peers for task in self._dependents[service]]
-        while lacking := {task: None for task, service in needs if task in able and not is_met(task, service)}:
-            counts.subtract(able.pop(task) for task in lacking)
+        while lacking := {task: None for task, service in needs if task in candidates and not is_met(task, service)}:
+            counts.subtract(candidates.pop(task) for task in lacking)
         for task, service in needs:
             self._tell(programs[task], service, is_met(task, service), cause)
 
-    # -- what happens --
+    # -- trace events --
     def _hear(self, recorded: Recorded) -> None:
         handler = self._handlers.get(type(recorded.event))
         if handler is not None:
@@ -189,19 +193,19 @@ class Dependencies:
     def _started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
         self._providers[e.task] = _Provider(e.service, e.node)
-        boots = self._boots.pop(e.task, None)
-        left = 0 if boots is None else boots.at + boots.event.takes - self.env.now
-        if boots is not None and left > 0:
-            self._obstacle(boots, "booting", True)
-            self.env.timeout(left).callbacks.append(lambda _: self._obstacle(boots, "booting", False))
+        boot = self._boots.pop(e.task, None)
+        remaining = 0 if boot is None else boot.at + boot.event.takes - self.env.now
+        if boot is not None and remaining > 0:
+            self._obstacle(boot, "booting", True)
+            self.env.timeout(remaining).callbacks.append(lambda _: self._obstacle(boot, "booting", False))
         else:
             self._update(e.task, recorded.seq)
 
     def _exited(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
         service = self._services.get(e.service)
-        ends = service is not None and (service.mode.endswith("job") or service.condition != "any")
-        if ends and e.why == "exited" and not e.code:
+        runs_to_completion = service is not None and (service.mode.endswith("job") or service.condition != "any")
+        if runs_to_completion and e.why == "exited" and not e.code:
             self._finished.add(e.service)
             self._look_again(e.service, recorded.seq)
         self._obstacle(recorded, "exited", True)
@@ -214,12 +218,12 @@ class Dependencies:
         if provider is not None and provider.node == recorded.event.node:
             self._obstacle(recorded, "withdrawn", True)
 
-    def _obstacle(self, recorded: Recorded, what: str, present: bool) -> None:
+    def _obstacle(self, recorded: Recorded, obstacle: str, present: bool) -> None:
         task = recorded.event.task
         if present:
-            self._obstacles.setdefault(task, set()).add(what)
+            self._obstacles.setdefault(task, set()).add(obstacle)
         elif task in self._obstacles:
-            self._obstacles[task].discard(what)
+            self._obstacles[task].discard(obstacle)
         self._update(task, recorded.seq)
 
     def _update(self, task: str, seq: int) -> None:
@@ -257,7 +261,7 @@ class Dependencies:
     def _fault_ended(self, recorded: Recorded) -> None:
         if self._partitions.pop(recorded.event.entry, None) is not None:
             self._links_changed(recorded.seq)
-        for service in self._peers:  # the end of a hang has no event of its own while the container also lacks a peer
+        for service in self._peers:  # while a container also lacks a peer, the end of its hang records no event
             self._look_again(service, recorded.seq)
 
     def _count_sides(self) -> None:

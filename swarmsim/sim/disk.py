@@ -1,12 +1,11 @@
-"""A host's disk: writes become durable after an fsync; a power loss takes what was not.
+"""A host's disk: writes become durable after an fsync, and a power loss discards the rest.
 
-Each machine has a key-value space of its own. `write` returns an event that fires when the writes are durable; an
-fsync makes durable all that the machine wrote before it, too. A killed process loses nothing that it wrote (the
-operating system keeps it); a power loss does. Of the write that was under way then a part may be there: some of its
-values whole, and the next one half (`machine.Torn`). What is damaged otherwise comes back as `machine.Garbled`.
+Each machine (a protocol's state machine) has its own key-value space. An fsync also makes the machine's earlier writes
+durable. A killed process loses no writes, because the operating system still has them. After a power loss, the write in
+progress may survive in part: some values intact, and the next one as `machine.Torn`. A corrupted value is read back as
+`machine.Garbled`.
 
-Checksums are modelled by what they find: whether a value is damaged is a fact of the disk, and software that keeps
-checksums sees it when it reads the value.
+Checksums are not computed. The disk marks damaged values, and software that would use checksums looks at the mark.
 """
 
 from __future__ import annotations
@@ -26,28 +25,28 @@ from .clock import Clock
 
 @dataclass(eq=False)
 class Trouble:
-    """What befalls a disk while a fault lasts: `slow` (each sync takes `by` longer), `stalled`, or `full`."""
+    """An active fault on a disk: `slow` (each sync takes `by` longer), `stalled` or `full`."""
 
     kind: str
     by: tuple[Micros, Micros]
     rng: Random
-    hits: int = 0  # how often it made a difference
+    hits: int = 0  # the number of operations affected
 
 
 Unsynced = tuple[str, Mapping[Any, Any]]  # machine, writes
 
 
 class Disk:
-    """`fsync` is the range of an fsync's duration in microseconds, drawn uniformly; (0, 0): instant.
+    """The disk of one host. The duration of a sync is drawn uniformly from `fsync`, in microseconds.
 
-    `told` is called whenever trouble begins or ends.
+    `on_change` is called whenever a fault starts or ends.
     """
 
     def __init__(
-        self, env: Clock, rng: Random, fsync: tuple[Micros, Micros], told: Callable[[], None] = lambda: None
+        self, env: Clock, rng: Random, fsync: tuple[Micros, Micros], on_change: Callable[[], None] = lambda: None
     ) -> None:
         self.env = env
-        self._told = told
+        self._told = on_change
         self.fsync = fsync
         self._rng = rng
         self.reads = 0
@@ -57,36 +56,37 @@ class Disk:
         self._held: list[tuple[Unsynced, simpy.Event]] = []  # syncs that do not return while the disk is stalled
         self._deleted: dict[str, None] = {}  # machines whose files were deleted while they had them open
 
-    # -- what faults do --
+    # -- faults --
     @property
     def troubled(self) -> bool:
         return bool(self._troubles)
 
     @property
     def full(self) -> bool:
-        """Only a writer asks, so this counts as a write that was refused."""
+        """True if the disk is full. Only writers check this, so each check counts as a refused write."""
         return bool(self._troubles) and self._hit("full")
 
     @property
     def stalled(self) -> bool:
-        return any(trouble.kind == "stalled" for trouble in self._troubles)
+        return any(fault.kind == "stalled" for fault in self._troubles)
 
     def _hit(self, kind: str) -> bool:
-        found = [trouble for trouble in self._troubles if trouble.kind == kind]
-        for trouble in found:
-            trouble.hits += 1
-        return bool(found)
+        """Count one effect for each active fault of this kind, and return whether there is any."""
+        faults = [fault for fault in self._troubles if fault.kind == kind]
+        for fault in faults:
+            fault.hits += 1
+        return bool(faults)
 
-    def trouble(self, kind: str, by: tuple[Micros, Micros] | None, dice: Random) -> Trouble:
-        """It begins; several may be in force at once."""
-        trouble = Trouble(kind, by or (0, 0), dice)
-        self._troubles.append(trouble)
+    def trouble(self, kind: str, by: tuple[Micros, Micros] | None, random_source: Random) -> Trouble:
+        """Start a fault. Several can be active at the same time."""
+        fault = Trouble(kind, by or (0, 0), random_source)
+        self._troubles.append(fault)
         self._told()
-        return trouble
+        return fault
 
-    def relieve(self, trouble: Trouble) -> None:
-        """It is over: what was held back goes on."""
-        self._troubles = [other for other in self._troubles if other is not trouble]
+    def relieve(self, fault: Trouble) -> None:
+        """End a fault, and resume the stalled syncs unless another fault stalls them."""
+        self._troubles = [other for other in self._troubles if other is not fault]
         self._told()
         if self.stalled:
             return
@@ -96,7 +96,7 @@ class Disk:
 
     # -- writing --
     def write(self, machine: str, writes: Mapping[Any, Any]) -> simpy.Event:
-        """Write and sync; a value of None deletes its key."""
+        """Write and sync, and return an event that fires once the data is durable. A value of None deletes its key."""
         pending = (machine, writes)
         self._unsynced.append(pending)
         if not self._troubles:
@@ -115,12 +115,12 @@ class Disk:
         return low + int(self._rng.random() * (high - low + 1))
 
     def _sync(self, pending: Unsynced, event: simpy.Event) -> None:
-        """A sync on a disk in trouble: `event` fires when it has returned."""
+        """Sync with the delays of the active faults, and then fire `event`."""
         delay = self._draw()
-        for trouble in self._troubles:
-            if trouble.kind == "slow":
-                trouble.hits += 1
-                delay += trouble.rng.randint(*trouble.by)
+        for fault in self._troubles:
+            if fault.kind == "slow":
+                fault.hits += 1
+                delay += fault.rng.randint(*fault.by)
         timeout = simpy.Timeout(self.env, delay, pending)
         timeout.callbacks.append(self._synced)
         timeout.callbacks.append(partial(_returned, event))
@@ -129,21 +129,21 @@ class Disk:
         pending = event.value
         if any(other is pending for other in self._unsynced):
             self._settle(pending)
-        # Else a later fsync took it along, or a crash came first and decided what became of it.
+        # Otherwise a later fsync already covered this write, or a crash came first.
 
     def _settle(self, last: Unsynced) -> None:
-        """Make durable, in order, what the machine wrote up to `last`."""
-        kept, self._unsynced = self._unsynced, []
+        """Make the machine's writes durable, in order, up to and including `last`."""
+        unsynced, self._unsynced = self._unsynced, []
         before = True
-        for pending in kept:
+        for pending in unsynced:
             if before and pending[0] == last[0]:
-                self._keep(*pending)  # it was taken before the disk was full, and has its place there
+                self._keep(*pending)  # accepted before the disk filled up, so its space is allocated
             else:
                 self._unsynced.append(pending)
             before = before and pending is not last
 
     def store(self, machine: str, writes: Mapping[Any, Any]) -> None:
-        """Make writes durable now; on a full disk they are lost, and so they are in a file that was deleted."""
+        """Make writes durable immediately. They are lost if the disk is full or the file was deleted."""
         if not self.full:
             self._keep(machine, writes)
 
@@ -158,10 +158,10 @@ class Disk:
                 space[key] = value
 
     def crash(self, power: bool, tearing: Random | None = None) -> tuple[str, ...]:
-        """The host goes off: unsynced writes are lost with the power, kept when only the process died.
+        """Discard unsynced writes after a power loss, or keep them if only the process died.
 
-        `tearing`: of each machine's first unsynced write a part is on the platter, how much is drawn from it. Returns
-        the machines that have a torn value now.
+        With `tearing`, a random part of each machine's first unsynced write survives the power loss. Return the
+        machines that now have a torn value.
         """
         torn: dict[str, None] = {}
         for machine, writes in self._unsynced:
@@ -173,43 +173,44 @@ class Disk:
         self._held.clear()
         return tuple(torn)
 
-    def _tear(self, machine: str, writes: Mapping[Any, Any], dice: Random) -> bool:
-        """Values are written one after the other; the power goes in the middle of one of them."""
-        made = [(key, value) for key, value in writes.items() if value is not None]
-        if not made or self.full or machine in self._deleted:
+    def _tear(self, machine: str, writes: Mapping[Any, Any], random_source: Random) -> bool:
+        """Store the values in order, up to a random one that is torn. Return whether a value was torn."""
+        items = [(key, value) for key, value in writes.items() if value is not None]
+        if not items or self.full or machine in self._deleted:
             return False
-        whole = int(dice.random() * len(made))
-        key, value = made[whole]
-        self.store(machine, {**dict(made[:whole]), key: Torn(value)})
+        intact_count = int(random_source.random() * len(items))
+        key, value = items[intact_count]
+        self.store(machine, {**dict(items[:intact_count]), key: Torn(value)})
         return True
 
     def has_unsynced(self, machine: str) -> bool:
-        """Would the power, gone now, take something that this machine wrote?"""
+        """Return whether a power loss now would lose any of the machine's writes."""
         return any(name == machine for name, _ in self._unsynced)
 
     def peek(self, machine: str) -> Mapping[Any, Any]:
-        """What is durable of a machine's, for who looks from outside."""
+        """Return the machine's durable data without counting a read."""
         return self._durable.get(machine, {})
 
     def read(self, machine: str) -> dict[Any, Any]:
-        """What the machine finds when it starts. It opens its files anew: those that were deleted are gone."""
+        """Return the data that a starting machine finds. It reopens its files, so its writes are kept again."""
         self.reads += 1
         self._deleted.pop(machine, None)
         return dict(self._durable.get(machine, {}))
 
     def damage(self, machine: str, key: Any) -> None:
-        """A value is no longer what was written."""
+        """Corrupt a stored value."""
         space = self._durable[machine]
         space[key] = Garbled(space[key])
 
     def preload(self, machine: str, content: Mapping[Any, Any]) -> None:
-        """What a cluster that is handed over formed already has on its disks."""
+        """Set the initial contents for a pre-formed cluster."""
         self._durable[machine] = dict(content)
 
     def wipe(self, machine: str, while_open: bool = False) -> None:
-        """Delete all that the machine ever wrote, and what is on its way to the platter.
+        """Delete all of the machine's data, including unsynced writes.
 
-        `while_open`: under its feet. It goes on writing, into files that nobody will find again.
+        With `while_open`, the machine is still running. It keeps writing to the deleted files, and those writes are
+        lost.
         """
         self._durable.pop(machine, None)
         if while_open:

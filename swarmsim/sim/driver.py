@@ -1,9 +1,9 @@
-"""Drivers: the one place where machines meet SimPy.
+"""Runs machines (protocol code without I/O, see `machine.py`) as SimPy processes.
 
-A driver owns one machine and runs it as a SimPy process named after its address, such as `m1/scheduler`. The process
-(`Driver._run`) takes a stimulus from the inbox, calls the machine's handler, and waits for each effect that the handler
-yields. The inbox stays closed until that handler has ended. A handler begun with `out.start` gets a process of its own,
-such as `w1/agent/_run`, and the inbox stays open. A crash interrupts all of them.
+A driver owns one machine and runs it in a process named after its address, such as `m1/scheduler`. The process
+(`Driver._run`) takes a *stimulus* (a message, call or timer) from the inbox, calls the machine's handler, and waits for
+each effect that the handler yields. The next stimulus waits until that handler has ended. A handler started with
+`out.start` runs concurrently in its own process, such as `w1/agent/_run`. A crash interrupts all of these processes.
 
 An idle process is woken within the event that delivers the stimulus (see `clock.ImmediateProcess`).
 """
@@ -44,18 +44,18 @@ if TYPE_CHECKING:
 
 
 class Failure(NamedTuple):
-    """The value of an event whose effect failed: the error to raise in the handler."""
+    """The result of a failed effect: the error to raise in the handler."""
 
     error: Exception
 
 
 Performer = Callable[["Driver", Any], simpy.Event]
 Steps = Generator[simpy.Event, Any, None]
-Timer = tuple[Micros, int, str | None, Micros]  # when, cause, awaits, set at
+Timer = tuple[Micros, int, str | None, Micros]  # deadline, cause, awaited node, time at which it was set
 
 
 class Driver:
-    """Owns one machine: its SimPy process, its inbox and its timers."""
+    """The SimPy process, inbox and timers of one machine."""
 
     __slots__ = (
         "_beside", "_calls", "_heap", "_order", "_pending", "_ringing", "_rung", "_scheduled", "_timers",
@@ -75,23 +75,24 @@ class Driver:
         self.inbox: deque[tuple[Any, tuple[Any, ...], int]] = deque()
         self.busy = False
         self.stopped = False
-        self.paused: list[tuple[simpy.Event, Any]] | None = None  # who waits for its process to go on, with what
-        self._wakeup = Wakeup(self.env)  # what the process waits for while it has nothing to handle
-        self._beside: dict[Generator[Any, Any, Any], ImmediateProcess] = {}  # handlers begun with `out.start`
+        # While frozen: the event that resumes each waiting handler, and the value to resume it with.
+        self.paused: list[tuple[simpy.Event, Any]] | None = None
+        self._wakeup = Wakeup(self.env)  # the process waits for this while the inbox is empty
+        self._beside: dict[Generator[Any, Any, Any], ImmediateProcess] = {}  # started with `out.start`
         self._calls: dict[int, tuple[simpy.Event, str]] = {}
         self._timers: dict[Any, Timer] = {}
-        self._rung: dict[Any, Timer] = {}  # rang while the inbox was closed
+        self._rung: dict[Any, Timer] = {}  # timers that expired while the machine was busy
         self._scheduled: dict[Any, Micros] = {}
         self._heap: list[tuple[Micros, int, Any]] = []
         self._order = count()
-        self._pending: list[Micros] = []  # SimPy timeouts under way, the next one last
+        self._pending: list[Micros] = []  # the times of the outstanding SimPy timeouts, earliest last
         self._ringing: list[Callable[[Any], None]] = [self._ring]  # the callbacks of all timers
         self.process = ImmediateProcess(self.env, self._run(), f"{host.name}/{name}")
         self.process.start()
 
     # -- the SimPy processes --
     def _run(self) -> Steps:
-        """The machine's process: handle one stimulus after the other, until the machine is stopped."""
+        """Handle one stimulus at a time until the machine is stopped."""
         env, inbox, out = self.env, self.inbox, self.out
         while not self.stopped:
             if not inbox:
@@ -125,7 +126,7 @@ class Driver:
             event = self.advance(handler, result)
             cause = out.cause
             if beside:
-                out.cause = outer  # its chain of causes is its own
+                out.cause = outer  # a concurrent handler has its own chain of causes
         handler.close()
         self._beside.pop(handler, None)
 
@@ -145,24 +146,24 @@ class Driver:
             self._wakeup.wake()
 
     def open(self) -> None:
-        """Open the inbox of an idle machine that was frozen, and serve what arrived meanwhile."""
+        """Resume an idle machine that was frozen, and handle the stimuli that arrived in the meantime."""
         self.busy = self.stopped
         if self.inbox and not self.busy:
             self._wakeup.wake()
 
     def advance(self, handler: Generator[Any, Any, Any], value: Any) -> simpy.Event | None:
-        """Resume a handler until it waits again: the event it waits for, or None at its end."""
+        """Resume a handler until its next effect. Return the event to wait for, or None if the handler has ended."""
         if self.paused is not None:
-            going_on = simpy.Event(self.env)
-            self.paused.append((going_on, value))
-            return going_on
+            resume_event = simpy.Event(self.env)
+            self.paused.append((resume_event, value))
+            return resume_event
         self.out.now = self.env.now
         try:
             effect = handler.throw(value.error) if type(value) is Failure else handler.send(value)
         except StopIteration:
             return None
         except LeadershipLost:
-            return None  # what was under way ends here; the components are about to be stopped
+            return None  # abandon the handler; the leader's components are about to be stopped
         except ApiError as error:
             raise AssertionError(f"{self.address}: a handler did not catch {error}") from error
         except Panic as panic:
@@ -170,12 +171,12 @@ class Driver:
             return None
         try:
             return self.host.performers[type(effect)](self, effect)
-        except Panic as panic:  # of a machine that the performer belongs to
+        except Panic as panic:  # raised by the machine that performs the effect
             self.host.panic(panic, self.out.cause)
             return None
 
     def lost(self, node: str, cause: int) -> None:
-        """Calls to `node` fail at once; then the machine is told."""
+        """Fail all pending calls to `node`, and then notify the machine that the connection was reset."""
         for id, (_, dst) in list(self._calls.items()):
             if dst == node and id in self._calls:
                 self.answered(id, Failure(ApiError("Unavailable", f"connection error: reset by {node}")), cause)
@@ -188,9 +189,9 @@ class Driver:
         event = simpy.Event(self.env)
         self._calls[id] = (event, request.dst.node)
         now = self.env.now
-        deadline, shown = now + request.timeout, self.host.credentials
-        call = Call(self.address, id, request.request, deadline, request.dst.machine, shown)
-        self.set_timer(id, request.timeout, request.dst.node)  # machines call no timer by a number
+        deadline, credentials = now + request.timeout, self.host.credentials
+        call = Call(self.address, id, request.request, deadline, request.dst.machine, credentials)
+        self.set_timer(id, request.timeout, request.dst.node)  # machines never use an integer as a timer name
         packet = Packet(self.address, request.dst, CALL, call, self.out.cause)
         self.host.network.carry(packet, STREAM)
         return event
@@ -205,7 +206,7 @@ class Driver:
         self._timers.pop(id, None)
         fire(pending[0], value, cause)
 
-    # -- timers: deadlines. SimPy cannot cancel, so a timeout that has become too early rings and is armed again --
+    # -- timers: SimPy cannot cancel a timeout, so an outdated one fires, is ignored, and schedules the next --
     def set_timer(self, name: Any, delay: Micros, awaits: str | None) -> None:
         now = self.env.now
         when = now + delay
@@ -217,12 +218,12 @@ class Driver:
             self._arm(when)
 
     def deadline(self, name: Any) -> Micros | None:
-        """When that timer rings; None if it is not set."""
+        """Return the time at which the timer expires, or None if it is not set."""
         timer = self._timers.get(name)
         return None if timer is None else timer[0]
 
     def timers(self) -> list[tuple[Micros, Micros]]:
-        """The deadline and the full length of each timer that is set."""
+        """Return the deadline and the full duration of each timer that is set."""
         return [(when, when - since) for when, _, _, since in self._timers.values()]
 
     def cancel_timer(self, name: Any) -> None:
@@ -234,16 +235,16 @@ class Driver:
         heappush(self._heap, (when, next(self._order), name))
 
     def _arm(self, when: Micros) -> None:
-        """See to it that a timeout rings by `when`: a new one only where all that are under way ring later."""
+        """Schedule a SimPy timeout for `when`, unless an outstanding one fires by then."""
         pending = self._pending
         if pending and pending[-1] <= when:
             return
         pending.append(when)
-        ring = Happening()
-        ring.callbacks = self._ringing
-        self.env.post(ring, when - self.env.now)
+        timeout = Happening()
+        timeout.callbacks = self._ringing
+        self.env.post(timeout, when - self.env.now)
 
-    def _ring(self, ring: Happening) -> None:
+    def _ring(self, timeout: Happening) -> None:
         if self.stopped:
             return
         self._pending.pop()
@@ -267,7 +268,7 @@ class Driver:
             self._arm(heap[0][0])
 
     def _rang(self, name: Any, timer: Timer) -> bool:
-        """Serve it; False when that stopped this driver."""
+        """Handle an expired timer. Return False if that stopped the driver."""
         _, cause, awaits, since = timer
         if awaits is not None:
             cause = self.host.network.silenced(awaits, self.host.name, since, port_of(self.name)) or cause
@@ -283,33 +284,33 @@ class Driver:
         return not self.stopped
 
     def _late(self, name: Any, timer: Timer, out: DriverOutbox) -> Handler:
-        """Serve a timer that rang while the inbox was closed, unless it was set again or cancelled since."""
+        """Deliver a timer that expired while the machine was busy, unless it has since been reset or cancelled."""
         if self._rung.get(name) is not timer:
             return None
         del self._rung[name]
         return self.machine.on_timer(name, out)
 
-    # -- a process that was stopped for a time (`tempo`) --
+    # -- resuming after a freeze (see `throttle`) --
     def go_on(self) -> None:
-        """Handlers whose wait was over are resumed."""
+        """Resume the handlers whose effects completed while the process was frozen."""
         paused, self.paused = self.paused or [], None
-        for going_on, value in paused:
-            going_on.succeed(value)
+        for resume_event, value in paused:
+            resume_event.succeed(value)
 
     def stop(self) -> None:
         """End the machine's processes. Handlers that wait are closed."""
         self.stopped = True
-        self.busy = True  # nothing is served any more
+        self.busy = True  # no more stimuli are handled
         self.inbox.clear()
         self._timers.clear()
         self._rung.clear()
         self._calls.clear()
         for process in (self.process, *self._beside.values()):
-            process.interrupt()  # a handler that stops its own machine runs on to its next `yield`
+            process.interrupt()  # a handler that stops its own machine continues until its next `yield`
 
 
 class DriverOutbox(Outbox):
-    """The real outbox: effects happen."""
+    """The `Outbox` that applies a machine's effects to the simulated world."""
 
     __slots__ = ("_rng", "address", "cause", "driver", "env", "host", "network", "now", "trace")
 
@@ -390,9 +391,10 @@ class DriverOutbox(Outbox):
 
 
 def performer(submit: Callable[..., None], payload: Callable[[Any], Any]) -> Performer:
-    """A performer that hands (machine, payload, cause, done) to `submit`; the event fires when `done` is called.
+    """Build a performer: a function that starts an effect and returns an event for its completion.
 
-    `done(result, error, cause)`: the handler is resumed with the result, or the error is raised in it.
+    It calls `submit(machine, payload, cause, done)`. Calling `done(result, error, cause)` resumes the handler with the
+    result, or raises the error in it.
     """
 
     def perform(driver: Driver, effect: Any) -> simpy.Event:
@@ -423,7 +425,7 @@ def _request(driver: Driver, effect: Request) -> simpy.Event:
     return driver.request(effect)
 
 
-#: Which every host performs; others are registered by the node's body.
+#: The effects that every host performs. `SwarmNode` registers others.
 EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, Request: _request}
 
 __all__ = ["EFFECTS", "Driver", "Failure", "Performer", "performer"]

@@ -1,18 +1,17 @@
-"""The container engine of one host: physics. How long a pull, a start, a run and a stop take.
+"""The container engine of one host: simulates pulling images, and starting, running and stopping containers.
 
-It obeys the agent's controller (`api.engine`). Durations come from each task's `x-sim` behaviour, drawn from streams
-named by node, what is done and the task, so that one task's draws move no other's. An image is pulled once for
-each node (given up where nobody waits for it any more). One that is named by its digest is what it always was, and who
-has it asks nobody; of a tag the registry is asked each time whether it means another version by now (adapter.go
-`pullImage`).
+The engine carries out the commands of the agent's controller (`api.engine`). Durations come from each task's `x-sim`
+settings. Each is drawn from a random stream named after the node, the action and the task, so tasks do not affect each
+other. A node pulls an image once, and cancels the pull if no task is waiting for it. A cached image that is named by
+digest needs no registry. For a tag, the engine always asks for the current version (adapter.go `pullImage`).
 
-What an engine finds when it starts again (moby daemon/daemon.go `restore`) depends on how it ended. Images and
-containers are on the disk in any case.
+Images and containers survive on disk. What a restarted engine finds (moby daemon/daemon.go `restore`) depends on how
+the previous one ended:
 
-* The host lost power: what ran is found dead, with exit code 255.
-* The engine died: its containers run on. The next engine stops all that it finds running, and only then starts its part
-  in the swarm. (`live-restore`, which would keep them, is refused in a swarm.)
-* It was stopped in good order: its agent gave up all tasks, so their containers were stopped and removed.
+* After a power loss, the containers that were running are dead, with exit code 255.
+* After the engine died, its containers are still running. The new engine stops them before it starts its swarm node.
+  (`live-restore` would keep them, but is not allowed in a swarm.)
+* After a graceful stop, the agent has stopped and removed all containers.
 """
 
 from __future__ import annotations
@@ -54,22 +53,22 @@ from .program import Program
 from .registry import DENIED_AFTER, PATIENCE, Registry, kept_as
 from .storage import COMMANDS, Storage, driver_of
 
-#: docker stop without a grace period of the service's own (api/defaults/service.go; the engine's default).
+#: The engine's grace period for `docker stop`, if the service sets none (api/defaults/service.go).
 STOP_GRACE: Micros = 10_000_000
 
-#: What an engine says of a command that its image lacks (executor/container/controller.go `Start`, containerd, runc).
+#: The error for a command that is missing from the image (executor/container/controller.go `Start`, containerd, runc).
 START_FAILED = (
     "starting container failed: failed to create task for container: failed to create shim task: "
     "OCI runtime create failed: runc create failed: unable to start container process: "
     'exec: "{command}": executable file not found in $PATH: unknown'
 )
 
-#: Exit codes of a container that ends by SIGKILL (128 + the signal's number), and of one that is found dead.
+#: The exit codes of a container killed by SIGKILL (128 + 9), and of one that a restarted engine finds dead.
 KILLED, FOUND_DEAD = 137, 255
 
 
 class Waiting(NamedTuple):
-    """For the end of a pull."""
+    """A task that is waiting for a pull to finish."""
 
     task: Task
     done: simpy.Event
@@ -78,10 +77,10 @@ class Waiting(NamedTuple):
 
 @dataclass(eq=False, slots=True)
 class Pull:
-    """Of one image, for all tasks that wait for it."""
+    """A pull of one image, shared by all tasks that need it."""
 
-    fails: bool  # no registry has the image, or none is reached; the node may have it (controller.go `Prepare`)
-    digest: str  # of the version that is pulled, where it has one
+    fails: bool  # The registry cannot provide the image. A cached copy may still be used (controller.go `Prepare`).
+    digest: str  # of the version being pulled, or ""
     waiting: dict[str, list[Waiting]] = field(default_factory=dict)  # by task
 
 
@@ -92,23 +91,24 @@ class Engine:
         self.host = host
         self.env = host.env
         self.images: set[str] = set()
-        self.tags: dict[str, str] = {}  # of images that are here: the digest that the tag means
+        self.tags: dict[str, str] = {}  # local image tag -> its digest
         self.containers: dict[str, Container] = {}
-        self.networks: dict[str, Network] = {}  # those of local scope that users have created
+        self.networks: dict[str, Network] = {}  # the local-scope networks that users have created
         self.cpus, self.os = 4, "linux"
-        #: Is told what happens to each container, under the name of Docker's event; `kill` is followed by the signal.
+        #: Called with the name of Docker's event for each change of a container. `kill` is followed by the signal.
         self.observer: Callable[[str, Container], None] = lambda action, container: None
+        # Returns whether a task belongs to the swarm that the trace follows.
         self.follows: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
         self.memory = Memory(self)
         self.storage_outages: list[StorageOutage] = []
-        self.unmountable: set[str] = set()  # the tasks that failed because of one
+        self.unmountable: set[str] = set()  # the tasks that failed because of a storage outage
         self.refused: set[str] = set()  # the tasks whose settings are not valid on this host
-        #: What it has done, for `runner.unused`: (service, act, identity of the spec) -> the spec.
+        #: The actions performed so far, for `runner.unused`: (service, action, id of the spec) -> spec.
         self.acts: dict[tuple[str, str, int], ContainerSpec] = {}
         self._unfollowed: set[str] = set()
         self._pulling: dict[str, Pull] = {}
-        self._life = 0  # how often it has ended
+        self._life = 0  # incremented each time the engine process ends
         self._commands: dict[type, Callable[[Driver, Any], simpy.Event]] = {
             Prepare: self._prepare,
             Start: self._start,
@@ -118,14 +118,14 @@ class Engine:
             Remove: self._remove,
             **dict.fromkeys(COMMANDS, self._ask_storage),
         }
-        self.storage: Storage | None = None  # the system behind the CSI plugin that is installed here, if any
+        self.storage: Storage | None = None  # the backend of the CSI plugin on this host, if any
         host.performers[Execute] = self._perform
         host.on_crash.append(self._ended)
         host.restore = self._restore
 
     @cached_property
     def dependencies(self) -> Dependencies:
-        """Of an engine by itself. A cluster replaces this with one for all of its engines."""
+        """The dependency tracker of a standalone engine. A cluster replaces it with one that all engines share."""
         return Dependencies(self.env, self.host.trace)
 
     def running(self) -> list[Container]:
@@ -135,20 +135,20 @@ class Engine:
         """Record an event of a task's container, unless the task belongs to a swarm that is no longer followed."""
         return cause if event.task in self._unfollowed else self.host.trace.record(event, self.env.now, cause)
 
-    # -- what the controller asks --
+    # -- commands from the agent's controller --
     def _perform(self, driver: Driver, effect: Execute) -> simpy.Event:
         return self._commands[type(effect.command)](driver, effect.command)
 
-    def _note(self, act: str, task: Task) -> None:
+    def _note(self, action: str, task: Task) -> None:
         spec = task.spec.container
-        self.acts[task.service_name, act, id(spec)] = spec
+        self.acts[task.service_name, action, id(spec)] = spec
 
-    def draw(self, what: str, task: Task, times: Times) -> Micros:
-        self._note(what, task)
+    def draw(self, action: str, task: Task, times: Times) -> Micros:
+        self._note(action, task)
         low, high = times
         if low == high:
             return low
-        return rng.stream(self.host.seed, what, self.host.name, task.id).randint(low, high)
+        return rng.stream(self.host.seed, action, self.host.name, task.id).randint(low, high)
 
     def _prepare(self, driver: Driver, command: Prepare) -> simpy.Event:
         task = command.task
@@ -161,11 +161,11 @@ class Engine:
         return done
 
     def cache(self, image: str) -> None:
-        """The host has this image from the beginning, in the version that the registry has now."""
+        """Preload an image, in the version that the registry has now."""
         self.keep(image, self.registry.digest(image))
 
     def _has(self, task: Task) -> bool:
-        """Is there nothing to pull, and nothing to wait for?"""
+        """Return whether the task's image is available without a pull."""
         image, credentials = task.spec.container.image, task.spec.container.credentials
         if "@" in image:
             return kept_as(image) in self.images
@@ -186,7 +186,7 @@ class Engine:
             self.tags[image] = digest
 
     def _create(self, task: Task) -> Failure | None:
-        """One that is there already will do."""
+        """Create the task's container unless it already exists. Return the failure, if any."""
         if task.id in self.containers:
             return None
         if self.os == "linux" and (text := refusal(task.spec, self.cpus)):
@@ -196,18 +196,18 @@ class Engine:
             return Failure(ContainerError(text))
         image = task.spec.container.image
         version = f"{image}@{self.tags[image]}" if image in self.tags else ""
-        made = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
-        self.containers[task.id], made.created_at = made, self.env.now
-        self.observer("create", made)
+        container = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
+        self.containers[task.id], container.created_at = container, self.env.now
+        self.observer("create", container)
         if not self.follows(task.id):
             self._unfollowed.add(task.id)
         return None
 
     def _mount_error(self, task: Task) -> str:
-        """Why this host cannot mount what the task needs; "" if it can."""
+        """Return the reason why this host cannot mount the task's volumes, or ""."""
         container = task.spec.container
         binds = (mount for mount in container.mounts if mount.type == "bind")
-        mount = next((one for one in binds if container.behaviour.lacks(self.host.name, one.source)), None)
+        mount = next((bind for bind in binds if container.behaviour.lacks(self.host.name, bind.source)), None)
         for outage in self.storage_outages:
             if mount is None and (mount := outage.blocks(container)):
                 self.unmountable.add(task.id)
@@ -219,16 +219,16 @@ class Engine:
 
     def _pull(self, task: Task, cause: int) -> Pull:
         image, behaviour = task.spec.container.image, task.spec.container.behaviour
-        reached = self.registry.reaches(self.host.name)
-        denial = self.registry.denies(self.host.name, image, task.spec.container.credentials) if reached else None
-        fails = behaviour.fail == "pull" or not reached or denial is not None or not self.registry.has(image)
+        reachable = self.registry.reaches(self.host.name)
+        denial = self.registry.denies(self.host.name, image, task.spec.container.credentials) if reachable else None
+        fails = behaviour.fail == "pull" or not reachable or denial is not None or not self.registry.has(image)
         pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
-        times = behaviour.pull if reached else (PATIENCE, PATIENCE)
+        times = behaviour.pull if reachable else (PATIENCE, PATIENCE)
         if denial is not None:
             times = (DENIED_AFTER, DENIED_AFTER)
             denied = PullDenied(self.host.name, image, denial.why)
             cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
-        elif reached:
+        elif reachable:
             self._note("pull", task)
         delay = times[0] + self.registry.slower(self.host.name)
         if times[0] != times[1]:
@@ -241,7 +241,7 @@ class Engine:
         pull: Pull
         image, pull, cause = event.value
         if self._pulling.get(image) is not pull:
-            return  # it was given up, or the host went off meanwhile: it begins again
+            return  # the pull was cancelled, or the host went down and will start a new one
         del self._pulling[image]
         missing = pull.fails and kept_as(image) not in self.images
         failure = Failure(ContainerError(f"No such image: {image}")) if missing else None
@@ -249,18 +249,20 @@ class Engine:
             self.keep(image, pull.digest)
             version = f"{image}@{pull.digest}" if pull.digest and "@" not in image else image
             cause = self.host.trace.record(ImagePulled(self.host.name, version), self.env.now, cause)
-        for answers in pull.waiting.values():
-            for task, done, waited in answers:
-                fire(done, failure or self._create(task), cause or waited)
+        for waiters in pull.waiting.values():
+            for task, done, waiter_cause in waiters:
+                fire(done, failure or self._create(task), cause or waiter_cause)
 
     def _give_up_pull(self, task: Task) -> None:
-        """controller.go `Shutdown`, `cancelPull`: a task waits no more, and nobody pulls what nobody waits for."""
+        """Stop waiting for an image, and cancel its pull if no task is left (controller.go `Shutdown`,
+        `cancelPull`).
+        """
         image = task.spec.container.image
         pull = self._pulling.get(image)
         if pull is None or task.id not in pull.waiting:
             return
         for _, done, _ in pull.waiting.pop(task.id):
-            done.succeed(Failure(ContainerError("context canceled")))  # not at once: the same agent asks
+            done.succeed(Failure(ContainerError("context canceled")))  # not `fire`: this agent is still running
         if not pull.waiting:
             del self._pulling[image]
 
@@ -279,15 +281,15 @@ class Engine:
 
     def _started(self, event: Any) -> None:
         container: Container
-        container, done, life, cause = event.value
-        if life == self._life and container.deleted:
+        container, done, incarnation, cause = event.value
+        if incarnation == self._life and container.deleted:
             fire(done, _no_container(container.spec), cause)
-        if life != self._life or self.containers.get(container.task) is not container:
+        if incarnation != self._life or self.containers.get(container.task) is not container:
             return
-        if container.stopping:  # it was told to stop before it ran
+        if container.stopping:  # stopped before it could start
             fire(done, Failure(ContainerError("container was stopped before it started")), cause)
             return
-        if container.started_at is not None:  # asked twice
+        if container.started_at is not None:  # a duplicate Start command
             fire(done, None, cause)
             return
         if container.spec.spec.container.behaviour.fail == "start":
@@ -304,16 +306,16 @@ class Engine:
             container.able = self.draw("health", container.spec, behaviour.health or behaviour.listen)
         self._tell_data(container, cause)
         if container.version:
-            followed = TagFollowed(self.host.name, container.task, container.name, container.version)
-            self.record(followed, cause)
-        boots = self.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
-        if boots:
-            late = ContainerBoots(self.host.name, container.task, container.name, boots)
-            self.record(late, cause)
+            tag_event = TagFollowed(self.host.name, container.task, container.name, container.version)
+            self.record(tag_event, cause)
+        boot_time = self.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
+        if boot_time:
+            boot_event = ContainerBoots(self.host.name, container.task, container.name, boot_time)
+            self.record(boot_event, cause)
         if behaviour.needs:
             self.dependencies.add(self.program(container.task), cause)
-        fact = ContainerStarted(self.host.name, container.task, container.name, container.service)
-        seq = container.start_event = self.record(fact, cause)
+        start_event = ContainerStarted(self.host.name, container.task, container.name, container.service)
+        seq = container.start_event = self.record(start_event, cause)
         self.observer("start", container)
         self.memory.started(container, seq)
         if behaviour.run is not None:
@@ -329,7 +331,7 @@ class Engine:
         if sources:
             self.record(DataMounted(self.host.name, container.task, container.name, sources), cause)
 
-    # -- health checks: only the probe that decides is simulated, unless the container has a `Program` --
+    # -- health checks: only the deciding probe is simulated, unless the container has a `Program` --
     def _probe(self, container: Container, cause: int) -> None:
         check = health_check(container.spec.spec.container)
         if check is not None:
@@ -344,7 +346,10 @@ class Engine:
             self.set_health(container, health, cause)
 
     def probes(self, container: Container) -> bool:
-        """Is its health still checked? It is the engine that probes, so that ends with the engine."""
+        """Return whether the container's health is still checked.
+
+        Checks end with the engine process that started it.
+        """
         return container.running and container.life == self._life
 
     def set_health(self, container: Container, health: Health, cause: int) -> None:
@@ -353,17 +358,17 @@ class Engine:
         self._tell_watchers(container, self._tell_health(container, cause))
 
     def program(self, task_id: str) -> Program:
-        """The program of a running container, through which it can be made to fail."""
+        """Return the `Program` of a running container, through which it can be made to fail."""
         container = self.containers[task_id]
         program: Program = container.program or Program(self, container)
         container.program = program
         return program
 
     def _tell_health(self, container: Container, cause: int) -> int:
-        fact = ContainerHealthChanged(
+        event = ContainerHealthChanged(
             self.host.name, container.task, container.name, container.service, container.health.value
         )
-        return self.record(fact, cause)
+        return self.record(event, cause)
 
     def _tell_watchers(self, container: Container, cause: int) -> None:
         watchers, container.watchers = container.watchers, []
@@ -410,7 +415,7 @@ class Engine:
         return done
 
     def signal(self, container: Container, cause: int, grace: Micros | None = None) -> None:
-        """SIGTERM; and SIGKILL after the grace period, if this engine is still there then."""
+        """Send SIGTERM, and then SIGKILL after the grace period if this engine process is still running."""
         if container.stopping:
             return
         container.stopping = True
@@ -425,19 +430,19 @@ class Engine:
         if delay > grace:
             self._end_after(grace, container, KILLED, self._life, cause)
 
-    def _end_after(self, delay: Micros, container: Container, code: int, life: int | None, cause: int) -> None:
-        timeout = simpy.Timeout(self.env, delay, (container, code, life, cause))
+    def _end_after(self, delay: Micros, container: Container, code: int, incarnation: int | None, cause: int) -> None:
+        timeout = simpy.Timeout(self.env, delay, (container, code, incarnation, cause))
         timeout.callbacks.append(self._stopped)
 
     def _tell_end(self, container: Container, done: simpy.Event) -> None:
-        """Let `done` happen with the exit code when the container ends."""
+        """Fire `done` with the exit code when the container exits."""
         if container.ended is None:
             container.ended = simpy.Event(self.env)
         container.ended.callbacks.append(lambda e: fire(done, e.value, e.cause))
 
     def _stopped(self, event: Any) -> None:
-        container, code, life, cause = event.value
-        if container.running and life in (None, self._life):
+        container, code, incarnation, cause = event.value
+        if container.running and incarnation in (None, self._life):
             self.end(container, code, "stopped", cause)
 
     def _remove(self, driver: Driver, command: Remove) -> simpy.Event:
@@ -445,7 +450,7 @@ class Engine:
         return simpy.Event(self.env).succeed()
 
     def discard(self, task_id: str, cause: int = 0) -> None:
-        """Remove a container if it is there, and kill it if it runs."""
+        """Remove a container if it exists, and kill it if it is running."""
         container = self.containers.pop(task_id, None)
         if container is not None:
             if container.running:
@@ -458,27 +463,27 @@ class Engine:
             return simpy.Event(self.env).succeed(Failure(CsiError(f"plugin {name} not found")))
         return self.storage.ask(driver, command, name)
 
-    # -- what the world does --
-    def end(self, container: Container, code: int, why: str, cause: int) -> None:
+    # -- exits, faults and restarts --
+    def end(self, container: Container, code: int, reason: str, cause: int) -> None:
         container.exit_code, container.ended_at = code, self.env.now
         if container.out_of_memory:
             self.observer("oom", container)
         self.observer("die", container)
         self.memory.ended(container)
-        fact = ContainerExited(self.host.name, container.task, container.name, container.service, code, why)
-        seq = self.record(fact, cause)
+        event = ContainerExited(self.host.name, container.task, container.name, container.service, code, reason)
+        seq = self.record(event, cause)
         self._tell_watchers(container, seq)
         if container.ended is not None:
             fire(container.ended, code, seq)
 
     def kill(self, task_id: str, code: int = KILLED, cause: int = 0) -> None:
-        """A container's process dies (fault `kill`)."""
+        """Kill a container's process, as the `kill` fault does."""
         container = self.containers[task_id]
         assert container.running, f"{container.name} does not run on {self.host.name}"
         self.end(container, code, "killed", cause)
 
     def clear(self, cause: int) -> None:
-        """All containers are killed and removed (`docker rm --force`), and no pull is waited for any more."""
+        """Kill and remove all containers (`docker rm --force`), and cancel all pulls."""
         self._pulling.clear()
         containers, self.containers = self.containers, {}
         for container in containers.values():
@@ -487,8 +492,8 @@ class Engine:
                 self.end(container, KILLED, "killed", cause)
             self.observer("destroy", container)
 
-    def _ended(self, how: str, cause: int) -> None:
-        """This engine is no more."""
+    def _ended(self, crash_kind: str, cause: int) -> None:
+        """Handle the end of the engine process."""
         self._life += 1
         self._pulling.clear()
         for container in list(self.containers.values()):
@@ -496,9 +501,9 @@ class Engine:
             container.watchers.clear()
             container.stopping = False
             container.adopted = True
-            if container.running and how == "power":
+            if container.running and crash_kind == "power":
                 self.end(container, FOUND_DEAD, "crash", cause)
-            elif how == "stopped":
+            elif crash_kind == "stopped":
                 self._stop_and_remove(container, cause)
 
     def _stop_and_remove(self, container: Container, cause: int) -> None:
@@ -513,28 +518,31 @@ class Engine:
         container.ended.callbacks.append(remove)
 
     def _restore(self, cause: int) -> simpy.Event | None:
-        """The engine starts: what runs is stopped, all at once. Gives the end of it; None where nothing runs."""
-        found = [c for c in self.running() if c.spec.spec.container.behaviour.on_stop != "complete"]
-        ends = [simpy.Event(self.env) for _ in found]
-        for container, end in zip(found, ends, strict=True):
+        """Stop the containers that a starting engine finds.
+
+        Return an event for their exit, or None if there are none.
+        """
+        containers = [c for c in self.running() if c.spec.spec.container.behaviour.on_stop != "complete"]
+        ends = [simpy.Event(self.env) for _ in containers]
+        for container, end in zip(containers, ends, strict=True):
             self._tell_end(container, end)
             self.signal(container, cause)
         return simpy.AllOf(self.env, ends) if ends else None
 
 
 def _grace(task: Task) -> Micros:
-    """How long after SIGTERM the SIGKILL comes: whole seconds (moby executor/container/adapter.go `shutdown`)."""
-    own = task.spec.container.stop_grace_period
-    return STOP_GRACE if own is None else own // SECOND * SECOND
+    """Return the time from SIGTERM to SIGKILL, in whole seconds (moby executor/container/adapter.go `shutdown`)."""
+    period = task.spec.container.stop_grace_period
+    return STOP_GRACE if period is None else period // SECOND * SECOND
 
 
 def _no_container(task: Task) -> Failure:
-    """By the container's name (executor/container/container.go `name`)."""
+    """Return the error for a missing container, named as in executor/container/container.go `name`."""
     return Failure(ContainerError(f"No such container: {task.name}.{task.id}"))
 
 
 def _command(task: Task) -> str:
-    """What the container was to run; where the image says it, a name like the image's."""
+    """Return the container's executable. If the spec has no command, guess it from the image's name."""
     container = task.spec.container
-    given = (*container.command, *container.args)
-    return given[0] if given else container.image.split("@")[0].rpartition("/")[2].partition(":")[0]
+    argv = (*container.command, *container.args)
+    return argv[0] if argv else container.image.split("@")[0].rpartition("/")[2].partition(":")[0]

@@ -1,4 +1,4 @@
-"""External certificate authorities, as managers reach them. They sign at once, unless something troubles them."""
+"""External certificate authorities, as seen by managers. They sign instantly unless a fault is active."""
 
 from __future__ import annotations
 
@@ -8,34 +8,35 @@ from random import Random
 from ..api.specs import Times
 from ..api.values import Micros
 
-#: Who hears nothing waits for longer than anybody does.
+#: The response time of an unreachable CA: longer than any caller's timeout.
 SILENCE: Micros = 3_600_000_000
 
 
 @dataclass(eq=False)
 class Trouble:
-    """Managers to which they are `unreachable`, `slow` by so much, or answer without end (`endless`)."""
+    """An active `ca` fault on the managers in `nodes`."""
 
     nodes: frozenset[str]
+    #: Unreachable, slow (each request takes `by` longer) or endless (the response never ends).
     how: str
     by: Times | None
     dice: Random
-    hits: int = 0  # how often it made a difference
+    hits: int = 0  # the number of requests affected
 
 
 class ExternalCas:
-    """All that a swarm may be told of; trouble is with the way to them, so they share it."""
+    """All external CAs of a swarm. A fault is on a manager's path to the CAs, so it affects all of them."""
 
     def __init__(self) -> None:
         self.troubles: list[Trouble] = []
 
     def takes(self, node: str) -> Micros | None:
-        """How long a certificate takes for which that manager asks now; None: the answer is none."""
-        troubles = [trouble for trouble in self.troubles if node in trouble.nodes]
-        for trouble in troubles:
-            trouble.hits += 1
-        if any(trouble.how == "unreachable" for trouble in troubles):
+        """Return the time that a request from this manager takes now, or None if the response is unusable."""
+        faults = [fault for fault in self.troubles if node in fault.nodes]
+        for fault in faults:
+            fault.hits += 1
+        if any(fault.how == "unreachable" for fault in faults):
             return SILENCE
-        if any(trouble.how == "endless" for trouble in troubles):
+        if any(fault.how == "endless" for fault in faults):
             return None
-        return sum(trouble.dice.randint(*trouble.by) for trouble in troubles if trouble.by)
+        return sum(fault.dice.randint(*fault.by) for fault in faults if fault.by)

@@ -1,4 +1,4 @@
-"""Hosts: a host is a simulated computer, with drivers for its software, a disk, an engine, on or off."""
+"""A simulated computer: its disk, the drivers that run its software, and how it crashes and starts."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ from .disk import Disk
 from .driver import EFFECTS, Driver, Failure, Performer
 from .network import ANSWER, CALL, MESSAGE, Network, Packet
 
-#: docker.service, `RestartSec`, `StartLimitBurst` and `StartLimitInterval`: systemd starts an engine that died again,
-#: unless it was started that often within that time. A loss of power ends the counting.
+#: `RestartSec`, `StartLimitBurst` and `StartLimitInterval` of docker.service. systemd restarts a dead engine unless it
+#: was started START_LIMIT_BURST times within the interval. A power loss resets the count.
 RESTART_SEC: Micros = 2_000_000
 START_LIMIT_BURST = 3
 START_LIMIT_INTERVAL: Micros = 60_000_000
 
 
 class Host:
-    """A computer of the cluster. `boot` starts its software, at power-on and after a crash."""
+    """A computer in the cluster. The `boot` callback starts its software, at power-on and after a crash."""
 
     def __init__(
         self, env: Clock, trace: Trace, network: Network, name: str, seed: int, fsync: tuple[int, int]
@@ -49,34 +49,34 @@ class Host:
         self.drivers: dict[str, Driver] = {}
         self._up = self._serves = True
         self.proxy: str | None = None  # the machine that serves calls for machines that do not run here
-        self.refuses = False  # off, but its kernel answers: connection refused
-        self.tempo: Any = None  # the `sim.tempo.Tempo` of a host that was slow or frozen once
-        self.clock_errors: list[Callable[[Micros], Micros]] = []  # how far each puts its clock ahead at a time
-        self.credentials: Any = None  # what its software shows to others; None: nothing
+        self.refuses = False  # the engine is down, but the kernel is up and refuses connections
+        self.tempo: Any = None  # a `Throttle`, once the host has been slow or frozen
+        self.clock_errors: list[Callable[[Micros], Micros]] = []  # each maps the true time to a clock offset
+        self.credentials: Any = None  # the certificate that it presents to other hosts, or None
         self._panicking = False
-        self._starts: deque[Micros] = deque(maxlen=START_LIMIT_BURST)  # when its engine was started, the last of all
-        self.start_time: tuple[Micros, Micros] = (0, 0)  # from the launch of its engine until that is initialised
-        self.starting: simpy.Event | None = None  # while its engine starts; fires when it is up, or is killed
-        self._life = 0  # how often it has gone off or on
+        self._starts: deque[Micros] = deque(maxlen=START_LIMIT_BURST)  # the engine's most recent start times
+        self.start_time: tuple[Micros, Micros] = (0, 0)  # from the engine's launch until it is initialized
+        self.starting: simpy.Event | None = None  # set while the engine starts; fires when it is up or killed
+        self._life = 0  # incremented each time the host goes off or on
         self.performers: dict[type, Performer] = dict(EFFECTS)
         self.boot: Callable[[int], None] = lambda cause: None
-        #: Who records what a machine tells.
+        #: Returns the trace that records the given machine's events.
         self.listener: Callable[[str], Trace | Unheard] = lambda machine: trace
-        #: What an engine that starts does first; its software is booted at the end of it.
+        #: The first step of a starting engine. `boot` is called when the returned event fires.
         self.restore: Callable[[int], simpy.Event | None] = lambda cause: None
         self.on_crash: list[Callable[[str, int], None]] = []
-        #: Never used twice, so that an answer to a machine's former life finds nobody.
+        #: IDs are never reused, so a reply to a call from before a restart is ignored.
         self.call_ids = count()
         self._streams: dict[str, Random] = {}
         network.hosts[name] = self
 
     @property
     def wall_clock(self) -> Micros:
-        """What it takes for the time of day."""
+        """The time of day according to this host, including clock faults."""
         now = self.env.now
         return now + sum(error(now) for error in self.clock_errors)
 
-    # -- is it well? --
+    # -- health --
     @property
     def up(self) -> bool:
         return self._up
@@ -88,7 +88,7 @@ class Host:
 
     @property
     def serves(self) -> bool:
-        """Its software takes part; False: it is up, and nobody there answers for long."""
+        """False if the host is up but its software will not respond for a long time."""
         return self._serves
 
     @serves.setter
@@ -100,11 +100,11 @@ class Host:
         self.network.condition(self.name, self._up and self._serves and not self.disk.troubled)
 
     def stream(self, machine: str) -> Random:
-        """A machine's random stream goes on over restarts of the machine."""
-        found = self._streams.get(machine)
-        if found is None:
-            found = self._streams[machine] = rng.stream(self.seed, "machine", self.name, machine)
-        return found
+        """Return a machine's random stream, which continues across restarts of the machine."""
+        stream = self._streams.get(machine)
+        if stream is None:
+            stream = self._streams[machine] = rng.stream(self.seed, "machine", self.name, machine)
+        return stream
 
     # -- machines --
     def spawn(self, name: str, machine: Machine, saved: Mapping[Any, Any] | None, cause: int) -> Driver:
@@ -114,7 +114,7 @@ class Host:
         return driver
 
     def halt(self, name: str, cause: int) -> None:
-        """Stop a machine in good order: it is told, and may say a last word."""
+        """Stop a machine gracefully, after calling its `on_stop`."""
         driver = self.drivers.pop(name, None)
         if driver is not None:
             driver.out.now = self.env.now
@@ -122,7 +122,7 @@ class Host:
             driver.machine.on_stop(driver.out)
             driver.stop()
 
-    # -- what the network brings --
+    # -- incoming packets --
     def receive(self, packet: Packet) -> None:
         driver = self.drivers.get(packet.dst.machine)
         if packet.kind == CALL and self.network.guard is not None:
@@ -133,7 +133,7 @@ class Host:
         if driver is None and packet.kind == CALL and self.proxy is not None:
             driver = self.drivers.get(self.proxy)
         if driver is None:
-            if packet.kind == CALL:  # nobody serves this here: gRPC Unimplemented or a stopped service
+            if packet.kind == CALL:  # gRPC Unimplemented, or a stopped service
                 error = ApiError("Unavailable", f"{packet.dst} is not running")
                 self.answer(packet.dst, packet.body, Failure(error), packet.cause)
             return
@@ -153,20 +153,23 @@ class Host:
         self.network.carry(Packet(src, call.src, ANSWER, (call.id, response), cause), STREAM)
 
     def lost(self, node: str, cause: int) -> None:
-        """Connections to `node` were reset."""
+        """Notify all machines that their connections to `node` were reset."""
         for driver in list(self.drivers.values()):
             driver.lost(node, cause)
 
     def wake(self, machine: str, message: Any, cause: int = 0) -> None:
-        """The world tells a machine something; without a `cause`, its own latest counts."""
+        """Deliver a message from the simulator to a machine. `cause` defaults to the machine's latest cause."""
         driver = self.drivers.get(machine)
         if driver is not None:
             driver.serve(driver.on_message, (driver.address, message), cause or driver.out.cause)
 
     # -- on and off --
     def crash(self, how: str, cause: int, tearing: Random | None = None) -> int:
-        """Go off: `power` (silent, unsynced writes lost), or `process` (the engine dies: connections are reset, the
-        disk is whole, its containers run on); `engine` is another word for that. `tearing`: as in `Disk.crash`."""
+        """Turn the host off. `tearing` is passed to `Disk.crash`.
+
+        With `power`, the host goes silent and loses its unsynced writes. With `process` (or `engine`), only the engine
+        dies: connections are reset, the disk stays intact, and containers keep running.
+        """
         assert self.up, f"{self.name} is off already"
         self.up = self._panicking = False
         self._life += 1
@@ -180,8 +183,8 @@ class Host:
         torn = self.disk.crash(how == "power", tearing)
         if torn:
             self.trace.record(WriteTorn(self.name, torn), self.env.now, seq)
-        for told in self.on_crash:
-            told(how, seq)
+        for callback in self.on_crash:
+            callback(how, seq)
         self.network.silence(self.name, seq)
         self.network.hang_up(self.name)
         if how != "power":
@@ -190,10 +193,10 @@ class Host:
         return seq
 
     def stop_engine(self, cause: int) -> int:
-        """`systemctl stop docker`: its software ends in good order, and with it all containers.
+        """Stop the engine and all containers gracefully, as `systemctl stop docker` does.
 
-        The agent gives up its tasks (agent.go `Leave`), so its database is empty when it starts again; no manager is
-        told of that.
+        The agent gives up its tasks without notifying a manager (agent.go `Leave`), so it restarts with an empty
+        database.
         """
         for name in list(self.drivers):
             self.halt(name, cause)
@@ -201,33 +204,33 @@ class Host:
         return self.crash("stopped", cause)
 
     def start(self, cause: int) -> int:
-        """Launch the engine. It initialises itself, stops the containers that it finds, and then starts its node.
+        """Launch the engine. It initializes, stops the containers that it finds, and then starts its node.
 
-        The kernel answers from the first moment (moby cmd/dockerd/daemon.go `start`).
+        The kernel responds to connections from the start (moby cmd/dockerd/daemon.go `start`).
         """
         assert not self.up, f"{self.name} is on already"
         self._starts.append(self.env.now)
         self._life += 1
-        takes = self.stream("engine start").randint(*self.start_time)
-        event = EngineStarting(self.name, takes) if takes else HostStarted(self.name)
+        startup_time = self.stream("engine start").randint(*self.start_time)
+        event = EngineStarting(self.name, startup_time) if startup_time else HostStarted(self.name)
         seq = self.trace.record(event, self.env.now, cause)
-        if not self.refuses:  # after a loss of power, of which no connection told anybody
+        if not self.refuses:  # after a power loss, peers have not yet seen their connections reset
             self.refuses = True
             self.network.reset_connections(self.name, seq)
-        if takes:
-            self._after(simpy.Timeout(self.env, takes), self._initialised, seq)
+        if startup_time:
+            self._after(simpy.Timeout(self.env, startup_time), self._initialised, seq)
         else:
             self._after(self.restore(seq), self._boot, seq)
         return seq
 
     def _after(self, event: simpy.Event | None, step: Callable[[int], None], seq: int) -> None:
-        """Take the next step of the engine's start, unless the engine is killed before."""
+        """Run the next step of the engine's start after `event`, unless the engine is killed first."""
         if event is None:
             step(seq)
             return
-        life = self._life
+        incarnation = self._life
         self.starting = self.starting or simpy.Event(self.env)
-        event.callbacks.append(lambda _: step(seq) if life == self._life else None)
+        event.callbacks.append(lambda _: step(seq) if incarnation == self._life else None)
 
     def _initialised(self, cause: int) -> None:
         seq = self.trace.record(HostStarted(self.name), self.env.now, cause)
@@ -245,53 +248,52 @@ class Host:
         if starting is not None:
             starting.succeed()
 
-    # -- the software ends itself --
+    # -- panics --
     def panic(self, panic: Panic, cause: int) -> None:
-        """A machine panicked: the engine's process dies at once, and systemd starts it again (docker.service).
+        """Kill the engine after a machine panicked, and let systemd restart it (docker.service).
 
-        Where every disk keeps its promises and all rules are in force, software never meets what makes it panic: then
-        it is a bug of ours.
+        If no disk was damaged and no rule is disabled, a panic is a bug in swarmsim and is raised instead.
         """
         if self.network.trusted:
             raise panic
         if self._panicking:
             return
         self._panicking = True
-        again = not self._start_limit_hit()
-        seq = self.trace.record(ProcessPanicked(self.name, str(panic), again), self.env.now, cause)
-        dying = simpy.Event(self.env)
-        dying.callbacks.append(lambda _: self._die(seq, again))
-        trigger(self.env, dying, URGENT)  # what is on the stack ends first; nothing else happens before
+        will_restart = not self._start_limit_hit()
+        seq = self.trace.record(ProcessPanicked(self.name, str(panic), will_restart), self.env.now, cause)
+        crash_event = simpy.Event(self.env)
+        crash_event.callbacks.append(lambda _: self._die(seq, will_restart))
+        trigger(self.env, crash_event, URGENT)  # let the current call stack unwind, but run before any other event
 
     def _start_limit_hit(self) -> bool:
         recent = [at for at in self._starts if self.env.now + RESTART_SEC - at < START_LIMIT_INTERVAL]
         return len(recent) >= START_LIMIT_BURST
 
-    def _die(self, seq: int, again: bool) -> None:
+    def _die(self, seq: int, will_restart: bool) -> None:
         if not self.up or not self._panicking:
-            return  # something else came first
+            return  # another crash came first
         self.crash("process", seq)
-        if again:
-            life = self._life
+        if will_restart:
+            incarnation = self._life
             timeout = simpy.Timeout(self.env, RESTART_SEC)
-            timeout.callbacks.append(lambda _: self._start_again(life, seq))
+            timeout.callbacks.append(lambda _: self._start_again(incarnation, seq))
 
-    def _start_again(self, life: int, seq: int) -> None:
-        if life == self._life and not self.up:
+    def _start_again(self, incarnation: int, seq: int) -> None:
+        if incarnation == self._life and not self.up:
             self.start(seq)
 
-    def stay_off(self, how: str = "", cause: int = 0) -> None:
-        """Off for another reason, too: nothing starts its engine but who switches it on.
+    def stay_off(self, kind: str = "", cause: int = 0) -> None:
+        """Keep an engine that is already down from starting until `start` is called.
 
-        Without power the containers that have outlived the engine end as well.
+        A power loss also ends the containers that outlived the engine.
         """
         self._life += 1
         self._end_starting()
-        if how == "power":
+        if kind == "power":
             self.refuses = False
             self._starts.clear()
-            for told in self.on_crash:
-                told(how, cause)
+            for callback in self.on_crash:
+                callback(kind, cause)
 
 
 __all__ = ["Host"]

@@ -1,4 +1,4 @@
-"""One way from host to host: its latency, its loss, and the order that a stream keeps."""
+"""A one-way link between two hosts: its latency, its packet loss, and the ordering of its TCP streams."""
 
 from __future__ import annotations
 
@@ -9,46 +9,47 @@ from typing import Any, NamedTuple
 
 from ..api.values import Micros
 
-#: Ports as Docker uses them. Data between containers are no packets here: `history.traffic` knows about them.
+#: Docker's ports. Traffic between containers is not sent as packets; `history.traffic` models it.
 PORT_CONTROL, PORT_GOSSIP, PORT_DATA = 2377, 7946, 4789
 
 # A lost segment is sent again after the retransmission timeout, which doubles (RFC 6298; Linux's minimum).
 RETRANSMIT: Micros = 200_000
 RETRANSMITS = 6
-#: TCP gives a connection up when it has retransmitted for this long (tcp_retries2).
+#: TCP closes a connection after retransmitting for this long (tcp_retries2).
 GIVE_UP: Micros = 924_600_000
-#: When a segment that is never acknowledged is sent again, counted from the first time.
+#: The times at which an unacknowledged segment is retransmitted, counted from its first transmission.
 RESEND_TIMES = tuple(RETRANSMIT * 2**doublings for doublings in range(10))
-#: When a SYN is sent: at first every second (tcp_syn_linear_timeouts), then with a doubling timeout.
+#: The times at which a SYN is sent: every second at first (tcp_syn_linear_timeouts), then with a doubling timeout.
 SYN_TIMES = tuple(seconds * 1_000_000 for seconds in (0, 1, 2, 3, 4, 5, 7, 11, 19))
 
-# A stream's message that could not pass for this long is given up: the stall watchdog of a Raft stream
-# (transport/peer.go, 2 s). A call to a manager waits until its own deadline.
+# A stream message that is blocked for this long is dropped, as by the stall watchdog of a Raft stream
+# (transport/peer.go, 2 s). A call to a manager waits until its own deadline instead.
 STALL_LIMIT: Micros = 2_000_000
-# But nobody awaits what a manager pushes down a session to an agent, so that waits until TCP gives up.
+# A message that a manager pushes to an agent's session has no deadline, so it waits until TCP gives up.
 PUSH_LIMIT: Micros = GIVE_UP
 
 
 class Normal(NamedTuple):
-    """A latency around `mean`, normally distributed; what would be negative is drawn again."""
+    """A normally distributed latency. Negative values are drawn again."""
 
     mean: Micros
     deviation: Micros
 
     def draw(self, rng: Random) -> Micros:
         while True:
-            drawn = round(rng.gauss(self.mean, self.deviation))
-            if drawn >= 0:
-                return drawn
+            latency = round(rng.gauss(self.mean, self.deviation))
+            if latency >= 0:
+                return latency
 
 
-Latency = tuple[Micros, Micros] | Normal  # a range, drawn from uniformly over whole microseconds; or bell-shaped
+Latency = tuple[Micros, Micros] | Normal  # a uniform range of whole microseconds, or a normal distribution
 
 
 class Way(NamedTuple):
-    """What differs on the ways from one set of hosts to another; None: as everywhere. `peers` None: all others."""
+    """The latency and loss of the links between two sets of hosts. A setting of None keeps the default."""
 
     nodes: frozenset[str]
+    #: None means all other hosts.
     peers: frozenset[str] | None
     direction: str = "both"  # in: to `nodes`; out: from them
     latency: Latency | None = None
@@ -63,10 +64,9 @@ class Way(NamedTuple):
 
 
 class Link:
-    """From `src` to a port of `dst`. `latency` is what one packet's way takes.
+    """The path from `src` to one port of `dst`. `latency` is the one-way time of a packet.
 
-    What is lost is drawn from a stream of its own, so that a loss moves no latency. `dice` makes it, when something can
-    be lost for the first time.
+    Losses use a separate random stream, so that they do not change latencies. `make_loss_rng` creates it on first use.
     """
 
     __slots__ = (
@@ -91,7 +91,7 @@ class Link:
         src: str,
         dst: str,
         rng: Random,
-        dice: Callable[[], Random],
+        make_loss_rng: Callable[[], Random],
         latency: Latency,
         loss: float,
         port: int = PORT_CONTROL,
@@ -100,16 +100,16 @@ class Link:
         self.dst = dst
         self.port = port
         self.rng = rng
-        self._make_dice = dice
+        self._make_dice = make_loss_rng
         self._dice: Random | None = None
         self.normal = latency if type(latency) is Normal else None
         self.low = latency[0]
         self.high = latency[1] - latency[0] + 1
         self.loss = loss
         self.stream_free_at = 0  # no later message of a stream arrives before this
-        self.blocked = False  # the last packet was swallowed by a rule
-        self.stalled: deque[tuple[Micros, Any]] = deque()  # stream messages that wait for the way to open
-        self.pushed: deque[tuple[Micros, Any]] = deque()  # likewise, of sessions
+        self.blocked = False  # a fault's rule dropped the last packet
+        self.stalled: deque[tuple[Micros, Any]] = deque()  # stream messages waiting for the link to unblock
+        self.pushed: deque[tuple[Micros, Any]] = deque()  # the same, for messages of agents' sessions
 
     def draw(self) -> Micros:
         if self.normal is not None:
@@ -117,7 +117,7 @@ class Link:
         return self.low + int(self.rng.random() * self.high)
 
     def in_order(self, now: Micros, delay: Micros) -> Micros:
-        """The delay of a stream's next message: it never overtakes one before it."""
+        """Return `delay`, increased if necessary so that the message does not overtake an earlier one."""
         at = now + delay
         if at < self.stream_free_at:
             return self.stream_free_at - now
@@ -126,13 +126,13 @@ class Link:
 
     # -- loss --
     def passes(self, loss: float) -> bool:
-        """Does a datagram come through?"""
+        """Decide at random whether one packet gets through."""
         if self._dice is None:
             self._dice = self._make_dice()
         return self._dice.random() >= loss
 
     def resends(self, loss: float) -> Micros:
-        """Extra time that a stream's message needs because `loss` of its packets vanish."""
+        """Draw the extra time that a stream message spends on retransmissions at the given loss rate."""
         extra, timeout = 0, RETRANSMIT
         for _ in range(RETRANSMITS):
             if self.passes(loss):
@@ -141,9 +141,9 @@ class Link:
             timeout *= 2
         return extra
 
-    # -- a way that is closed --
+    # -- blocked links --
     def stall(self, now: Micros, message: Any, pushed: bool = False) -> None:
-        """A stream's message waits for the way to open; what has waited for too long is given up."""
+        """Queue a stream message until the link is unblocked, and drop those that have waited too long."""
         waiting, limit = (self.pushed, PUSH_LIMIT) if pushed else (self.stalled, STALL_LIMIT)
         waiting.append((now, message))
         while now - waiting[0][0] > limit:
@@ -153,11 +153,11 @@ class Link:
         """Take the waiting messages that are no longer `blocked`, in the order in which they were sent."""
         released: list[tuple[Micros, Any]] = []
         for waiting, limit in ((self.stalled, STALL_LIMIT), (self.pushed, PUSH_LIMIT)):
-            recent = [one for one in waiting if now - one[0] <= limit]
+            recent = [entry for entry in waiting if now - entry[0] <= limit]
             waiting.clear()
-            for one in recent:
-                (waiting if blocked(one[1]) else released).append(one)
-        return [message for _, message in sorted(released, key=lambda one: one[0])]
+            for entry in recent:
+                (waiting if blocked(entry[1]) else released).append(entry)
+        return [message for _, message in sorted(released, key=lambda entry: entry[0])]
 
     def hang_up(self) -> None:
         """The connections are gone, with all that would have been sent again."""

@@ -1,8 +1,8 @@
 """The memory of one host, and the kernel's out-of-memory killer.
 
-A container uses what `x-sim: {memory: ...}` says, or else its reservation. It is killed if that exceeds its limit. If
-the containers of a host use more than the host has, the kernel kills the largest until the rest fit. The swarm learns
-nothing but the exit code 137: the node stays READY, and the scheduler goes on counting reservations only.
+A container uses the amount in `x-sim: {memory: ...}`, or else its reservation, and is killed if that exceeds its limit.
+If the containers use more than the host has, the kernel kills the largest until the rest fit. The swarm sees only exit
+code 137: the node stays READY, and the scheduler still counts only reservations.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _UNSET = ResourceRequirements()
 
 
 class Memory:
-    """`total` is in bytes."""
+    """The memory use of one host's containers. All sizes are in bytes."""
 
     def __init__(self, engine: Runtime) -> None:
         self.engine = engine
@@ -23,10 +23,10 @@ class Memory:
         self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
         self.killed_by: dict[int, None] = {}  # the seq of each `memory` fault that has killed a container
         self._used = 0  # by the running containers
-        self._in_use = False  # has a container said what it uses? Until then only reservations count, and they fit
+        self._in_use = False  # a container has declared its use; until then only reservations count, and they fit
 
     def started(self, container: Container, seq: int) -> None:
-        """The container takes its memory at once, after its start has been reported."""
+        """Allocate the container's memory, right after its start has been reported."""
         self._used += _uses(container)
         self._in_use = self._in_use or bool(container.spec.spec.container.behaviour.memory)
         if self._in_use or self._shortages:
@@ -36,13 +36,13 @@ class Memory:
         self._used -= _uses(container)
 
     def leak(self, container: Container, cause: int) -> None:
-        """The container grows until it reaches its limit, or until it is the largest on a full host."""
+        """Kill a container that grows until it reaches its limit or fills the host."""
         limit = _limit(container)
         fits = 0 < limit <= self._available()
         self._kill(container, "limit" if fits else "node", limit if fits else self._available(), cause)
 
     def shrink(self, free: int, cause: int) -> None:
-        """Something outside the swarm leaves only `free` bytes, until `restore` is called with the same cause."""
+        """Leave only `free` bytes for containers, until `restore` is called with the same cause."""
         self._shortages[cause] = free
         self._reclaim(cause)
 
@@ -67,16 +67,16 @@ class Memory:
                 return
 
     def _score(self, container: Container) -> int:
-        """As Linux's `oom_badness`: `oom_score_adj` counts in thousandths of the host's memory."""
+        """Rank a container as Linux's `oom_badness` does. `oom_score_adj` is in thousandths of the host's memory."""
         adjustment = int(container.spec.spec.container.options.get("oom_score_adj", 0))
         return _uses(container) + adjustment * self.total // 1000
 
-    def _kill(self, c: Container, scope: str, size: int, cause: int) -> None:
+    def _kill(self, container: Container, scope: str, size: int, cause: int) -> None:
         if scope == "node":
             self.killed_by.update({fault: None for fault, free in self._shortages.items() if free == size})
-        c.out_of_memory = True
-        event = OutOfMemory(c.node, c.task, c.name, c.service, scope, size)
-        self.engine.kill(c.task, cause=self.engine.record(event, cause))
+        container.out_of_memory = True
+        event = OutOfMemory(container.node, container.task, container.name, container.service, scope, size)
+        self.engine.kill(container.task, cause=self.engine.record(event, cause))
 
 
 def _limit(container: Container) -> int:

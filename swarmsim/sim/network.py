@@ -1,15 +1,17 @@
-"""The network: carries messages between hosts, asks its rules first, knows nothing of what it carries.
+"""The network: carries messages between hosts and applies link faults, without looking at their content.
 
-A message costs one event, which is its packet. Streams (gRPC over mutual TLS on TCP port 2377) arrive in
-order, are resent when lost, stall while a rule swallows their packets, and are reset when the other end's process dies.
-Datagrams (gossip, UDP 7946) are just lost. Service traffic (VXLAN, UDP 4789) is not simulated packet by packet.
+Each message is one `Packet` and costs one SimPy event. *Streams* (gRPC over mutual TLS on TCP port 2377) arrive in
+order, are retransmitted when lost, stall while blocked, and are reset when the other end's process dies. *Datagrams*
+(gossip, UDP 7946) are simply lost. Service traffic (VXLAN, UDP 4789) is not simulated packet by packet.
 
-A stream is a TCP connection. It needs packets in both directions, because nothing is sent on without acknowledgements.
-It also has a direction: a rule for a port blocks the connections that are opened *to* that port, with their replies.
-The connections between managers outlast a fault, and may stay down after it: see `peers`.
+A stream needs packets in both directions, because TCP stalls without acknowledgements. It also has a direction: a rule
+for a port blocks the connections that are opened *to* that port, including their replies. Connections between managers
+may stay down after a fault has ended; see `peers`.
 
-*Rules* (installed by faults) are asked in the order of their installation. The first that drops a packet has the last
-word on it; of those that let it pass, delays add up and losses combine, for faults overlap freely.
+Faults install *rules*, which are applied in the order of their installation. The first rule that drops a packet
+decides. Otherwise delays add up and losses combine, because faults can overlap.
+
+While the network is *quiet* (no fault can affect an exchange), machines skip heartbeats and probes to save time.
 """
 
 from __future__ import annotations
@@ -34,82 +36,85 @@ if TYPE_CHECKING:
     from .host import Host
 
 
-#: A stream that is late by less than this changes nothing: heartbeats are further apart.
+#: A stream that is late by less than this has no effect, because heartbeats are further apart.
 LATE: Micros = 1_000_000
-#: Before the first request of a connection can be sent: one for TCP's handshake and one for that of TLS 1.3.
+#: The round trips before a connection's first request: one for TCP's handshake and one for TLS 1.3.
 HANDSHAKE_ROUND_TRIPS = 2
 
 
 class Rule(Protocol):
-    """What a fault installs. `cause`: the seq of its FaultStarted event."""
+    """The effect of a fault on packets. `cause` is the seq of its FaultStarted event."""
 
     entry: str
     cause: int
-    port: int  # it concerns packets to this port only; 0: to all
+    port: int  # the destination port that the rule applies to, or 0 for all ports
     protocol: str  # of that port: tcp, udp, or "" for both
-    hits: int  # how many packets it has dropped, held up or copied
+    hits: int  # the number of packets that it has dropped, delayed or duplicated
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
-        """Of one packet: None (pass), ("drop", why), ("delay", micros), ("duplicate", micros), ("lose", share).
+        """Decide what happens to one packet. This may draw random numbers, so call it once per packet.
 
-        May throw dice, so it is asked once for each packet. A duplicate comes that much later than the first copy;
-        TCP throws it away.
+        Return None to pass it, or ("drop", reason), ("delay", micros), ("duplicate", micros) or ("lose", probability).
+        A duplicate arrives that long after the first copy, and TCP discards it.
         """
 
     def blocks(self, src: str, dst: str) -> bool:
-        """Would it drop whatever goes that way? Throws no dice."""
+        """Return whether the rule drops every packet from `src` to `dst`. This draws no random numbers."""
 
     def touches(self, nodes: Collection[str]) -> bool:
-        """Could it befall a packet from one of these to another?"""
+        """Return whether the rule can affect a packet between any two of `nodes`."""
 
 
 class Guard(Protocol):
-    """What keeps apart who may not speak to one another, though packets pass between them."""
+    """The TLS and authorization checks that keep hosts apart even though packets can pass between them."""
 
     def refusal(self, packet: Packet) -> Exception | None:
-        """Why the call in it is not served."""
+        """Return the error with which the packet's call is refused, or None."""
 
     def dials(self, packet: Packet) -> bool:
-        """Does the call in it have to open a connection first?"""
+        """Return whether the packet's call must open a connection first."""
 
     def connect(self, name: str, cause: int) -> None:
-        """The manager of that host connects with the others."""
+        """Connect the manager on host `name` to the other managers."""
 
     def parted(self, src: str, dst: str, cause: int) -> Any:
-        """Why two managers cannot connect now; None: they can."""
+        """Return the reason why two managers cannot connect now, or None."""
 
     def peer(self, src: str, dst: str) -> object:
-        """Identifies the member on `dst` to which the manager on `src` keeps a connection; None if it keeps none."""
+        """Identify the member on `dst` to which the manager on `src` keeps a connection.
+
+        Return None if there is none.
+        """
 
     def forget(self, name: str) -> None:
-        """The manager of that host has ended."""
+        """Forget the connections of the manager on host `name`, which has stopped."""
 
     def reconnect(self, src: str, dst: str, cause: int) -> None:
-        """A way that was closed is open again: what stood on it is made anew."""
+        """Reestablish the connection on a link that is no longer blocked."""
 
 
 class Ciphers(Protocol):
-    """Who has no key to read whose gossip."""
+    """The gossip encryption keys, which determine the hosts that can read each other's gossip."""
 
     def reads(self, src: str, dst: str) -> bool:
-        """Can `dst` read what `src` sends?"""
+        """Return whether `dst` can decrypt the gossip that `src` sends."""
 
     def strangers(self, name: str) -> dict[str, None]:
-        """With whom it cannot talk."""
+        """Return the hosts with which `name` cannot gossip."""
 
 
 class Observer(Protocol):
-    """Is told of packets, and changes nothing."""
+    """A listener that is notified of packets and does not affect them."""
 
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
-        """A packet leaves now. If it `arrives`, it does so after `delay`."""
+        """Handle a packet that is sent now. If `arrives` is true, it arrives after `delay`."""
 
     def discarded(self, packet: Packet, due: Micros) -> None:
-        """A packet that would have arrived at `due` is destroyed on its way."""
+        """Handle the loss of an in-flight packet that would have arrived at `due`."""
 
 
 class Packet(Happening):
-    """Its arrival is an event of the simulation."""
+    """A message in flight. The packet itself is the simulation event of its arrival."""
 
     __slots__ = ("body", "cause", "dst", "kind", "src")
 
@@ -125,19 +130,19 @@ class Packet(Happening):
 
 
 MESSAGE, CALL, ANSWER, REFUSED = range(4)
-#: Who speaks over a connection that stands between two managers.
+#: The machine that uses the persistent connections between managers.
 PEERS = "raft"
-#: Where a session's stream ends: at the agent, or at the manager that relays it.
+#: The machines at which a session's stream ends: the agent, or the manager that relays the session.
 SESSION_ENDS = ("agent", "api")
 
 
 def port_of(machine: str) -> int:
-    """Where it is heard, and hears others."""
+    """Return the port on which a machine communicates."""
     return PORT_GOSSIP if machine == "gossip" else PORT_CONTROL
 
 
 def _is_for_peer(packet: Packet) -> bool:
-    """Does it use the connection that its manager keeps to another: from Raft to Raft, or a forwarded request?"""
+    """Return whether the packet uses a connection between managers: Raft to Raft, or a forwarded request."""
     if packet.src.machine == PEERS:
         return packet.dst.machine == PEERS and packet.kind in (MESSAGE, CALL)
     return packet.src.machine == "api" and packet.kind == CALL
@@ -148,7 +153,7 @@ def _concerns(rule: Rule, port: int, stream: bool = True) -> bool:
 
 
 class Network:
-    """All hosts, the links between them (made when first used), the rules in force."""
+    """All hosts, the links between them (created on first use), and the active rules."""
 
     def __init__(
         self,
@@ -157,44 +162,45 @@ class Network:
         seed: int,
         latency: Latency = (200, 1_000),
         loss: float = 0.0,
-        ways: Sequence[Way] = (),
+        overrides: Sequence[Way] = (),
     ) -> None:
         self.env = env
         self.trace = trace
         self.seed = seed
         self.latency = latency
         self.loss = loss
-        self.ways = ways  # where latency or loss differ; later ones win
-        self.lossy = bool(loss) or any(way.loss for way in ways)
+        self.ways = overrides  # links with their own latency or loss; later entries win
+        self.lossy = bool(loss) or any(override.loss for override in overrides)
         self.hosts: dict[str, Host] = {}
-        self.exact = False  # nothing is skipped: every heartbeat and probe is sent
-        #: All disks keep their promises, and all rules are in force: software that panics shows a bug of ours.
+        self.exact = False  # send every heartbeat and probe, even while the network is quiet
+        #: True while no disk was damaged and no Raft or SwarmKit rule is disabled. A panic is then a bug in swarmsim.
         self.trusted = True
-        #: Streams need packets in both directions. False for a Raft group by itself, whose messages travel one way.
+        #: Streams need packets in both directions. False for a Raft-only cluster, whose messages travel one way.
         self.acknowledged = True
         self.rules: list[Rule] = []
         self._arrival: list[Callable[[Any], None]] = [self._arrive]  # the callbacks of all packets
         self.guard: Guard | None = None
-        self.backs_off = False  # a blocked connection waits for TCP and gRPC, and not only for the fault's end
+        self.backs_off = False  # a blocked connection recovers on TCP's and gRPC's schedule, not when the fault ends
         self.peers = Peers(self)
         self.observer: Observer | None = None
-        self.ciphers: Ciphers | None = None  # only while some cannot read others' gossip
+        self.ciphers: Ciphers | None = None  # set only while some hosts cannot read others' gossip
         self.apart: dict[tuple[str, str], Any] = {}  # managers that cannot connect -> the error
         self.sleepers: dict[Address, None] = {}  # machines to wake when the network changes
-        #: Hosts that are off, do not serve, or have a troubled disk. Replaced, not changed: nodes keep what they saw.
+        #: Hosts that are off, unresponsive or have a disk fault. Replaced on change, because nodes keep the old value.
         self.unwell: dict[str, None] = {}
-        self._late_until: Micros = 0  # by when all that faults have held up has arrived
-        self._links: dict[tuple[str, str, int], Link] = {}  # by port: gossip moves, blocks and loses nothing else
-        self._gossip: dict[str, Random] = {}  # sender -> latencies of its gossip
-        self._unaware: dict[tuple[str, str], int] = {}  # who was cut off when the connections to a node were reset
-        self._silences: dict[str, list[tuple[Micros, int, str | None, int]]] = {}  # node -> (at, seq, heard by, port)
+        self._late_until: Micros = 0  # all messages that faults have delayed arrive by this time
+        self._links: dict[tuple[str, str, int], Link] = {}  # by port, so gossip never affects other traffic
+        self._gossip: dict[str, Random] = {}  # sender -> the random stream for its gossip latencies
+        self._unaware: dict[tuple[str, str], int] = {}  # (host, node) -> the cause of a reset that a rule has blocked
+        # Node -> the events that cut it off, as (time, seq, receiver or None for all, port or 0 for all).
+        self._silences: dict[str, list[tuple[Micros, int, str | None, int]]] = {}
 
     def link(self, src: str, dst: str, port: int = PORT_CONTROL) -> Link:
-        found = self._links.get((src, dst, port))
-        if found is None:
+        link = self._links.get((src, dst, port))
+        if link is None:
             latency, loss = self._way(src, dst)
             gossip = port == PORT_GOSSIP
-            found = self._links[src, dst, port] = Link(
+            link = self._links[src, dst, port] = Link(
                 src,
                 dst,
                 self._gossip_dice(src) if gossip else rng.stream(self.seed, "latency", src, dst),
@@ -203,27 +209,27 @@ class Network:
                 loss,
                 port,
             )
-        return found
+        return link
 
     def _way(self, src: str, dst: str) -> tuple[Latency, float]:
-        """Latency and loss from host to host."""
+        """Return the latency and loss from `src` to `dst`."""
         latency, loss = self.latency, self.loss
-        for way in self.ways:
-            if way.concerns(src, dst):
-                latency = latency if way.latency is None else way.latency
-                loss = loss if way.loss is None else way.loss
+        for override in self.ways:
+            if override.concerns(src, dst):
+                latency = latency if override.latency is None else override.latency
+                loss = loss if override.loss is None else override.loss
         return latency, loss
 
-    # -- carrying --
+    # -- sending --
     def carry(self, packet: Packet, transport: Transport, connected: bool = False) -> None:
-        """Take a packet on its way (or lose it). `connected`: the handshake that it had to wait for is done."""
+        """Send a packet, which may be lost. `connected` means that it has already waited for its handshake."""
         src, dst = packet.src.node, packet.dst.node
         if src == dst:
             self._bring(packet, 0)
             return
         gossip = packet.dst.machine == "gossip"
         if gossip and self.ciphers is not None and not self.ciphers.reads(src, dst):
-            return  # the receiver drops what no key of its opens
+            return  # the receiver drops gossip that it cannot decrypt
         if gossip and not self.rules and not self.lossy:
             self._bring(packet, self._draw_for_gossip(src, dst))
             return
@@ -243,12 +249,12 @@ class Network:
                     self.observer.sent(packet, delay, arrives=False)
                 return
             delay += extra
-        if stream and not gossip:  # there each exchange is a connection of its own
+        if stream and not gossip:  # each gossip exchange has its own connection
             delay = link.in_order(self.env.now, delay)
         self._bring(packet, delay)
 
     def _count_held(self, link: Link, packet: Packet, delay: Micros) -> None:
-        """A packet waits for a connection between managers. If a rule blocks that, the rule has hit it."""
+        """Account for a packet that waits for a connection between managers, and credit the rule that blocks it."""
         for rule in self.peers.blocking(link.src, link.dst)[:1]:
             rule.hits += self.has_power(link.dst)
             self._close(link, rule, rule.entry)
@@ -256,7 +262,7 @@ class Network:
             self.observer.sent(packet, delay, arrives=False)
 
     def refuse(self, packet: Packet) -> None:
-        """There is no connection for it: a call fails at once, and a message is lost."""
+        """Reject a packet that has no connection: a call fails immediately, and a message is lost."""
         if packet.kind == CALL:
             cause = self.silenced(packet.dst.node, packet.src.node, self.env.now) or packet.cause
             refusal = Packet(packet.dst, packet.src, REFUSED, packet.body.id, cause)
@@ -264,14 +270,14 @@ class Network:
             self.env.post(refusal, 0)
 
     def _gossip_dice(self, src: str) -> Random:
-        """One stream for each sender, for gossip goes from all to all; and it moves no other packet."""
-        dice = self._gossip.get(src)
-        if dice is None:
-            dice = self._gossip[src] = rng.stream(self.seed, "latency of gossip", src)
-        return dice
+        """Return the sender's random stream for gossip latencies. A stream per link would be too many."""
+        stream = self._gossip.get(src)
+        if stream is None:
+            stream = self._gossip[src] = rng.stream(self.seed, "latency of gossip", src)
+        return stream
 
     def _draw_for_gossip(self, src: str, dst: str) -> Micros:
-        """As the link would, which is not made while nothing can happen to a packet."""
+        """Draw a gossip packet's latency without creating a link, which only rules and loss need."""
         latency = self._way(src, dst)[0] if self.ways else self.latency
         if isinstance(latency, Normal):
             return latency.draw(self._gossip_dice(src))
@@ -284,26 +290,26 @@ class Network:
             self.observer.sent(packet, delay, arrives=True)
 
     def in_flight(self, machine: str, nodes: Iterable[str], peers: Iterable[str]) -> list[tuple[Micros, Packet]]:
-        """The packets from `machine` on the nodes to `machine` on the peers, with their times of arrival, in order."""
+        """Return (arrival time, packet) for `machine`'s packets from `nodes` to `peers`, in order of arrival."""
         srcs, dsts = ({Address(node, machine) for node in side} for side in (nodes, peers))
         packets = ((due, event) for due, event in self.env.pending() if type(event) is Packet and event.callbacks)
         return [(due, packet) for due, packet in packets if packet.src in srcs and packet.dst in dsts]
 
     def discard(self, packet: Packet, due: Micros) -> None:
-        """Destroy one of the packets that are `in_flight`."""
+        """Drop a packet that `in_flight` returned."""
         packet.callbacks = []
         if self.observer is not None:
             self.observer.discarded(packet, due)
 
     def _waits_for_handshake(self, link: Link, packet: Packet) -> bool:
-        """Hold back a call that opens a connection while loss and delay, in either direction, slow its handshake.
+        """Delay a call whose connection handshake is slowed by loss or delay in either direction.
 
-        It is never sent if its caller gives up or ends before that.
+        Return whether the call was held back. It is never sent if its caller times out or stops first.
         """
         if self.guard is None or not self.guard.dials(packet) or self._blocked(link, STREAM):
             return False
-        ways = (link, self.link(link.dst, link.src)) * HANDSHAKE_ROUND_TRIPS
-        wait = sum(self._hold_up(way) for way in ways)
+        links = (link, self.link(link.dst, link.src)) * HANDSHAKE_ROUND_TRIPS
+        wait = sum(self._hold_up(direction) for direction in links)
         if not wait:
             return False
         host = self.hosts[link.src]
@@ -318,23 +324,23 @@ class Network:
         return True
 
     def _hold_up(self, link: Link) -> Micros:
-        """How much later than usual one TCP segment arrives, on a connection that no rule blocks."""
-        loss, extra, losing = link.loss, 0, []
+        """Draw the extra delay of one TCP segment on a connection that no rule blocks."""
+        loss, extra, loss_rules = link.loss, 0, []
         for rule in self.rules:
             if not _concerns(rule, link.port):
                 continue
-            what, value = rule.verdict(link.src, link.dst, True, self.env.now) or ("", 0)
-            if what == "delay":
+            action, value = rule.verdict(link.src, link.dst, True, self.env.now) or ("", 0)
+            if action == "delay":
                 extra += value
                 rule.hits += bool(value)
-            elif what == "lose":
+            elif action == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
                 if value:
-                    losing.append(rule)
-        return extra + _resends(link, loss, losing) if loss else extra
+                    loss_rules.append(rule)
+        return extra + _resends(link, loss, loss_rules) if loss else extra
 
     def blocks(self, rule: Rule, src: str, dst: str, port: int = PORT_CONTROL, transport: Transport = STREAM) -> bool:
-        """Does this rule block the connection that a stream's message from `src` to `dst` uses?"""
+        """Return whether the rule blocks the connection that a stream message from `src` to `dst` uses."""
         if not _concerns(rule, port):
             return False
         if rule.port:
@@ -345,11 +351,11 @@ class Network:
         return any(self.blocks(rule, link.src, link.dst, link.port, transport) for rule in self.rules)
 
     def _judge(self, link: Link, packet: Packet, transport: Transport, delay: Micros) -> Micros | None:
-        """Extra delay by rules and loss, or None when the packet does not arrive (now)."""
+        """Apply rules and loss to a packet. Return its extra delay, or None if it is lost or stalled."""
         stream = transport is STREAM or transport is REPLY
-        loss, extra, copies, losing = link.loss, 0, [], []
+        loss, extra, copies, loss_rules = link.loss, 0, [], []
         if stream and self.lossy and (loss >= 1 or (self.acknowledged and self._way(link.dst, link.src)[1] >= 1)):
-            return None  # the network is like that for the whole run, so there is nothing to wait for
+            return None  # this loss lasts for the whole run, so there is no point in stalling the message
         for rule in self.rules:
             if not _concerns(rule, link.port, stream):
                 continue
@@ -359,8 +365,8 @@ class Network:
                 verdict = rule.verdict(dst, src, stream, self.env.now)  # no acknowledgement comes back
             if verdict is None:
                 continue
-            what, value = verdict
-            if what == "drop":
+            action, value = verdict
+            if action == "drop":
                 rule.hits += self.has_power(link.dst)
                 self._close(link, rule, value)
                 if self._is_call_to_manager(link, packet):
@@ -369,24 +375,24 @@ class Network:
                     pushed = packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS
                     link.stall(self.env.now, (packet, transport), pushed)
                 return None
-            if what == "delay":
+            if action == "delay":
                 extra += value
                 rule.hits += bool(value) and self.has_power(link.dst)
-            elif what == "lose":
+            elif action == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
                 if value and self.has_power(link.dst):
-                    losing.append(rule)
-            elif what == "duplicate" and not stream:
+                    loss_rules.append(rule)
+            elif action == "duplicate" and not stream:
                 rule.hits += self.has_power(link.dst)
                 copies.append(value)
-        link.blocked = link.blocked and self._closed(link)  # for another protocol, or for other connections
+        link.blocked = link.blocked and self._closed(link)  # another protocol or connection may still be blocked
         if loss and stream:
-            return extra + _resends(link, loss, losing)
-        for later in copies:  # each copy is lost or not for itself
+            return extra + _resends(link, loss, loss_rules)
+        for copy_delay in copies:  # each copy is lost independently
             if not loss or link.passes(loss):
-                self._bring(packet.copy(), delay + extra + later)
+                self._bring(packet.copy(), delay + extra + copy_delay)
         if loss and not link.passes(loss):
-            for rule in losing:
+            for rule in loss_rules:
                 rule.hits += 1
             self.trace.note("datagram lost", self.env.now, link.src, link.dst)
             return None
@@ -396,7 +402,7 @@ class Network:
         return self.backs_off and packet.kind == CALL and link.port == PORT_CONTROL and not _is_for_peer(packet)
 
     def _call_again(self, link: Link, packet: Packet) -> Generator[simpy.Event, Any, None]:
-        """A blocked call passes with the first retransmission that finds the way open, if its caller still waits."""
+        """Resend a blocked call at the first retransmission that gets through, if its caller is still waiting."""
         assert self.guard is not None, "a call to a manager without a swarm"
         began = self.env.now
         for after in SYN_TIMES[1:] if self.guard.dials(packet) else RESEND_TIMES:
@@ -409,40 +415,40 @@ class Network:
                 return
 
     def has_power(self, node: str) -> bool:
-        """A packet for a host without power is lost with or without a rule."""
+        """Return whether the host has power. If not, its packets are lost regardless of any rule."""
         host = self.hosts[node]
         return host.up or host.refuses
 
-    def _close(self, link: Link, rule: Rule, why: str) -> None:
+    def _close(self, link: Link, rule: Rule, reason: str) -> None:
         if not link.blocked:
             link.blocked = True
             seq = rule.cause
             if link.port != PORT_GOSSIP:
-                seq = self.trace.record(MessageDropped(link.src, link.dst, why), self.env.now, rule.cause)
+                seq = self.trace.record(MessageDropped(link.src, link.dst, reason), self.env.now, rule.cause)
             self.silence(link.src, seq, link.dst, link.port)
 
     def _arrive(self, packet: Packet) -> None:
         host = self.hosts[packet.dst.node]
         if host.up:
             host.receive(packet)
-        elif host.refuses and packet.kind == CALL:  # the machine is there, the process is not: connection refused
+        elif host.refuses and packet.kind == CALL:  # the kernel is up but the engine is not
             port = port_of(packet.dst.machine)
             cause = self.silenced(packet.dst.node, packet.src.node, self.env.now, port) or packet.cause
-            back = Packet(packet.dst, packet.src, REFUSED, packet.body.id, cause)
-            self.carry(back, STREAM)
+            refusal = Packet(packet.dst, packet.src, REFUSED, packet.body.id, cause)
+            self.carry(refusal, STREAM)
 
-    # -- rules, and who must know that something changed --
+    # -- rules, and notifying machines of changes --
     def install(self, rule: Rule) -> None:
         self.rules.append(rule)
         self.peers.installed[rule] = self.env.now
         self.disturb("", rule.cause)
 
     def remove(self, rule: Rule, cause: int = 0) -> None:
-        """`cause`: the seq of the event that ended it."""
+        """Remove a rule. `cause` is the seq of the event that ended the fault."""
         self.rules.remove(rule)
         del self.peers.installed[rule]
-        unaware, self._unaware = self._unaware, {}
-        for (name, node), reset in unaware.items():
+        blocked_resets, self._unaware = self._unaware, {}
+        for (name, node), reset in blocked_resets.items():
             if self.hosts[name].up and (self.hosts[node].up or self.hosts[node].refuses):
                 self._reset(name, node, reset)
         self._release(cause or rule.cause)
@@ -451,11 +457,11 @@ class Network:
         self.disturb("", cause or rule.cause)
 
     def held_up(self, until: Micros) -> None:
-        """A fault is over, and some messages are late until then: what is healthy can still fail."""
+        """Record that an ended fault still delays messages until `until`, so healthy exchanges can still fail."""
         self._late_until = max(self._late_until, until - LATE)
 
     def _release(self, cause: int) -> None:
-        """Streams that stalled go on: the sender's retransmission timer finds the way open."""
+        """Resume the stalled streams that are no longer blocked, as the sender's retransmission would."""
         for link in [link for link in self._links.values() if link.blocked]:
             link.blocked = self._closed(link)
             if not link.blocked and self.guard is not None and link.port == PORT_CONTROL:
@@ -467,13 +473,13 @@ class Network:
         return self._blocked(link, stalled[1])
 
     def separates(self, packet: Packet) -> bool:
-        """Would it need a connection that does not stand?"""
+        """Return whether the packet needs a connection between two managers that cannot connect."""
         if packet.dst.machine != PEERS or self.guard is None:
             return False
         return self.guard.parted(packet.src.node, packet.dst.node, packet.cause) is not None
 
     def open(self, src: str, dst: str) -> bool:
-        """Are both hosts on, and can `src` connect to the managers' port of `dst`?"""
+        """Return whether both hosts are up and `src` can connect to the manager port of `dst`."""
         blocked = (
             rule.blocks(src, dst) or (not rule.port and rule.blocks(dst, src))
             for rule in self.rules
@@ -482,68 +488,68 @@ class Network:
         return self.hosts[src].up and self.hosts[dst].up and not any(blocked)
 
     def _closed(self, link: Link) -> bool:
-        """Does a rule block anything on that link: datagrams, requests or replies?"""
+        """Return whether a rule blocks any traffic on the link: datagrams, requests or replies."""
         if any(rule.blocks(link.src, link.dst) for rule in self.rules if rule.port in (0, link.port)):
             return True
         return self._blocked(link, STREAM) or self._blocked(link, REPLY)
 
     def disturb(self, node: str, cause: int = 0) -> None:
-        """A rule or a host changed, by event `cause`: wake the machines that sleep while all is quiet."""
+        """Wake the machines that skip heartbeats or probes, because event `cause` changed a rule or a host."""
         for address in list(self.sleepers):
             host = self.hosts[address.node]
             if host.up:
                 host.wake(address.machine, Disturbed(node), cause)
 
     def quiet(self, *nodes: str) -> bool:
-        """Must every healthy exchange among `nodes` succeed? (The dice of rules are not asked.)"""
+        """Return whether every exchange among `nodes` is certain to succeed. This draws no random numbers."""
         if self.apart or self.env.now < self._late_until or self._disturbed(nodes, PORT_CONTROL):
             return False
         if self.peers.down and self.peers.waits_among(nodes):
             return False
-        unwell = self.unwell
-        return not unwell or all(node not in unwell for node in nodes)
+        disturbed = self.unwell
+        return not disturbed or all(node not in disturbed for node in nodes)
 
     def _disturbed(self, nodes: Collection[str], port: int) -> bool:
-        """May a packet to that port get lost or late between two of them that are on?"""
+        """Return whether a packet to `port` can be lost or delayed between two of `nodes` that are up."""
         if self.lossy or self.exact:
             return True
         return bool(self.rules) and any(rule.port in (0, port) and rule.touches(nodes) for rule in self.rules)
 
     def unwell_in_gossip(self, node: str) -> Collection[str] | None:
-        """Who cannot take part in gossip, as `node` finds; None: no exchange of its own is sure."""
+        """Return the hosts that cannot gossip with `node`, or None if any of its exchanges could fail."""
         if node in self.unwell or self._disturbed(self.hosts, PORT_GOSSIP):
             return None
         return self.unwell if self.ciphers is None else {**self.unwell, **self.ciphers.strangers(node)}
 
-    def condition(self, node: str, well: bool) -> None:
-        """A host went on or off, its software takes part or not, its disk is troubled or not."""
-        if well == (node in self.unwell):
+    def condition(self, node: str, healthy: bool) -> None:
+        """Record whether a host is healthy: up, responsive and without a disk fault."""
+        if healthy == (node in self.unwell):
             others = (name for name in self.unwell if name != node)
-            self.unwell = dict.fromkeys(others if well else (*others, node))
+            self.unwell = dict.fromkeys(others if healthy else (*others, node))
 
-    # -- who fell silent, for causes --
-    def silence(self, node: str, seq: int, heard_by: str | None = None, port: int = 0) -> None:
-        """`node` cannot be heard (by `heard_by`, or by anyone) because of event `seq`; on that port, or on all."""
-        self._silences.setdefault(node, []).append((self.env.now, seq, heard_by, port))
+    # -- finding the cause of a timeout --
+    def silence(self, node: str, seq: int, receiver: str | None = None, port: int = 0) -> None:
+        """Record that event `seq` cut `node` off from `receiver` (default: all hosts) on `port` (default: all)."""
+        self._silences.setdefault(node, []).append((self.env.now, seq, receiver, port))
 
     def silenced(self, node: str, by: str, since: Micros, port: int = PORT_CONTROL) -> int:
-        """The event that silenced `node` (on its way to `by`, or altogether) at or after `since`; 0 if none.
+        """Return the seq of the event that cut `node` off from `by` at or after `since`, or 0 if there is none.
 
-        A silence that began earlier counts while it lasts: the node is off, or its way to `by` is closed. Where neither
-        is found, an event that silenced it towards somebody else does, for that may be who stands in between.
+        An earlier event counts while its effect lasts: the node is still off, or the link is still blocked. Failing
+        that, use an event that cut the node off from another host, because that host may be a relay.
         """
         best = 0
         host = self.hosts[node]
         link = self._links.get((node, by, port))
         off, closed = not (host.up and host.serves), link is not None and link.blocked
-        for at, seq, heard_by, closed_port in reversed(self._silences.get(node, ())):
+        for at, seq, receiver, closed_port in reversed(self._silences.get(node, ())):
             if closed_port not in (0, port):
                 continue
             if at < since and not off and not closed:
                 break
-            if heard_by is None and (off or at >= since):
+            if receiver is None and (off or at >= since):
                 return seq
-            if heard_by == by and (closed or at >= since):
+            if receiver == by and (closed or at >= since):
                 return seq
             if at >= since:
                 best = best or seq
@@ -551,7 +557,7 @@ class Network:
 
     # -- hosts --
     def hang_up(self, node: str) -> None:
-        """A host went off: what its streams would have sent again, and what was on its way to it, is gone."""
+        """Drop the stalled stream messages to and from a host that went off."""
         if self.guard is not None:
             self.guard.forget(node)
         if not self.has_power(node):
@@ -561,37 +567,37 @@ class Network:
                 link.hang_up()
 
     def reset_connections(self, node: str, cause: int) -> None:
-        """A process died, or came back after a loss of power: nobody's connection to it is good any more.
+        """Reset all connections to a node whose engine died or is starting after a power loss.
 
-        Every host that can be reached learns it, after all that its streams brought before; the others when they can.
+        A reachable host sees the reset after the node's earlier messages. Other hosts see it once they are reachable.
         """
         for name, host in self.hosts.items():
             if name != node and host.up:
                 self._reset(name, node, cause)
 
     def _reset(self, name: str, node: str, cause: int) -> None:
-        """A reset is a single packet that is not acknowledged. A firewall stops it only if it allows no connection."""
+        """Send a reset: a single, unacknowledged packet. A firewall stops it only if it allows no connection."""
         link = self.link(node, name)
         extra = 0
         for rule in self.rules:
             if not _concerns(rule, link.port) or (rule.port and not self._blocked(link, REPLY)):
                 continue
-            what, value = rule.verdict(node, name, True, self.env.now) or ("", 0)
-            if what == "drop":
+            action, value = rule.verdict(node, name, True, self.env.now) or ("", 0)
+            if action == "drop":
                 rule.hits += 1
                 self._unaware[name, node] = cause
                 return
-            extra += value if what == "delay" else 0
+            extra += value if action == "delay" else 0
         self.peers.closed.add((name, node))
         delay = link.in_order(self.env.now, link.draw() + extra)
         timeout = simpy.Timeout(self.env, delay, (self.hosts[name], node, cause))
         timeout.callbacks.append(_lost)
 
 
-def _resends(link: Link, loss: float, losing: Sequence[Rule]) -> Micros:
-    """The extra time of a stream's message, counted as a hit of the rules that lose packets."""
+def _resends(link: Link, loss: float, loss_rules: Sequence[Rule]) -> Micros:
+    """Draw a stream message's retransmission delay, and credit it to the rules that lose packets."""
     extra = link.resends(loss)
-    for rule in losing:
+    for rule in loss_rules:
         rule.hits += bool(extra)
     return extra
 

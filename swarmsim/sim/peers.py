@@ -1,11 +1,11 @@
-"""The connections between managers while they are down: what TCP and gRPC do until they carry messages again.
+"""Models how TCP and gRPC recover a connection between two managers that has gone down.
 
 Each manager keeps one gRPC connection to each other member, for Raft messages, health checks and forwarded requests
-(SwarmKit manager/state/raft/transport). It has no gRPC keep-alive, and a send that times out does not close it. So when
-the peer falls silent, nothing passes until Linux retransmits, which may be long after the peer is back. A connection
-that was closed or reset is dialled again with gRPC's backoff. A connection that works costs nothing here.
+(SwarmKit manager/state/raft/transport). It has no gRPC keep-alive, and a send that times out does not close it. If the
+peer goes silent, nothing passes until Linux retransmits, which may be long after the peer is back. A connection that
+was closed or reset is dialed again with gRPC's backoff. A working connection has no overhead here.
 
-Leaves out: a message that has timed out is never delivered, and a new connection takes no time.
+Simplifications: a message that has timed out is never delivered, and opening a new connection takes no time.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 JIFFY: Micros = 4_000
 MAX_RETRANSMIT: Micros = 120 * SECOND
 WHEEL_SLOTS, WHEEL_STEP = 63, 8
-# ARP trusts an address for 15 to 45 s, waits 5 s, and then asks three times, a second apart (net.ipv4.neigh).
+# ARP trusts an address for 15 to 45 s, waits 5 s, and then sends three requests, a second apart (net.ipv4.neigh).
 ARP_REACHABLE = (15 * SECOND, 45 * SECOND)
 ARP_DELAY: Micros = 5 * SECOND
 ARP_TIMES = (0, SECOND, 2 * SECOND)
@@ -37,12 +37,12 @@ ARP_LIMIT: Micros = 3 * SECOND
 # Go probes an idle connection after 15 s and every 15 s from then on, and closes it after 9 probes.
 KEEP_ALIVE: Micros = 15 * SECOND
 IDLE_LIMIT: Micros = 10 * KEEP_ALIVE
-#: A gRPC server sets TCP_USER_TIMEOUT. It resets the connection when its data, or a probe, stays unanswered so long.
+#: A gRPC server sets TCP_USER_TIMEOUT, so it resets a connection whose data or probe is unanswered for this long.
 SERVER_TIMEOUT: Micros = 20 * SECOND
 # gRPC's `minConnectTimeout` and default backoff, with SwarmKit's maximum (transport.go `dial`).
 DIAL_LIMIT: Micros = 20 * SECOND
 BACKOFF, MAX_BACKOFF, BACKOFF_FACTOR, BACKOFF_JITTER = SECOND, 8 * SECOND, 1.6, 0.2
-#: transport/peer.go `msgc`.
+#: The capacity of a peer's message queue (transport/peer.go `msgc`).
 QUEUE_LIMIT = 4096
 
 Steps = Generator[simpy.Event, None, None]
@@ -54,13 +54,13 @@ class Peers:
     def __init__(self, network: Network) -> None:
         self.network = network
         self.down: dict[tuple[str, str], Outage] = {}
-        self.closed: set[tuple[str, str]] = set()  # the next message dials
-        self.installed: dict[Rule, Micros] = {}  # when each rule was
-        self.power_lost: dict[str, Micros] = {}  # when each host last lost it
+        self.closed: set[tuple[str, str]] = set()  # the next message on these connections must dial first
+        self.installed: dict[Rule, Micros] = {}  # the time at which each rule was installed
+        self.power_lost: dict[str, Micros] = {}  # the time of each host's last power loss
         self._dice: dict[tuple[str, str], Random] = {}
 
     def holds(self, packet: Packet) -> bool:
-        """Take the packet if its connection is down. It is then sent later, or fails."""
+        """Take over the packet if its connection is down, and return whether it was. It is sent later, or fails."""
         pair = packet.src.node, packet.dst.node
         outage = self._outage(pair) if self.down else None
         if outage is None:
@@ -81,7 +81,7 @@ class Peers:
         return None if guard is None else guard.peer(src, dst)
 
     def _outage(self, pair: tuple[str, str]) -> Outage | None:
-        """A manager that restarts, or a member that joins again, gets a new connection."""
+        """Return the connection's outage, if any. A restarted manager or rejoined member gets a new connection."""
         outage = self.down.get(pair)
         if outage is not None and outage.peer != self.peer(*pair):
             del self.down[pair]
@@ -103,22 +103,22 @@ class Peers:
         return self.listens(dst) and not (self.network.rules and self.blocking(src, dst))
 
     def has_failed(self, src: str, dst: str) -> bool:
-        """Did the last message fail? Then the transport counts the peer as inactive."""
+        """Return whether the last message failed, in which case the transport considers the peer inactive."""
         outage = self._outage((src, dst)) if self.down else None
         return outage is not None and self.network.env.now >= outage.fails_at
 
     def waits_among(self, nodes: Collection[str]) -> bool:
-        """Is a connection between two of them still down, although its peer listens?"""
+        """Return whether a connection between two of `nodes` is still down although its peer is listening."""
         pairs = [(src, dst) for src, dst in self.down if src in nodes and dst in nodes and self.listens(dst)]
         return any(self._outage(pair) is not None for pair in pairs)
 
     def record_delays(self, cause: int) -> None:
-        """A rule has ended, or a manager listens again."""
+        """Record the remaining delay of each outage, after a rule has ended or a manager is listening again."""
         for outage in list(self.down.values()):
             outage.record_delay(cause)
 
     def started(self, node: str, other: str) -> None:
-        """A manager dials its peers when it starts, and they dial it."""
+        """Update the connections between `other` and a starting manager. Each side dials the other."""
         for pair in ((node, other), (other, node)):
             if self.connects(*pair):
                 self.closed.discard(pair)
@@ -127,25 +127,25 @@ class Peers:
 
 
 class Outage:
-    """The connection from `src` to `dst`, from the first message that does not pass until it works again."""
+    """An outage of the connection from `src` to `dst`, from the first blocked message until it recovers."""
 
-    def __init__(self, peers: Peers, src: str, dst: str, peer: object, dice: Random) -> None:
+    def __init__(self, peers: Peers, src: str, dst: str, peer: object, random_source: Random) -> None:
         self.peers = peers
         self.network = peers.network
         self.env = peers.network.env
-        self.src, self.dst, self.peer, self.dice = src, dst, peer, dice
+        self.src, self.dst, self.peer, self.dice = src, dst, peer, random_source
         self.fails_at: Micros = self.env.now + STALL_LIMIT
         self._fails_fast = False  # gRPC's TRANSIENT_FAILURE: a dial has failed
-        self._waiting: deque[tuple[Micros, Packet]] = deque()  # with the time at which each is given up
+        self._waiting: deque[tuple[Micros, Packet]] = deque()  # (deadline, packet)
         self._queue_free_at: Micros = 0
         self._next_try: Micros = 0
-        self._recorded: Micros = 0  # the last such time that is in the trace
+        self._recorded: Micros = 0  # the last `_next_try` that was recorded in the trace
         self._how = "retransmits"
         self._cause = 0
         self.env.process(self._run())
 
     def add(self, packet: Packet) -> None:
-        """Raft messages are sent one at a time, and each waits for 2 s. So a leader's queue grows, and arrives late."""
+        """Queue a packet. Raft messages wait one at a time, 2 s each, so a leader's queue grows and arrives late."""
         now = self.env.now
         if self._fails_fast:
             self.network.refuse(packet)
@@ -172,12 +172,12 @@ class Outage:
                     self.network.carry(packet, STREAM)
 
     def _is_over(self) -> bool:
-        """Does the peer's kernel answer, with an acknowledgement or a reset? Or does nobody care any more?"""
+        """Return whether the peer's kernel responds (with an acknowledgement or a reset), or the outage is obsolete."""
         answers = self.network.has_power(self.dst) and not self.peers.blocking(self.src, self.dst)
         return answers or not self.peers.is_current(self)
 
     def _hears_peer(self) -> bool:
-        """Do the peer's packets arrive? A rule for one port lets ARP and replies pass."""
+        """Return whether the peer's packets arrive. A rule for a single port lets ARP and replies pass."""
         cut = any(not rule.port and rule.blocks(self.dst, self.src) for rule in self.network.rules)
         return self.network.has_power(self.dst) and not cut
 
@@ -197,14 +197,14 @@ class Outage:
 
     # -- TCP --
     def _retransmit(self) -> Steps:
-        """Until a retransmission is answered or the connection ends (net/ipv4/tcp_timer.c).
+        """Wait until a retransmission is answered or the connection ends (net/ipv4/tcp_timer.c).
 
         The timeout doubles each time. Once ARP fails, the resulting ICMP error undoes the doubling (RFC 6069).
         """
         if self._is_over():
             return
-        began, silent_since = self.env.now, self._silent_since()
-        if began - silent_since >= IDLE_LIMIT:
+        started_at, silent_since = self.env.now, self._silent_since()
+        if started_at - silent_since >= IDLE_LIMIT:
             return
         # The first packet on a connection after an acknowledgement confirms the address. The last such packet is the
         # keep-alive probe on the idle connection that the peer opened.
@@ -213,8 +213,8 @@ class Outage:
         reset_at = self._server_gives_up_at(silent_since)
         round_trip = self.network.link(self.src, self.dst).low + self.network.link(self.dst, self.src).low
         timeout = RETRANSMIT + (round_trip // JIFFY + 1) * JIFFY
-        due = began + timeout  # the tail loss probe, which does not count for the backoff
-        while due - began < GIVE_UP:
+        due = started_at + timeout  # the tail loss probe, which does not count for the backoff
+        while due - started_at < GIVE_UP:
             if reset_at is not None and reset_at < due:
                 yield self._sleep_until(reset_at)
                 if self._hears_peer() and self.peers.power_lost.get(self.dst, -1) < silent_since:
@@ -235,7 +235,11 @@ class Outage:
         return min(times)
 
     def _server_gives_up_at(self, silent_since: Micros) -> Micros | None:
-        """A server that still receives has a response unacknowledged. Otherwise its second probe finds the timeout."""
+        """Return the time at which the peer's server resets the connection, or None if the peer has no power.
+
+        A server that still receives times out on an unacknowledged response. Otherwise it times out at its second
+        probe.
+        """
         if not self.network.has_power(self.dst):
             return None
         receives = not any(rule.blocks(self.src, self.dst) for rule in self.peers.blocking(self.src, self.dst))
@@ -250,14 +254,14 @@ class Outage:
 
     # -- gRPC --
     def _dial(self) -> Steps:
-        """Until the peer accepts a connection (grpc-go clientconn.go `resetTransportAndUnlock`)."""
+        """Redial until the peer accepts a connection (grpc-go clientconn.go `resetTransportAndUnlock`)."""
         backoff, jitter = float(BACKOFF), 0.0
         while True:
-            began = self.env.now
+            started_at = self.env.now
             times, limit = (SYN_TIMES, DIAL_LIMIT) if self._hears_peer() else (ARP_TIMES, ARP_LIMIT)
             for after in (*times, limit):
                 if after:
-                    yield self._sleep_until(began + after)
+                    yield self._sleep_until(started_at + after)
                 if self._is_over():
                     break
             if not self.peers.is_current(self) or self.peers.connects(self.src, self.dst):

@@ -1,8 +1,8 @@
-"""The program in a container, when it runs but does not work: it hangs, or a service that it needs is not serving.
+"""Models a container whose program runs but does not work: it hangs, or a service that it needs is unavailable.
 
-Such a container fails its requests. What else happens depends on the reaction to each problem: it exits after a
-timeout, it fails its health probes, or nothing happens and the swarm never notices. Containers without such a problem
-need no `Program`, because the result of their health check is known in advance (`api.health.first_verdict`).
+Such a container fails its requests. Each problem also has a *reaction*: the container exits after a timeout, it fails
+its health probes, or nothing happens and the swarm never notices. Containers without such a problem need no `Program`,
+because the result of their health check is known in advance (`api.health.first_verdict`).
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
 
 
 class Program:
-    """Created for a container that runs or is about to. From then on it runs the container's health probes."""
+    """The problems of one running or starting container. Once created, it runs the container's health probes."""
 
     def __init__(self, engine: Runtime, container: Container) -> None:
         assert container.started_at is not None, f"{container.name} has not started"
@@ -44,16 +44,18 @@ class Program:
         return all(key in keys for key in self._problems)
 
     def fail(self, key: str, needs: str, reaction: str, cause: int) -> None:
-        """A problem begins. `needs` is the service that is missing, or "" if the program hangs."""
-        c = self.container
+        """Start a problem. `needs` is the missing service, or "" if the program hangs."""
+        container = self.container
         if reaction == UNHEALTHY and self._probes is None:
             reaction = FAIL
         within = 0
         if reaction == EXIT:
-            within = self.engine.draw("needs", c.spec, self.behaviour.needs_timeout)
+            within = self.engine.draw("needs", container.spec, self.behaviour.needs_timeout)
         elif reaction == UNHEALTHY and self._probes is not None:
             within = self._probes.longest_to_notice
-        event = ContainerFailing(c.node, c.task, c.name, c.service, needs, reaction, within)
+        event = ContainerFailing(
+            container.node, container.task, container.name, container.service, needs, reaction, within
+        )
         seq = self.engine.record(event, cause)
         self._problems[key] = (reaction, seq)
         if reaction == EXIT:
@@ -65,11 +67,11 @@ class Program:
         self.fail(key, "", UNHEALTHY, cause)
 
     def recover(self, key: str, needs: str, cause: int) -> None:
-        """A problem is over. A container that has been declared unhealthy is stopped all the same."""
-        c = self.container
+        """End a problem. A container that was already declared unhealthy is still stopped."""
+        container = self.container
         del self._problems[key]
-        if c.running and not self._problems and c.health is not Health.UNHEALTHY:
-            event = ContainerRecovered(c.node, c.task, c.name, c.service, needs)
+        if container.running and not self._problems and container.health is not Health.UNHEALTHY:
+            event = ContainerRecovered(container.node, container.task, container.name, container.service, needs)
             self._cause = self.engine.record(event, cause)
 
     def _give_up(self, key: str, seq: int) -> None:
@@ -83,15 +85,15 @@ class Program:
             self.env.timeout(self._probes.next_after(self._age) - self._age).callbacks.append(self._probe)
 
     def _probe(self, _: object) -> None:
-        c, probes = self.container, self._probes
+        container, probes = self.container, self._probes
         assert probes is not None
         self._probing = False
-        if not self.engine.probes(c) or c.health is Health.UNHEALTHY:
+        if not self.engine.probes(container) or container.health is Health.UNHEALTHY:
             return
         problem = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
-        passed = not problem and self._age >= c.able
+        passed = not problem and self._age >= container.able
         health = probes.record(self._age, passed)
-        if health is not c.health:
-            self.engine.set_health(c, health, problem or self._cause or c.start_event)
+        if health is not container.health:
+            self.engine.set_health(container, health, problem or self._cause or container.start_event)
         if not passed:
             self._schedule_probe()

@@ -1,10 +1,9 @@
-"""The registry that all nodes and clients ask for images. What nobody says of it is assumed: it has every image.
+"""The image registry that all nodes and clients use. It has every image, unless the scenario says otherwise.
 
-An image is pushed before the run and may be pushed anew: its name is then that of another version. Versions are told
-apart by their digests, made from the image's name and how often it was pushed. The old ones stay there under theirs.
+Each image is pushed before the run. Pushing it again moves its name to a new version, and old versions stay available
+by digest. A digest is derived from the image's name and the number of pushes.
 
-Where a run says nothing of the registry, nothing about an image can change, and digests would make no difference: it
-has none then.
+If a scenario does not mention the registry, images cannot change, and digests are left out.
 """
 
 from __future__ import annotations
@@ -19,45 +18,46 @@ from typing import NamedTuple
 from ..api.specs import Platform, Times
 from ..api.values import Micros
 
-#: Of an image: the platforms that it is made for, none: for all; None: no registry has it.
+#: Image -> the platforms that it is built for. An empty tuple means all platforms, and None a missing image.
 Images = Mapping[str, tuple[Platform, ...] | None]
 
 
-#: An engine gives up after this long (moby registry/auth.go `PingV2Registry`).
+#: An engine gives up on an unreachable registry after this long (moby registry/auth.go `PingV2Registry`).
 PATIENCE: Micros = 15_000_000
-#: How long it takes until a pull is denied.
+#: The time that a denied pull takes.
 DENIED_AFTER: Micros = 500_000
 
 
 @dataclass(eq=False)
 class Trouble:
-    """Nodes for which the registry is slow by so much, or unreachable (None)."""
+    """An active fault that slows the pulls of `nodes` by `by`, or makes the registry unreachable if `by` is None."""
 
     nodes: frozenset[str]
     by: Times | None
     dice: Random
-    hits: int = 0  # how often it made a difference
+    hits: int = 0  # the number of requests affected
 
 
 @dataclass(eq=False)
 class Expiry:
-    """Nodes whose pulls are denied if the service's credentials were sent before `at`. `cause`: the fault's event."""
+    """An active fault that denies the pulls of `nodes` if the service's credentials were sent before `at`."""
 
     nodes: frozenset[str]
     at: Micros
+    #: The seq of the fault's event.
     cause: int
-    hits: int = 0  # how often it made a difference
+    hits: int = 0  # the number of requests affected
 
 
 class Denial(NamedTuple):
-    """Why a pull is denied, and the event that is responsible (0: none)."""
+    """The reason why a pull is denied, and the seq of the event that caused it, or 0."""
 
     why: str
     cause: int = 0
 
 
 class Registry:
-    """By the image's name as the client sends it: with its tag, without `docker.io/library`."""
+    """The registry. Image names are in the form that the client sends: with a tag, without `docker.io/library`."""
 
     def __init__(self, images: Images | None = None, digests: bool = False, private: Iterable[str] = ()) -> None:
         self.images = dict(images or {})
@@ -75,33 +75,38 @@ class Registry:
         return self._known(image) or ()
 
     def _known(self, image: str) -> tuple[Platform, ...] | None:
-        """A name with a digest is the one that it has without, unless something is said of that very version."""
+        """Look up an image's platforms. A name with a digest falls back to the entry for the name without it."""
         return self.images.get(image, self.images.get(image.partition("@")[0], ()))
 
     def digest(self, image: str) -> str:
-        """Of the version that the name means now; "" where it has none."""
-        name, _, written = image.partition("@")
+        """Return the digest that the name currently refers to, or "" if there is none."""
+        name, _, explicit_digest = image.partition("@")
         if not self.digests or not self.has(image):
             return ""
         return (
-            written or self._copied.get(name) or f"sha256:{sha256(f'{name} {self._pushed[name]}'.encode()).hexdigest()}"
+            explicit_digest
+            or self._copied.get(name)
+            or f"sha256:{sha256(f'{name} {self._pushed[name]}'.encode()).hexdigest()}"
         )
 
     def push(self, image: str, platforms: tuple[Platform, ...] = (), digest: str = "") -> str:
-        """From now on the name means `digest`, or a new one, which is returned. By default the platforms stay."""
+        """Point the name at `digest` or at a new version, and return its digest. Platforms are kept by default."""
         self._copied[image] = digest
         self._pushed[image] += 1
         self.images[image] = platforms or self.platforms(image)
         return self.digest(image)
 
     def reaches(self, node: str) -> bool:
-        blocking = [trouble for trouble in self.troubles if node in trouble.nodes and trouble.by is None]
-        for trouble in blocking:
-            trouble.hits += 1
+        blocking = [fault for fault in self.troubles if node in fault.nodes and fault.by is None]
+        for fault in blocking:
+            fault.hits += 1
         return not blocking
 
     def denies(self, node: str, image: str, credentials: Micros | None) -> Denial | None:
-        """`credentials`: when they were sent. If no image is declared private, credentials expire for all images."""
+        """Return the reason to deny a pull, or None. `credentials` is the time at which they were sent.
+
+        If no image is declared private, credentials expire for all images.
+        """
         private = any(is_within(image, prefix) for prefix in self.private)
         if private and credentials is None:
             return Denial("no credentials")
@@ -112,27 +117,27 @@ class Registry:
         return None
 
     def slower(self, node: str) -> Micros:
-        """How much longer a pull takes that this node begins now."""
+        """Draw the extra time that faults add to a pull that this node starts now."""
         extra = 0
-        for trouble in self.troubles:
-            if trouble.by and node in trouble.nodes:
-                trouble.hits += 1
-                extra += trouble.dice.randint(*trouble.by)
+        for fault in self.troubles:
+            if fault.by and node in fault.nodes:
+                fault.hits += 1
+                extra += fault.dice.randint(*fault.by)
         return extra
 
 
 def repository(image: str) -> str:
-    """Its name without tag and digest; a colon before the last slash is a port's."""
+    """Return the image's name without tag and digest. A colon before the last slash belongs to a port."""
     folder, slash, last = image.partition("@")[0].rpartition("/")
     return f"{folder}{slash}{last.partition(':')[0]}"
 
 
 def is_within(image: str, prefix: str) -> bool:
-    """Is `prefix` the image, its repository, or a registry or namespace that holds it?"""
+    """Return whether `prefix` is the image, its repository, or a registry or namespace that contains it."""
     return prefix in (image.partition("@")[0], repository(image)) or image.startswith(f"{prefix}/")
 
 
 def kept_as(image: str) -> str:
-    """The name by which an engine keeps an image: where it has a digest, the tag says nothing (`docker images`)."""
+    """Return the name under which an engine stores an image. A digest replaces the tag, as in `docker images`."""
     _, at, digest = image.partition("@")
     return f"{repository(image)}@{digest}" if at else image

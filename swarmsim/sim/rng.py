@@ -1,7 +1,7 @@
-"""Named random streams: a draw added in one place moves nothing elsewhere.
+"""Named random streams, so that an extra draw in one place does not change the numbers drawn elsewhere.
 
-`stream(7, "latency", "m1", "w2")` gives the same sequence in every process: the seed is text, which CPython
-hashes with SHA-512, not with the process's hash seed.
+`stream(7, "latency", "m1", "w2")` gives the same sequence in every process, because CPython hashes a string seed with
+SHA-512 and not with the process's hash seed.
 """
 
 from __future__ import annotations
@@ -10,5 +10,5 @@ from random import Random
 
 
 def stream(seed: int, *names: str) -> Random:
-    """The stream of that name under that seed."""
+    """Return a new generator that depends only on the seed and the names."""
     return Random("/".join((str(seed), *names)))

@@ -1,8 +1,8 @@
-"""A storage system behind a CSI driver: physics. What it has made, who can reach it, and how long it takes to answer.
+"""The storage system behind a CSI (Container Storage Interface) plugin: its volumes and its response times.
 
-One `Storage` serves all hosts that have its plugin installed (`engine.storage`); it obeys the calls of `api.csi`, from
-the leader (the controller's) and from the nodes. Times are assumed, not measured. What it is asked twice it does once,
-as the Container Storage Interface demands. A host without the plugin fails every call.
+One `CsiBackend` serves all hosts that have its plugin installed (`engine.storage`). It handles the calls in `api.csi`,
+from both the leader and the nodes. Calls are idempotent, as CSI requires. Response times are assumed, not measured. On
+a host without the plugin, every call fails.
 """
 
 from __future__ import annotations
@@ -35,21 +35,20 @@ TOO_LATE = "rpc error: code = DeadlineExceeded desc = context deadline exceeded"
 
 @dataclass
 class Storage:
-    """`accessible`: where a volume of that name can be reached, if not where its spec asks.
-
-    `broken`: calls that fail, with the error's text.
-    """
+    """The volumes of one CSI plugin, and the nodes on which they are published and mounted."""
 
     driver: str
     latency: Times = (100_000, 100_000)
+    #: Volume name -> the topologies from which it can be reached, if they differ from those in its spec.
     accessible: Mapping[str, tuple[Topology, ...]] = field(default_factory=dict)
+    #: Type of call that fails -> its error text.
     broken: dict[type, str] = field(default_factory=dict)
     made: dict[str, VolumeInfo] = field(default_factory=dict)  # by the volume's name
     published: dict[tuple[str, str], None] = field(default_factory=dict)  # (volume, the driver's id of a node)
     mounted: dict[tuple[str, str], None] = field(default_factory=dict)  # (volume, host)
 
     def ask(self, driver: Driver, command: Any, name: str) -> simpy.Event:
-        """Answered after the latency, which is drawn by host and call; a plugin of another name is not there."""
+        """Handle a call after a random latency. It fails immediately if `name` is another plugin."""
         env, host = driver.host.env, driver.host
         done = simpy.Event(env)
         if name != self.driver:
@@ -88,13 +87,13 @@ class Storage:
         if name not in self.made:
             capacity = command.volume.spec.capacity_range
             size = capacity.required_bytes if capacity is not None else 0
-            wanted = command.volume.spec.accessibility
-            where = self.accessible.get(name, wanted.requisite if wanted is not None else ())
-            self.made[name] = VolumeInfo(f"{self.driver}/{name}", size, {}, where)
+            requirement = command.volume.spec.accessibility
+            topologies = self.accessible.get(name, requirement.requisite if requirement is not None else ())
+            self.made[name] = VolumeInfo(f"{self.driver}/{name}", size, {}, topologies)
         return self.made[name]
 
 
 def driver_of(command: Any) -> str:
-    """The name of the plugin that a call is for."""
+    """Return the name of the plugin that a call is addressed to."""
     name: str = command.assignment.driver if type(command) in (NodePublish, NodeUnpublish) else command.driver
     return name

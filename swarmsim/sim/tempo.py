@@ -1,7 +1,7 @@
-"""How fast a host's software works: as fast as it can, slower, or not at all while its process is stopped.
+"""Slows down or freezes a host's software, for the `slow` and `freeze` faults.
 
-What arrives is held back here, between the network and the machines. A host that was never slow or frozen has no
-`Tempo`, and costs nothing.
+A `Throttle` holds back incoming packets between the network and the host's machines (its protocol state machines). A
+host gets one only when it is first slowed or frozen, so other hosts have no overhead.
 """
 
 from __future__ import annotations
@@ -22,15 +22,15 @@ if TYPE_CHECKING:
 
 @dataclass(eq=False)
 class Slowness:
-    """Each message is served `by` later while it lasts."""
+    """An active `slow` fault, which delays each message by a time in the range `by`."""
 
     by: tuple[Micros, Micros]
     rng: Random
-    hits: int = 0  # how often it made a difference
+    hits: int = 0  # the number of messages affected
 
 
 class Tempo:
-    """Of one host, from its first trouble on. A process that dies is frozen no more, and what waited for it is lost."""
+    """The slowdowns and freezes of one host. A crash ends a freeze and discards the packets held back."""
 
     @classmethod
     def of(cls, host: Host) -> Tempo:
@@ -42,19 +42,19 @@ class Tempo:
         self.host = host
         self._serve = host.receive
         self._slow: list[Slowness] = []
-        self._free_at: Micros = 0  # nothing is served before this: messages keep their order
+        self._free_at: Micros = 0  # no packet is delivered before this time, which keeps them in order
         self._freezes = 0
         self._stopped: list[Driver] = []
-        self._idle: list[Driver] = []  # those of them that waited for nothing but a message
-        self._held: list[Packet] = []  # what the kernel keeps for a process that is stopped
+        self._idle: list[Driver] = []  # the stopped drivers that were not in a handler
+        self._held: list[Packet] = []  # the packets that the kernel buffers for the frozen process
         self._lives = 0
         host.receive = self._take  # type: ignore[method-assign]
         host.on_crash.append(self._died)
 
     # -- slow --
-    def slow_down(self, by: tuple[Micros, Micros], dice: Random) -> Slowness:
-        """It begins; several add up."""
-        slowness = Slowness(by, dice)
+    def slow_down(self, by: tuple[Micros, Micros], rng: Random) -> Slowness:
+        """Start a slowdown. The delays of overlapping slowdowns add up."""
+        slowness = Slowness(by, rng)
         self._slow.append(slowness)
         return slowness
 
@@ -68,13 +68,13 @@ class Tempo:
         return self._freezes > 0
 
     def freeze(self, cause: int) -> None:
-        """All its machines stop where they stand."""
+        """Suspend all machines of the host."""
         self._freezes += 1
         if self._freezes > 1:
             return
         self.host.serves = False
         self.host.network.silence(self.host.name, cause)
-        self.host.network.disturb(self.host.name, cause)  # its own machines hear it, too, and wait in earnest
+        self.host.network.disturb(self.host.name, cause)  # its own machines stop skipping heartbeats too
         self._stopped = [driver for name, driver in self.host.drivers.items() if name != "client"]
         self._idle = [driver for driver in self._stopped if not driver.busy]
         for driver in self._stopped:
@@ -83,7 +83,7 @@ class Tempo:
             driver.busy = True
 
     def thaw(self, cause: int) -> None:
-        """They go on: first with what they waited for, then with what rang and arrived meanwhile."""
+        """Resume the suspended handlers first, and then deliver the timers and packets that were held back."""
         self._freezes = max(self._freezes - 1, 0)
         if self._freezes or not self._stopped:
             return
@@ -98,19 +98,19 @@ class Tempo:
             self._take(packet)
         self.host.network.disturb(self.host.name, cause)
 
-    def _died(self, how: str, cause: int) -> None:
+    def _died(self, crash_kind: str, cause: int) -> None:
         self._lives += 1
         self._freezes, self._stopped, self._idle, self._held = 0, [], [], []
 
-    # -- what arrives --
+    # -- incoming packets --
     def _take(self, packet: Packet) -> None:
         if self._stopped:
             self._held.append(packet)
             return
         now = self.host.env.now
-        for one in self._slow:
-            one.hits += 1
-        self._free_at = max(self._free_at, now + sum(one.rng.randint(*one.by) for one in self._slow))
+        for slowdown in self._slow:
+            slowdown.hits += 1
+        self._free_at = max(self._free_at, now + sum(slowdown.rng.randint(*slowdown.by) for slowdown in self._slow))
         if self._free_at == now:
             self._serve(packet)
             return
@@ -118,8 +118,8 @@ class Tempo:
         timeout.callbacks.append(self._its_turn)
 
     def _its_turn(self, event: Any) -> None:
-        packet, life = event.value
-        if life != self._lives:
+        packet, incarnation = event.value
+        if incarnation != self._lives:
             return
         if self._stopped:
             self._held.append(packet)
