@@ -1,55 +1,53 @@
-"""Gossip: who is alive as far as the data plane is concerned, and where each task's endpoint is.
+"""Gossip: tracks which nodes are alive for the data plane, and where each task's endpoint is.
 
-SWIM membership (memberlist) under NetworkDB, which brings every endpoint to the load balancers of the nodes
-on its network. It decides nothing about nodes being DOWN: that is the dispatcher's heartbeat
-(manager/dispatcher).
+SWIM (as in memberlist) maintains the membership. On top of it, NetworkDB replicates each endpoint, as a table *row*, to
+the load balancers of the nodes on its network. Gossip never marks a node DOWN; the dispatcher's heartbeat does that
+(manager/dispatcher). Read `swim` first.
 
-    swim         the machine: dispatch tables           membership   alive, suspect, dead: merge rules
-    probe        the failure detector                   suspicion    how long an accused member may refute
-    awareness    how far a node trusts itself
-    broadcast    the transmit-limited queue             spread       the gossip tick; planned rumours
-    push_pull    joining, reconnecting, repair          bulk_sync    the same for tables
-    network_db   networks, rows, the load balancer's news
-    state        what a node holds    messages    what is said    config    constants
-    layered      tables that all share, with each node's own differences
+    swim         the machine and its dispatch tables    membership   merge rules for alive, suspect and dead
+    probe        the failure detector                   suspicion    the time a suspected member has to refute
+    awareness    the node's own health score            network_db   networks, rows and load balancer updates
+    broadcast    the transmit-limited queue             spread       the gossip tick, and planned rumours
+    push_pull    joining, reconnecting and repair       bulk_sync    the same for rows
+    state        all data of one node                   layered      shared tables with per-node differences
+    messages     the messages and statements            config       the constants
 
-**Quiet costs nothing.** A timer runs only while its work may change something:
+**An undisturbed cluster costs nothing to simulate.** Each timer runs only while its work can change something:
 
-    probe       while a live member is uncertain (`out.quiet` is false) or suspected, for its turns only
-    gossip      while something is queued that somebody can be told
-    sync        every 30 s from a change until a node and its neighbour have found no difference
+    probe       for the turns of live members that are suspected or uncertain (`out.quiet` is false)
+    gossip      while a statement is queued and has a recipient
+    sync        every 30 s after a change, until the node and its neighbour find no difference
     reconnect   while a failed peer might answer
-    rumour      while planned deliveries are due (spread.py)
+    rumour      while planned deliveries are pending (spread.py)
 
-`Disturbed` wakes it. `exact` sends all probes and plays all rumours.
+A `Disturbed` message restarts the timers. With `exact`, all probes are sent and no rumours are planned.
 
-Departures from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
+Differences from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
 
-- A tick of the prober that passes during a probe stretched by bad health is not made up for. A nack that would come
-  after the end of a probe is not sent.
-- Members have no addresses, metadata or protocol versions. memberlist refuses a known name at another address; Docker
-  draws a new NodeID at each start, so it never meets one.
-- A restarted node keeps its name; the time of its start tells its runs apart, where Docker draws a new
-  NodeID. Members of a cluster that is handed over formed were all born at 0.
-- A dead record is reaped after 30 s exactly, not at the end of a probe cycle after that.
-- Periodic push/pull and bulk sync go to the neighbour in a ring, not to a random peer, only while something
-  may differ; equal digests save the rows.
-- Joining contacts all managers at once, and joining a network compares with up to three peers at
-  once; Docker goes through all, one after another. Neither blocks anything.
-- All tables of a node tick together with memberlist's queue; Docker has a ticker for each network. Inbound
-  queues (priority of alive messages, last in first out, 1024 deep) and node events (JOIN, LEAVE) are not
-  there: memberlist's say it.
-- A rumour that starts while all is calm is planned by its origin, and once, however many find out the same
-  (spread.py). A row that such a rumour brings before its owner's network is known waits for it, and so does a
-  network event that comes before its node; Docker refuses them and takes a later repetition.
-- A newcomer takes over what its first peer and the cluster it was formed with believe alike (layered.py), and
-  passes on only the rest; memberlist's repeats all that it has learned.
-- Failed nodes' rows are suspended, as in moby after 28.5 (`drop`, as until then, is not there). A peer that alone
-  is out of order is not tried again each second: the world tells when it returns. A node without any live peer
-  slows to one try a minute.
-- That a node has left a network is told at push/pull for good, not for half an hour.
-- The network loses what the receiver has no key for (node/keyrings); no packet is encrypted.
-- `overlay_peer_table`, graceful exit's waits are not there; tombstones are swept when tables are sent.
+- Probe ticks that pass while a bad health score lengthens a probe are skipped. A nack that would arrive after the end
+  of the probe is not sent.
+- Members have no addresses, metadata or protocol versions. memberlist rejects a known name at a new address, but that
+  never happens in Docker, which generates a new NodeID at each start.
+- A restarted node keeps its name, and its start time replaces Docker's new NodeID. In a pre-formed cluster, all members
+  started at 0.
+- A dead member's record is reaped after exactly 30 s, not at the end of the following probe cycle.
+- Periodic push/pull and bulk sync go to the neighbour in a ring instead of a random peer, and run only while something
+  may differ. Rows are not sent if the digests are equal.
+- A joining node contacts all managers concurrently, and a node that joins a network syncs with up to three peers
+  concurrently. Docker goes through all of them in turn. Neither blocks other work.
+- All tables of a node share the tick of memberlist's queue, while Docker has a ticker per network. There are no inbound
+  queues (alive messages first, LIFO, 1024 deep), and memberlist's events replace node events (JOIN, LEAVE).
+- In a stable cluster, the origin of a rumour plans its delivery, once, however many nodes observe the same fact
+  (spread.py). If it brings a row before its owner is known on the network, or a network event before its node is known,
+  the item is kept until then. Docker rejects such items and accepts a later repetition.
+- A new node adopts the state that its first peer shares with the pre-formed cluster (layered.py), and passes on only
+  the rest. memberlist rebroadcasts everything that it learns.
+- Rows of failed nodes are suspended, as in moby after 28.5; the earlier `drop` policy is not implemented. An isolated
+  failed peer is not retried every second, because the simulator announces its return. A node without live peers slows
+  down to one attempt per minute.
+- Push/pull reports forever that a node has left a network, instead of for half an hour.
+- Packets are not encrypted. The network drops those for which the receiver has no key (node/keyrings).
+- `overlay_peer_table` and the waits of a graceful exit are not simulated. Tombstones are swept when tables are sent.
 """
 
 from .config import GossipConfig

@@ -1,7 +1,7 @@
-"""Local health: how far a node trusts itself (memberlist awareness.go; Lifeguard, section IV-A).
+"""Tracks a node's own health (memberlist awareness.go; Lifeguard, section IV-A).
 
-Whoever misses answers that should have come, or is accused by others, may itself be the one that is slow. It then gives
-those that it probes more time.
+A node that misses expected answers, or that others suspect, may itself be the slow one. It then gives the members that
+it probes more time.
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ from ..machine import Micros
 
 
 class Awareness:
-    """A score from 0 (healthy) to `most` - 1; the time for a probe is multiplied by one more than it."""
+    """A health score from 0 (healthy) to `max_multiplier` - 1. Probe times are multiplied by the score plus one."""
 
     __slots__ = ("most", "score")
 
-    def __init__(self, most: int) -> None:
-        self.most = most
+    def __init__(self, max_multiplier: int) -> None:
+        self.most = max_multiplier
         self.score = 0
 
     def change(self, delta: int) -> None:

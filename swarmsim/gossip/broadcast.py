@@ -1,7 +1,7 @@
-"""The broadcast queue: who is told how often (memberlist queue.go, `TransmitLimitedQueue`).
+"""The broadcast queue, which limits how often a statement is sent (memberlist queue.go, `TransmitLimitedQueue`).
 
-A statement is sent `retransmit_mult * ceil(log10(n + 1))` times and then forgotten; a newer statement with
-the same key replaces an older one, whatever its type. `spread` decides who is told and when.
+A *statement* is one gossiped fact, such as `Alive`. It is sent `retransmit_mult * ceil(log10(n + 1))` times and then
+dropped. A newer statement replaces an older one with the same key, whatever its type. `spread` chooses the recipients.
 """
 
 from __future__ import annotations
@@ -14,19 +14,19 @@ from .messages import Statement, size
 
 
 def retransmit_limit(mult: int, n: int) -> int:
-    """memberlist util.go `retransmitLimit`: mult * ceil(log10(n + 1)), without floating point."""
+    """Return mult * ceil(log10(n + 1)) without using floating point (memberlist util.go `retransmitLimit`)."""
     digits = 0
     while 10**digits < n + 1:
         digits += 1
     return mult * digits
 
 
-#: No statement is shorter: a packet with less room is full.
+#: A packet with fewer free bytes than this is full.
 SHORTEST = 16
 
 
 class Item(NamedTuple):
-    """Sorts as memberlist sends: fewest transmits, then longest, then newest."""
+    """A queued statement. Items sort in memberlist's sending order: fewest transmits, then longest, then newest."""
 
     transmits: int
     minus_size: int
@@ -52,7 +52,7 @@ class Queue:
         return key in self._by_key
 
     def statements(self) -> list[Statement]:
-        """In the order of sending."""
+        """Return the statements in sending order."""
         return [item.statement for item in self.items]
 
     def insert(
@@ -62,7 +62,7 @@ class Queue:
         transmits: int = 0,
         length: int | None = None,
     ) -> None:
-        """Queue a statement; what was queued under the same key is forgotten."""
+        """Queue a statement, replacing any statement with the same key."""
         old = self._by_key.get(key)
         if old is not None:
             self.items.remove(old)
@@ -73,9 +73,7 @@ class Queue:
         insort(self.items, item)
 
     def fetch(self, overhead: int, room: int, limit: int) -> tuple[list[Statement], int]:
-        """Take what fits into `room` bytes, each with `overhead`; gives the statements and the room that is
-        left.
-        """
+        """Take the statements that fit into `room` bytes with `overhead` each. Return them and the remaining room."""
         taken: list[Item] = []
         kept: list[Item] = []
         for position, item in enumerate(self.items):
@@ -98,6 +96,6 @@ class Queue:
         if item.transmits + 1 >= limit:
             del self._by_key[item.key]
             return
-        again = item._replace(transmits=item.transmits + 1)
-        self._by_key[item.key] = again
-        insort(self.items, again)
+        updated = item._replace(transmits=item.transmits + 1)
+        self._by_key[item.key] = updated
+        insort(self.items, updated)

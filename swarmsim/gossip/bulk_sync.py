@@ -1,8 +1,7 @@
-"""Bulk sync: two nodes compare their tables and send each other the rows of those that differ (networkdb
-cluster.go `bulkSyncNode`; delegate.go `handleBulkSync`).
+"""Bulk sync: two nodes compare digests of their endpoint tables, and exchange the rows of those that differ.
 
-On joining a network, on reconnecting with a failed peer that has not restarted, and every 30 s while something may be
-missing (`push_pull.sync`).
+Follows networkdb cluster.go `bulkSyncNode` and delegate.go `handleBulkSync`. It runs when a node joins a network, when
+it reconnects to a failed peer that has not restarted, and every 30 s while rows may be missing (`push_pull.sync`).
 """
 
 from __future__ import annotations
@@ -31,9 +30,7 @@ def request(state: State, peer: str, networks: list[str], out: Outbox) -> None:
 
 
 def request_missing(state: State, out: Outbox) -> None:
-    """For each network whose rows this node has not got yet, ask a few of its peers (networkdb.go
-    `JoinNetwork`).
-    """
+    """Ask a few peers for the rows of each network that is not yet in sync (networkdb.go `JoinNetwork`)."""
     for network, own in state.db.own.items():
         if own.in_sync or state.joining:
             continue
@@ -44,18 +41,18 @@ def request_missing(state: State, out: Outbox) -> None:
 
 
 def on_request(state: State, src: Address, message: BulkSyncRequest, out: Outbox) -> None:
-    """Answer for the networks that are common, with the rows of those that differ."""
+    """Reply with the digests of the networks that both nodes are on, and the rows of those that differ."""
     _witness(state, message.clock)
     for row in message.rows:
         network_db.apply_table_event(state, row, out, by_sync=True)
     own = state.db.digests
     common = {network: own[network] for network in message.digests if network in state.db.own}
-    differ = tuple(network for network, digest in common.items() if message.digests[network] != digest)
-    out.send(src, BulkSync(_next_clock(state), common, _rows(state, differ, out), differ), STREAM)
+    differing = tuple(network for network, digest in common.items() if message.digests[network] != digest)
+    out.send(src, BulkSync(_next_clock(state), common, _rows(state, differing, out), differing), STREAM)
 
 
 def on_rows(state: State, src: Address, message: BulkSync, out: Outbox) -> None:
-    """Apply what came, note where we agree, and send back what the other side lacks."""
+    """Apply the received rows, note which digests agree, and send back the rows that the peer lacks."""
     _witness(state, message.clock)
     for row in message.rows:
         network_db.apply_table_event(state, row, out, by_sync=True)
@@ -66,8 +63,8 @@ def on_rows(state: State, src: Address, message: BulkSync, out: Outbox) -> None:
         own.in_sync, own.unanswered = True, False
         if state.db.digests[network] == digest:
             own.agreed = (src.node, digest)
-    wanted = tuple(network for network in message.answer if network in state.db.own)
-    lacking = [network for network in wanted if state.db.digests[network] != message.digests[network]]
+    requested = tuple(network for network in message.answer if network in state.db.own)
+    lacking = [network for network in requested if state.db.digests[network] != message.digests[network]]
     rows = _rows(state, tuple(lacking), out)
     if rows:
         out.send(src, BulkSync(_next_clock(state), {}, rows, ()), STREAM)

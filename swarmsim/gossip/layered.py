@@ -1,6 +1,6 @@
-"""A table over a common one: what all nodes believe is kept once, and here only what a node believes otherwise.
+"""Tables that store one shared base for all nodes, plus each node's differences from it.
 
-In a swarm of a thousand nodes each knows a thousand others, and nearly all know the same of nearly all.
+In a swarm of a thousand nodes, each node tracks a thousand others, and nearly all of those records are identical.
 """
 
 from __future__ import annotations
@@ -15,22 +15,22 @@ V = TypeVar("V")
 
 
 class Shared(dict[str, V]):
-    """A table that many have in common. Nobody changes it, so what is worth knowing of it is worked out once."""
+    """An immutable base table, with its key order, key positions, sorted keys and digest computed once."""
 
     __slots__ = ("digest", "names", "places", "ring")
 
-    def __init__(self, entries: Mapping[str, V] | None = None, prints: Iterable[int] = ()) -> None:
+    def __init__(self, entries: Mapping[str, V] | None = None, fingerprints: Iterable[int] = ()) -> None:
         super().__init__(entries or {})
         self.names = tuple(self)
-        self.places = {name: place for place, name in enumerate(self.names)}
+        self.places = {name: position for position, name in enumerate(self.names)}
         self.ring = sorted(self.names)
-        self.digest = reduce(xor, prints, 0)  # of the entries' fingerprints
+        self.digest = reduce(xor, fingerprints, 0)  # the XOR of the entries' fingerprints
 
 
 class Layered(MutableMapping[str, V]):
-    """Like a dict that began as a copy of `common`, except that what is deleted and set again keeps its place.
+    """A dict that starts as a copy of `common`, except that a deleted and reinserted key keeps its position.
 
-    `own` holds what differs; None: deleted. No value is None.
+    `own` holds the differences, with None for a deleted key. Values must not be None.
     """
 
     __slots__ = ("_size", "common", "own")
@@ -44,18 +44,18 @@ class Layered(MutableMapping[str, V]):
         self._size = len(self.common) + added - sum(value is None for value in self.own.values())
 
     def copy(self) -> Layered[V]:
-        """As it is now. The copy costs as much as there are differences."""
+        """Return a copy, in time proportional to the number of differences."""
         return Layered(self.common, self.own)
 
     def find(self, key: str) -> V | None:
-        """`get` without a default."""
+        """Return the value, or None, like `get`."""
         return self.own[key] if key in self.own else self.common.get(key)
 
     def __getitem__(self, key: str) -> V:
-        found = self.own[key] if key in self.own else self.common[key]
-        if found is None:
+        value = self.own[key] if key in self.own else self.common[key]
+        if value is None:
             raise KeyError(key)
-        return found
+        return value
 
     def __contains__(self, key: object) -> bool:
         return self.own[key] is not None if key in self.own else key in self.common
@@ -77,29 +77,29 @@ class Layered(MutableMapping[str, V]):
         return self._size
 
     def __iter__(self) -> Iterator[str]:
-        """The common keys in their order, then its own."""
+        """Yield the common keys in their order, and then the added keys."""
         own = self.own
         yield from (key for key in self.common if key not in own or own[key] is not None)
         yield from self.added()
 
     def added(self) -> Iterator[str]:
-        """Keys that the common table has not got."""
+        """Yield the keys that are not in the common table."""
         return (key for key in self.own if key not in self.common)
 
     def removed(self) -> Iterator[str]:
-        """Keys that only the common table has."""
+        """Yield the common keys that were deleted."""
         return (key for key, value in self.own.items() if value is None)
 
     def in_order(self, keys: Iterable[str]) -> list[str]:
-        """Those of `keys` that it may hold, in its own order. Costs as much as there are keys and additions."""
-        wanted = dict.fromkeys(keys)
-        places = self.common.places
-        return sorted((key for key in wanted if key in places), key=places.__getitem__) + [
-            key for key in self.added() if key in wanted
+        """Return the common or added keys among `keys` in iteration order, without scanning the common table."""
+        requested = dict.fromkeys(keys)
+        positions = self.common.places
+        return sorted((key for key in requested if key in positions), key=positions.__getitem__) + [
+            key for key in self.added() if key in requested
         ]
 
     def beside(self, other: Layered[V]) -> Iterable[str]:
-        """The keys of which `other` may hold something else, in order."""
+        """Return, in order, the keys for which `other` may have a different value."""
         return self.in_order((*self.own, *other.own)) if self.common is other.common else self
 
 
@@ -107,14 +107,15 @@ NOTHING: Shared[Any] = Shared()
 
 
 class Names(Sequence[str]):
-    """Some names in order, as a list would hold them: `common` without those at the places `without`, then `more`."""
+    """A lazy list of names: `common` without the positions in `without`, followed by `more`."""
 
     __slots__ = ("_before", "_common", "_kept", "_more", "_without")
 
     def __init__(self, common: Sequence[str], without: Iterable[int], more: Sequence[str]) -> None:
         self._common = common
         self._without = sorted(without)
-        self._before = [place - i for i, place in enumerate(self._without)]  # how many that are kept stand before it
+        # The number of kept names before each omitted position.
+        self._before = [position - i for i, position in enumerate(self._without)]
         self._kept = len(common) - len(self._without)
         self._more = more
 
@@ -138,8 +139,8 @@ class Names(Sequence[str]):
 
     def __iter__(self) -> Iterator[str]:
         start = 0
-        for place in self._without:
-            yield from self._common[start:place]
-            start = place + 1
+        for position in self._without:
+            yield from self._common[start:position]
+            start = position + 1
         yield from self._common[start:]
         yield from self._more

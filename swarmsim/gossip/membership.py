@@ -1,8 +1,7 @@
-"""Merge rules: what a statement about a member does to what this node believes (memberlist state.go).
+"""Merge rules: how a statement about a member changes this node's member list (memberlist state.go).
 
-`alive_node`, `suspect_node`, `dead_node` and `refute` are `aliveNode`, `suspectNode`, `deadNode` and
-`refute`. They apply alike to gossip and to push/pull. `relay` is False for what a planned rumour brings to
-everybody by itself.
+`alive_node`, `suspect_node`, `dead_node` and `refute` follow `aliveNode`, `suspectNode`, `deadNode` and `refute`, and
+apply to both gossip and push/pull. `relay` is False for a planned rumour, which its origin sends to all nodes directly.
 """
 
 from __future__ import annotations
@@ -15,93 +14,95 @@ from .state import ALIVE, DEAD, LEFT, SUSPECT, Member, State, watch
 from .suspicion import Suspicion
 
 
-def alive_node(state: State, said: Alive, out: Outbox, relay: bool = True) -> None:
-    """A newer incarnation is accepted whatever was believed; the same one never revives."""
-    if said.node == state.node:
-        if said.incarnation > state.me and not state.leaving:
-            refute(state, said.incarnation, out)
+def alive_node(state: State, statement: Alive, out: Outbox, relay: bool = True) -> None:
+    """Mark a member alive if the incarnation is newer. The same incarnation never revives a member."""
+    if statement.node == state.node:
+        if statement.incarnation > state.me and not state.leaving:
+            refute(state, statement.incarnation, out)
         return
-    member = state.members.get(said.node)
+    member = state.members.get(statement.node)
     if member is None:
-        member = state.believe(Member(said.node, Incarnation(-1, 0), LEFT, out.now, out.now))
-    elif said.incarnation <= member.incarnation:
-        # A reaped record is unknown again: any incarnation of the same run re-admits it.
-        if not state.reaped(member, out.now) or said.incarnation.born < member.incarnation.born:
+        member = state.believe(Member(statement.node, Incarnation(-1, 0), LEFT, out.now, out.now))
+    elif statement.incarnation <= member.incarnation:
+        # A reaped member counts as unknown, so any incarnation of the same daemon run readmits it.
+        if not state.reaped(member, out.now) or statement.incarnation.born < member.incarnation.born:
             return
-    _accept(state, member, said, out)
+    _accept(state, member, statement, out)
     if relay:
-        state.queue.insert(said.node, said)
+        state.queue.insert(statement.node, statement)
         state.unsettled = True
 
 
-def _accept(state: State, member: Member, said: Alive, out: Outbox) -> None:
-    was_live, born, away = member.live, member.incarnation.born, out.now - member.changed_at
-    _end_suspicion(state, said.node, out)
+def _accept(state: State, member: Member, statement: Alive, out: Outbox) -> None:
+    was_live, born, absence = member.live, member.incarnation.born, out.now - member.changed_at
+    _end_suspicion(state, statement.node, out)
     state.touched = True
-    now_alive = member._replace(incarnation=said.incarnation, reported=False)
+    now_alive = member._replace(incarnation=statement.incarnation, reported=False)
     if member.state is not ALIVE:
         now_alive = now_alive._replace(state=ALIVE, changed_at=out.now, alive_since=out.now)
     state.believe(now_alive)
     watch(state, out)
     if member.reported:
-        out.emit(PeerRecovered(state.node, said.node))
-    if said.incarnation.born > born:
-        network_db.forget_node(state, said.node, out, was_live)
+        out.emit(PeerRecovered(state.node, statement.node))
+    if statement.incarnation.born > born:
+        network_db.forget_node(state, statement.node, out, was_live)
     elif not was_live:
-        network_db.restore_node(state, said.node, out, away)
-    network_db.apply_early_events(state, said.node, out)
+        network_db.restore_node(state, statement.node, out, absence)
+    network_db.apply_early_events(state, statement.node, out)
 
 
-def suspect_node(state: State, said: Suspect, out: Outbox, relay: bool = True) -> bool:
-    """Accuse a member; whether it was news. I refute what is said of me; a running suspicion is confirmed."""
-    if said.node == state.node:
-        if said.incarnation >= state.me and not state.leaving:
-            refute(state, said.incarnation, out)
+def suspect_node(state: State, statement: Suspect, out: Outbox, relay: bool = True) -> bool:
+    """Start or confirm a suspicion, and return whether that changed anything. Refute a suspicion of this node."""
+    if statement.node == state.node:
+        if statement.incarnation >= state.me and not state.leaving:
+            refute(state, statement.incarnation, out)
         return False
-    member = state.known(said.node, out.now)
-    if member is None or said.incarnation < member.incarnation:
+    member = state.known(statement.node, out.now)
+    if member is None or statement.incarnation < member.incarnation:
         return False
-    running = state.suspicions.get(said.node)
+    running = state.suspicions.get(statement.node)
     if running is not None:
-        if not running.confirm(said.accuser):
+        if not running.confirm(statement.accuser):
             return False
-        out.set_timer(("suspect", said.node), max(0, running.remaining(out.now)))
+        out.set_timer(("suspect", statement.node), max(0, running.remaining(out.now)))
     elif member.state is not ALIVE:
         return False
     else:
-        begun = Suspicion.begin(state.config, state.count(out.now), said.accuser, said.incarnation, out.now)
-        state.suspicions[said.node] = begun
-        state.believe(member._replace(state=SUSPECT, incarnation=said.incarnation, changed_at=out.now))
+        suspicion = Suspicion.begin(
+            state.config, state.count(out.now), statement.accuser, statement.incarnation, out.now
+        )
+        state.suspicions[statement.node] = suspicion
+        state.believe(member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now))
         state.touched = True
-        out.set_timer(("suspect", said.node), begun.timeout)
+        out.set_timer(("suspect", statement.node), suspicion.timeout)
     if relay:
-        state.queue.insert(said.node, said)
+        state.queue.insert(statement.node, statement)
     return True
 
 
 def suspicion_ran_out(state: State, name: str, out: Outbox) -> None:
-    """Nobody refuted in time (state.go, `suspectNode`'s timeout function)."""
+    """Declare a member dead that did not refute in time (the timeout function in state.go `suspectNode`)."""
     member = state.members[name]
     if name in state.suspicions and member.state is SUSPECT:
         dead_node(state, Dead(name, member.incarnation, state.node), out)
 
 
-def dead_node(state: State, said: Dead, out: Outbox, relay: bool = True) -> None:
-    """Believe that a member is dead, or has left when it says so itself."""
-    if said.node == state.node:
-        if said.incarnation >= state.me and not state.leaving:
-            refute(state, said.incarnation, out)
+def dead_node(state: State, statement: Dead, out: Outbox, relay: bool = True) -> None:
+    """Mark a member dead, or as having left if the statement comes from the member itself."""
+    if statement.node == state.node:
+        if statement.incarnation >= state.me and not state.leaving:
+            refute(state, statement.incarnation, out)
         return
-    member = state.known(said.node, out.now)
-    if member is None or said.incarnation < member.incarnation:
+    member = state.known(statement.node, out.now)
+    if member is None or statement.incarnation < member.incarnation:
         return
-    _end_suspicion(state, said.node, out)
+    _end_suspicion(state, statement.node, out)
     if not member.live:
         return
-    dead = said.accuser != said.node
+    dead = statement.accuser != statement.node
     state.believe(
         member._replace(
-            incarnation=said.incarnation,
+            incarnation=statement.incarnation,
             state=DEAD if dead else LEFT,
             changed_at=out.now,
             reported=dead or member.reported,
@@ -109,19 +110,19 @@ def dead_node(state: State, said: Dead, out: Outbox, relay: bool = True) -> None
     )
     state.touched = True
     if dead:
-        out.emit(PeerDeclaredDead(state.node, said.node))
-        network_db.hide_node(state, said.node, out)
+        out.emit(PeerDeclaredDead(state.node, statement.node))
+        network_db.hide_node(state, statement.node, out)
     else:
-        network_db.forget_node(state, said.node, out, True)
+        network_db.forget_node(state, statement.node, out, True)
     if relay:
-        state.queue.insert(said.node, said)
+        state.queue.insert(statement.node, statement)
         state.unsettled = True
 
 
 def refute(state: State, accused: Incarnation, out: Outbox) -> None:
-    """Answer an accusation with a greater incarnation than it named (state.go `refute`).
+    """Answer an accusation with a higher incarnation (state.go `refute`).
 
-    There may have been a reason for it, so this node trusts itself less.
+    The accusation may have had a reason, so this node's health score gets worse.
     """
     state.catch_up(out.now)
     state.awareness.change(+1)

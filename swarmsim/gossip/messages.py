@@ -1,7 +1,6 @@
-"""What gossip says: between nodes (memberlist net.go, networkdb.proto), and what the agent of a host tells
-its own gossip.
+"""Gossip's messages: between nodes (memberlist net.go, networkdb.proto), and from a host's agent to its gossip.
 
-Sizes are estimates of the encoded bytes; they matter only when a packet overflows 1400 bytes.
+Sizes are estimates of the encoded bytes. They matter only when a packet would exceed 1400 bytes.
 """
 
 from __future__ import annotations
@@ -14,11 +13,11 @@ from ..machine import Micros
 
 
 class Incarnation(NamedTuple):
-    """How new a statement about a member is. `born` tells one run of the daemon from the next.
+    """The version of a statement about a member. `born` is the start time of the member's daemon.
 
-    Docker draws a fresh random NodeID whenever the agent starts, so a restarted daemon is a new member at
-    the old address, and the old one has left (networkdb `purgeReincarnation`). Here the node keeps its name,
-    and the time of its start stands for the new id: whatever is said of an earlier run loses against it.
+    Docker generates a random NodeID whenever the agent starts, so a restarted daemon is a new member at the old
+    address, and the old member has left (networkdb `purgeReincarnation`). Here the node keeps its name, and `born`
+    takes the place of the new ID: any statement about a later run overrides those about earlier runs.
     """
 
     born: Micros
@@ -44,13 +43,13 @@ class EndpointRecord(NamedTuple):
 
 # ---- from the agent of the same host -------------------------------------------------------------------
 class JoinCluster(NamedTuple):
-    """The node's first session has brought the keys and the list of managers (libnetwork agent.go `agentSetup`)."""
+    """The keys and the list of managers have arrived with the first session (libnetwork agent.go `agentSetup`)."""
 
     managers: tuple[str, ...]
 
 
 class JoinNetwork(NamedTuple):
-    """This node now has `network_id`. `formed`: who is on it in a cluster that is handed over; they know each other."""
+    """This node has joined `network_id`. `formed` lists the network's nodes in a pre-formed cluster."""
 
     network_id: str
     formed: tuple[str, ...] = ()
@@ -61,15 +60,13 @@ class LeaveNetwork(NamedTuple):
 
 
 class AddEndpoint(NamedTuple):
-    """A task of this node takes traffic (libnetwork `EnableService`); once more after a disable: weight 1
-    again.
-    """
+    """A task on this node accepts traffic (libnetwork `EnableService`). After a disable, this restores weight 1."""
 
     endpoint: EndpointRecord
 
 
 class DisableEndpoint(NamedTuple):
-    """A task is about to stop: new connections avoid it (libnetwork `DisableService`)."""
+    """A task is about to stop, so new connections must avoid it (libnetwork `DisableService`)."""
 
     task_id: str
     network_id: str
@@ -80,7 +77,7 @@ class RemoveEndpoint(NamedTuple):
     network_id: str
 
 
-# ---- statements that spread ----------------------------------------------------------------------------
+# ---- statements: the facts that are gossiped ---------------------------------------------------------
 class Alive(NamedTuple):
     node: str
     incarnation: Incarnation
@@ -93,7 +90,7 @@ class Suspect(NamedTuple):
 
 
 class Dead(NamedTuple):
-    """`accuser` is the node itself when it leaves in good order."""
+    """A member is dead. If it left gracefully, `accuser` is the member itself."""
 
     node: str
     incarnation: Incarnation
@@ -101,7 +98,7 @@ class Dead(NamedTuple):
 
 
 class NetworkEvent(NamedTuple):
-    """A node joined or left a network: spreads to the whole cluster with memberlist's packets."""
+    """A node joined or left a network. This is gossiped to the whole cluster in memberlist's packets."""
 
     node: str
     born: Micros
@@ -111,7 +108,7 @@ class NetworkEvent(NamedTuple):
 
 
 class TableEvent(NamedTuple):
-    """A row was created, updated or deleted (`deleting`): spreads to the members of its network."""
+    """A row was created, updated or deleted (`deleting`). This is gossiped to the nodes on its network."""
 
     owner: str
     born: Micros
@@ -120,7 +117,7 @@ class TableEvent(NamedTuple):
     key: str
     value: EndpointRecord
     deleting: bool
-    residual: Micros  # of a tombstone: how long it is still to be kept
+    residual: Micros  # the remaining time for which a tombstone must be kept
 
 
 Statement = Alive | Suspect | Dead | NetworkEvent | TableEvent
@@ -129,7 +126,7 @@ _SIZES: dict[type, int] = {Alive: 90, Suspect: 55, Dead: 55, NetworkEvent: 50}
 
 
 def size(statement: Statement) -> int:
-    """Estimated bytes of one statement, without what a compound packet adds for it."""
+    """Estimate the size of a statement in bytes, without its overhead in a compound packet."""
     if isinstance(statement, TableEvent):
         value = statement.value
         names = len(value.name) + len(value.service_name) + len(value.task_id) + len(value.service_id)
@@ -139,10 +136,10 @@ def size(statement: Statement) -> int:
 
 # ---- between nodes, datagrams --------------------------------------------------------------------------
 class Packet(NamedTuple):
-    """A compound of statements. `relay` is False in a planned rumour: its sender brings it to everybody
-    itself.
+    """A compound of statements.
 
-    `complete`: and it misses nobody, so that there is nothing to compare afterwards.
+    `relay` is False for a planned rumour, which its origin sends to all recipients directly. `complete` means that the
+    plan reaches every node, so no sync is needed afterwards.
     """
 
     parts: tuple[Statement, ...]
@@ -151,7 +148,7 @@ class Packet(NamedTuple):
 
 
 class Ping(NamedTuple):
-    """Names the run that it means: a daemon that was restarted since does not answer for its predecessor."""
+    """A direct probe. `born` identifies the daemon run, so a restarted daemon does not answer for its predecessor."""
 
     seq: int
     target: str
@@ -160,9 +157,9 @@ class Ping(NamedTuple):
 
 
 class IndirectPing(NamedTuple):
-    """`nack`: the asker waits long enough to hear that the target did not answer, too.
+    """A request to probe `target` on the sender's behalf. `nack` asks for a `Nack` if the target does not answer.
 
-    memberlist always asks for a nack; one that would come after the end of the probe is not sent here.
+    memberlist always asks for a nack. Here it is omitted if it would arrive after the end of the probe.
     """
 
     seq: int
@@ -178,7 +175,7 @@ class Ack(NamedTuple):
 
 
 class Nack(NamedTuple):
-    """A helper's answer: the target is silent, but I am here, and so are you."""
+    """A helper's reply that the target did not answer. It shows that the prober's own network works."""
 
     seq: int
     parts: tuple[Statement, ...] = ()
@@ -198,9 +195,9 @@ class StreamAck(NamedTuple):
 
 
 class BulkSyncRequest(NamedTuple):
-    """Asks a peer to compare tables: a digest for each network that both have.
+    """A request to compare tables, with a digest for each network that both nodes are on.
 
-    `rows`: the sender's, when it does not expect an answer to reach it.
+    `rows` holds the sender's rows if it does not expect an answer to get through.
     """
 
     clock: int
@@ -209,9 +206,9 @@ class BulkSyncRequest(NamedTuple):
 
 
 class BulkSync(NamedTuple):
-    """The rows of the networks whose digests differed. `answer`: the receiver's own are wanted, too."""
+    """The rows of the networks whose digests differed."""
 
     clock: int
     digests: Mapping[str, int]
     rows: tuple[TableEvent, ...]
-    answer: tuple[str, ...]  # networks whose rows are wanted in return
+    answer: tuple[str, ...]  # the networks whose rows the sender requests in return

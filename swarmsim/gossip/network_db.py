@@ -1,10 +1,10 @@
-"""NetworkDB: who is on which network, and the endpoint table of each (libnetwork/networkdb).
+"""NetworkDB: tracks the nodes on each network, and each network's table of endpoints (libnetwork/networkdb).
 
-delegate.go `handleNetworkEvent`, `handleTableEvent`; networkdb.go `CreateEntry`, `DeleteEntry`. The greatest
-Lamport time of a key wins. Rows of a failed node are hidden and come back with it (`failed_node_policy:
-suspend`, moby HEAD); those of a node that left, or that was started anew, are deleted. So are those of a node
-that leaves the network, without tombstones: if it has joined again, they can be learned again (moby#47728).
-Only the owner keeps tombstones of them. What becomes visible or hidden goes to the load balancer.
+Follows delegate.go `handleNetworkEvent` and `handleTableEvent`, and networkdb.go `CreateEntry` and `DeleteEntry`. For
+each key, the row with the highest Lamport time wins. A failed node's rows are hidden until it returns
+(`failed_node_policy: suspend`, moby HEAD). The rows of a node that left or restarted are deleted. If a node leaves one
+network, others delete its rows without keeping tombstones, so they can learn them again if it rejoins (moby#47728). The
+load balancer is updated whenever a row becomes visible or hidden.
 """
 
 from __future__ import annotations
@@ -16,22 +16,22 @@ from .messages import EndpointRecord, NetworkEvent, TableEvent
 from .state import Attachment, OwnNetwork, Row, State, fingerprint
 
 
-# ---- who is on a network -------------------------------------------------------------------------------
+# ---- network membership --------------------------------------------------------------------------------
 def peers(state: State, network: str) -> list[str]:
-    """The live others on a network (`networkNodes` without failed nodes)."""
+    """Return the other live nodes on a network (`networkNodes` without failed nodes)."""
     return [name for name in state.members if is_peer(state, network, name)]
 
 
 def is_peer(state: State, network: str, name: str) -> bool:
-    on, member = state.db.attachments.get(network), state.members.find(name)
-    if on is None or member is None or not member.live:
+    attached, member = state.db.attachments.get(network), state.members.find(name)
+    if attached is None or member is None or not member.live:
         return False
-    attachment = on.find(name)
+    attachment = attached.find(name)
     return attachment is not None and not attachment.leaving
 
 
 def join_network(state: State, network: str, formed: tuple[str, ...]) -> None:
-    """networkdb.go `JoinNetwork`: tell the cluster; the caller then compares tables with peers."""
+    """Join a network and announce it (networkdb.go `JoinNetwork`). The caller must then sync tables with peers."""
     db = state.db
     if network in db.own:
         return
@@ -49,14 +49,14 @@ def join_network(state: State, network: str, formed: tuple[str, ...]) -> None:
 
 
 def leave_network(state: State, network: str, out: Outbox) -> None:
-    """networkdb.go `LeaveNetwork`: others' rows are dropped here, and its own become tombstones.
+    """Drop other nodes' rows, and turn this node's rows into tombstones (networkdb.go `LeaveNetwork`).
 
-    Its tombstones matter if it is back before anybody heard that it left: bulk syncs carry them then.
+    If the node rejoins before the others learn that it left, bulk syncs bring them these tombstones.
     """
     db = state.db
     if db.own.pop(network, None) is None:
         return
-    for early in db.early.values():  # of their deletion it would not hear
+    for early in db.early.values():  # this node would miss the deletion of these rows
         early[:] = [event for event in early if event.network != network]
     rows = db.rows[network]
     for key, row in list(rows.items()):
@@ -81,7 +81,10 @@ def _tell(state: State, network: str, ltime: int, leaving: bool) -> None:
 
 
 def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: bool) -> None:
-    """delegate.go `handleNetworkEvent`. A LEAVE deletes the rows of that node (`deleteNodeNetworkEntries`)."""
+    """Apply a join or leave (delegate.go `handleNetworkEvent`).
+
+    A leave deletes the node's rows (`deleteNodeNetworkEntries`).
+    """
     db, node = state.db, event.node
     if node == state.node:
         return
@@ -89,23 +92,23 @@ def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: b
     member = state.members.find(node)
     if member is None or member.incarnation.born != event.born:
         if not relay and (member is None or member.incarnation.born < event.born):
-            # No repetition will come of a planned rumour: keep it until the node is known.
+            # A planned rumour is never repeated, so keep the event until the node is known.
             db.early_events.setdefault(node, []).append(event)
         return
-    on = db.attachments.get(event.network)
-    if on is None:
-        on = db.attachments[event.network] = Layered()
-    known = on.find(node)
+    attached = db.attachments.get(event.network)
+    if attached is None:
+        attached = db.attachments[event.network] = Layered()
+    known = attached.find(node)
     if known is None and (event.leaving or not member.live):
         return
     if known is not None and known.ltime >= event.ltime:
         return
-    on[node] = Attachment(event.ltime, event.leaving)
+    attached[node] = Attachment(event.ltime, event.leaving)
     if event.leaving:
         _delete_rows(state, node, [event.network], out, was_live=member.live)
     else:
         if known is not None and event.network in db.own:
-            state.unsettled = True  # it is back: rows that its leave deleted may be missing, or old ones may return
+            state.unsettled = True  # after a rejoin, rows may be missing, or old ones may return
         for early in db.early.pop(node, ()):
             apply_table_event(state, early, out, relay=False)
     if relay:
@@ -114,7 +117,7 @@ def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: b
 
 
 def apply_early_events(state: State, node: str, out: Outbox) -> None:
-    """The node has become known."""
+    """Apply the network events that arrived before the node was known."""
     for event in state.db.early_events.pop(node, ()):
         apply_network_event(state, event, out, relay=False)
 
@@ -127,7 +130,7 @@ def apply_table_event(
     relay: bool = True,
     by_sync: bool = False,
 ) -> None:
-    """delegate.go `handleTableEvent`: accept what is newer, from an owner known to be on the network."""
+    """Accept a row that is newer and whose owner is known to be on the network (delegate.go `handleTableEvent`)."""
     db = state.db
     own = db.own.get(event.network)
     if event.owner == state.node or own is None:
@@ -136,7 +139,7 @@ def apply_table_event(
         db.table_clock = event.ltime + 1
     if not _owner_attached(state, event):
         if not relay and not by_sync:
-            # No repetition will come of a planned rumour: keep it until the owner is known.
+            # A planned rumour is never repeated, so keep the row until the owner is known.
             db.early.setdefault(event.owner, []).append(event)
         return
     before = db.rows[event.network].get(event.key)
@@ -152,7 +155,7 @@ def apply_table_event(
 
 
 def apply_early_rows(state: State, out: Outbox) -> None:
-    """Owners have become known to be on a network."""
+    """Retry the rows that arrived before their owners were known to be on the network."""
     for owner in list(state.db.early):
         for early in state.db.early.pop(owner):
             apply_table_event(state, early, out, relay=False)
@@ -162,13 +165,13 @@ def _owner_attached(state: State, event: TableEvent) -> bool:
     member = state.members.find(event.owner)
     if member is None or member.incarnation.born != event.born:
         return False
-    on = state.db.attachments.get(event.network)
-    attachment = None if on is None else on.find(event.owner)
+    attached = state.db.attachments.get(event.network)
+    attachment = None if attached is None else attached.find(event.owner)
     return attachment is not None and not attachment.leaving
 
 
 def _worth_relaying(state: State, own: OwnNetwork, event: TableEvent, unknown: bool, by_sync: bool) -> bool:
-    """A deletion of what was never known is passed on only if it came by bulk sync and has long to live."""
+    """Return whether to pass a row on. The deletion of an unknown row must come by bulk sync and be recent."""
     lasting = event.residual > state.config.entry_reap_interval // 6
     if event.deleting and unknown and not (by_sync and lasting):
         return False
@@ -176,7 +179,7 @@ def _worth_relaying(state: State, own: OwnNetwork, event: TableEvent, unknown: b
 
 
 def write(state: State, value: EndpointRecord, out: Outbox, deleting: bool = False) -> None:
-    """A local write (`CreateEntry`, `UpdateEntry`, `DeleteEntry`): this node owns the row from now on."""
+    """Write a row that this node owns from now on (`CreateEntry`, `UpdateEntry`, `DeleteEntry`)."""
     db = state.db
     db.table_clock += 1
     residual = state.config.entry_reap_interval if deleting else 0
@@ -191,7 +194,7 @@ def write(state: State, value: EndpointRecord, out: Outbox, deleting: bool = Fal
 
 
 def own_row(state: State, network: str, key: str) -> EndpointRecord | None:
-    """The value of a live row, as a local update or deletion finds it."""
+    """Return the value of a visible row for a local update or deletion, or None."""
     row = state.db.rows.get(network, {}).get(key)
     return row.event.value if row is not None and visible(state, row) else None
 
@@ -201,7 +204,7 @@ def visible(state: State, row: Row) -> bool:
 
 
 def _add(state: State, event: TableEvent, out: Outbox) -> None:
-    """As `_put`, for a key that is new here: that happens for each task on each node of its network."""
+    """Insert a row with a new key. This is a fast path of `_put`: it runs for each task on each node of a network."""
     owner, born, ltime, network, key, value, deleting, residual = event
     state.db.rows[network][key] = Row(event, out.now + residual)
     if not deleting and state.live(owner):
@@ -221,10 +224,10 @@ def _put(state: State, event: TableEvent, out: Outbox) -> None:
 
 
 def _changed(state: State, network: str, old: TableEvent | None, new: TableEvent | None, out: Outbox) -> None:
-    """What can be seen of a row changed: the digest follows, and the load balancer."""
+    """Update the digest and the load balancer after the visible state of a row has changed."""
     digests = state.db.digests
     if old is not None and network in state.db.own:
-        # The digest may return to the agreed one, though the neighbour has learned of this row and not of its end.
+        # The digest may return to the agreed value although the neighbour has seen the row but not its deletion.
         state.db.own[network].agreed = None
     for event in (old, new):
         if event is not None:
@@ -232,20 +235,18 @@ def _changed(state: State, network: str, old: TableEvent | None, new: TableEvent
     _show(state, old.value if old else None, new.value if new else None, out)
 
 
-# ---- a node's fate is that of its rows -----------------------------------------------------------------
+# ---- the rows of nodes that fail, return or leave ------------------------------------------------------
 def hide_node(state: State, node: str, out: Outbox) -> None:
-    """A failed node's rows are hidden, not forgotten (cluster.go, HEAD)."""
+    """Hide a failed node's rows without deleting them (cluster.go, HEAD)."""
     for network, rows in state.db.rows.items():
         for row in rows.values():
             if row.event.owner == node and not row.event.deleting:
                 _changed(state, network, row.event, None, out)
 
 
-def restore_node(state: State, node: str, out: Outbox, away: Micros) -> None:
-    """It was the same run of the daemon all the time: its rows are shown again, unless they were reaped
-    meanwhile.
-    """
-    if away > state.config.entry_reap_interval:
+def restore_node(state: State, node: str, out: Outbox, absence: Micros) -> None:
+    """Show the rows of a node that returned without a restart, unless they have been reaped in the meantime."""
+    if absence > state.config.entry_reap_interval:
         _delete_rows(state, node, list(state.db.rows), out, was_live=False)
         return
     for network, rows in state.db.rows.items():
@@ -255,9 +256,9 @@ def restore_node(state: State, node: str, out: Outbox, away: Micros) -> None:
 
 
 def forget_node(state: State, node: str, out: Outbox, was_live: bool) -> None:
-    """It left, or a new run of its daemon took its place (`purgeReincarnation`)."""
-    for on in state.db.attachments.values():
-        on.pop(node, None)
+    """Delete the attachments and rows of a node that left or restarted (`purgeReincarnation`)."""
+    for attached in state.db.attachments.values():
+        attached.pop(node, None)
     _delete_rows(state, node, list(state.db.rows), out, was_live)
 
 
@@ -265,31 +266,29 @@ def _delete_rows(state: State, node: str, networks: list[str], out: Outbox, was_
     for network in networks:
         rows = state.db.rows.get(network, {})
         for key in [key for key, row in rows.items() if row.event.owner == node]:
-            gone = rows.pop(key)
-            if was_live and not gone.event.deleting:
-                _changed(state, network, gone.event, None, out)
+            removed = rows.pop(key)
+            if was_live and not removed.event.deleting:
+                _changed(state, network, removed.event, None, out)
 
 
 def rows_to_sync(state: State, network: str, now: Micros) -> list[TableEvent]:
-    """All that bulk sync sends of a network: rows and tombstones of live nodes, with what is left of their
-    time.
-    """
+    """Return the rows that a bulk sync sends: those of live nodes, including tombstones with their remaining time."""
     rows = state.db.rows.get(network, {})
     for key in [key for key, row in rows.items() if row.event.deleting and row.until <= now]:
         del rows[key]
-    found = []
+    events = []
     for row in rows.values():
         event = row.event
         if state.live(event.owner):
-            found.append(event._replace(residual=row.until - now) if event.deleting else event)
-    return found
+            events.append(event._replace(residual=row.until - now) if event.deleting else event)
+    return events
 
 
 # ---- the load balancer ---------------------------------------------------------------------------------
 def _show(state: State, old: EndpointRecord | None, new: EndpointRecord | None, out: Outbox) -> None:
-    """libnetwork agent.go `handleEpTableEvent`: what a change of a row does to the load balancer.
+    """Apply a change of a row to the load balancer (libnetwork agent.go `handleEpTableEvent`).
 
-    A record that differs in more than `disabled` replaces the old one; a service's last record removes all.
+    A record that differs in more than `disabled` replaces the old one. Removing a service's last record removes all.
     """
     balancer = state.balancer
     if old is not None and new is not None and old._replace(disabled=new.disabled) == new:
@@ -310,7 +309,7 @@ def _report(
     value: EndpointRecord,
     out: Outbox,
 ) -> None:
-    """The rows that one death takes along have it as their cause, not each other."""
+    """Emit an event but keep the current cause, so that all rows lost with one node have its failure as their cause."""
     cause = out.cause
     out.emit(kind(state.node, value.task_id, value.name, value.network_id))
     out.cause = cause

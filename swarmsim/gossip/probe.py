@@ -1,16 +1,13 @@
-"""The failure detector: each second one other member is pinged (memberlist state.go `probe`, `probeNode`;
-SWIM section 4).
+"""The failure detector: pings one other member each second (memberlist state.go `probe`, `probeNode`; SWIM section 4).
 
-Members are taken from a shuffled list in turn. No ack within 500 ms: three others are asked to ping in our
-stead, and TCP is tried beside; nothing by the end of the second: the member is suspected. A node whose probes fail
-where others' succeed doubts itself: its probes last up to eight times as long (`awareness`).
+Members take turns in a shuffled list. Without an ack within 500 ms, three *helpers* are asked to ping the member, and
+TCP is tried as well. Without an answer by the end of the second, the member is suspected. If a node's probes fail while
+those of others succeed, its probes take up to eight times as long (`awareness`).
 
-A probe of a healthy member changes nothing, so it is skipped: the timer is set for the next turn of a member
-that is *uncertain* (`out.quiet` does not vouch for it) or suspected, and for none when there is no such
-member. The list goes on in between as if every second had been used, and only those whose turn matters have
-been given their places in it. When probing begins again after a pause, the place in the list is drawn anew,
-which is what an observer who comes at random finds.
-`exact` sends every probe.
+Probing a healthy member changes nothing, so those probes are skipped unless `exact` is set. The timer is set only for
+the next turn of a member that is suspected or *uncertain* (`out.quiet` is false for it). In between, the list advances
+as if every probe had been sent, and only members that need a probe are given positions in it. When probing resumes
+after a pause, the position in the list is drawn at random, as an observer arriving at a random time would find it.
 """
 
 from __future__ import annotations
@@ -24,35 +21,37 @@ from .messages import Ack, IndirectPing, Nack, Ping, Statement, StreamAck, Strea
 from .state import ALIVE, SUSPECT, Helping, Member, Probe, Prober, State, sample
 
 
-# ---- whose turn it is ----------------------------------------------------------------------------------
+# ---- choosing the next member --------------------------------------------------------------------------
 def schedule(state: State, out: Outbox) -> None:
-    """Set the timer for the next turn that matters, or none."""
+    """Set the timer for the next member that needs a probe, or cancel it if there is none."""
     prober = state.prober
     if prober.current is not None:
-        return  # it is serial: the end of that probe plans the next
+        return  # probes run one at a time, and the end of this one schedules the next
     state.catch_up(out.now)
     _forget_dead(state)
-    wanted = _who_matters(state)
-    if not wanted:
+    candidates = _who_matters(state)
+    if not candidates:
         if prober.length:
             prober.length = 0
             out.cancel_timer("probe")
         return
-    interval, coming = state.config.probe_interval, prober.counted
+    interval, next_tick = state.config.probe_interval, prober.counted
     if not prober.length:
-        prober.tick = coming
+        prober.tick = next_tick
         _begin_list(state, out.rng.randrange(len(state.live_others())))
-    _advance(state, coming)
-    for name in wanted:
+    _advance(state, next_tick)
+    for name in candidates:
         if name not in prober.places:
             _give_place(prober, name, out)
-    ahead = min((prober.places[name] for name in wanted if prober.places[name] >= prober.index), default=prober.length)
-    turn = prober.tick + ahead - prober.index
+    next_position = min(
+        (prober.places[name] for name in candidates if prober.places[name] >= prober.index), default=prober.length
+    )
+    turn = prober.tick + next_position - prober.index
     out.set_timer("probe", max(0, state.probe_phase + turn * interval - out.now))
 
 
 def _matters(state: State, member: Member) -> bool:
-    """May a probe of this member change anything?"""
+    """Return whether probing this member can change anything."""
     if member.state is SUSPECT:
         return True
     return member.state is ALIVE and (state.exact or state.doubts(member.name))
@@ -66,7 +65,7 @@ def _who_matters(state: State) -> Sequence[str]:
 
 
 def _advance(state: State, tick: int) -> None:
-    """Use the turns before `tick`, whose probes were skipped."""
+    """Move past the turns before `tick`, whose probes were skipped."""
     prober = state.prober
     prober.index += tick - prober.tick
     prober.tick = tick
@@ -75,7 +74,7 @@ def _advance(state: State, tick: int) -> None:
 
 
 def _begin_list(state: State, index: int) -> None:
-    """state.go `resetNodes`: all live members in a new order, in which only those that matter get their places."""
+    """Start a new round in a new order (state.go `resetNodes`). Positions are assigned only when needed."""
     prober = state.prober
     prober.length = max(1, len(state.live_others()))
     prober.index = index % prober.length
@@ -83,29 +82,29 @@ def _begin_list(state: State, index: int) -> None:
 
 
 def _forget_dead(state: State) -> None:
-    """Their turns go to whoever is next in the list."""
+    """Remove dead members from the list, so that the following members move up."""
     prober = state.prober
     for name in [name for name in state.odd if name in prober.places and not state.live(name)]:
-        gone = prober.places.pop(name)
-        if gone >= prober.index:
+        removed = prober.places.pop(name)
+        if removed >= prober.index:
             prober.length = max(1, prober.length - 1)
-            prober.places = {other: place - (place > gone) for other, place in prober.places.items()}
-        prober.taken = {place: other for other, place in prober.places.items()}
+            prober.places = {other: position - (position > removed) for other, position in prober.places.items()}
+        prober.taken = {position: other for other, position in prober.places.items()}
 
 
 def _give_place(prober: Prober, name: str, out: Outbox) -> None:
-    """Any that is free. Who has joined since the list began makes it longer."""
+    """Assign a random free position. A member that joined during this round makes the list longer."""
     if len(prober.taken) == prober.length:
         prober.length += 1
-    place = out.rng.randrange(prober.length)
-    while place in prober.taken:
-        place = out.rng.randrange(prober.length)
-    prober.places[name], prober.taken[place] = place, name
+    position = out.rng.randrange(prober.length)
+    while position in prober.taken:
+        position = out.rng.randrange(prober.length)
+    prober.places[name], prober.taken[position] = position, name
 
 
 # ---- the prober ----------------------------------------------------------------------------------------
 def rang(state: State, out: Outbox) -> None:
-    """The one timer of the prober: a turn, the time for help, or the end of a probe."""
+    """Handle the prober's timer: start a probe, ask helpers, or end the probe, depending on its stage."""
     current = state.prober.current
     if current is None:
         _turn(state, out)
@@ -115,15 +114,15 @@ def rang(state: State, out: Outbox) -> None:
         if not current.stream_answered:
             _fail(state, current, out)
         _end(state, out, -1 if current.stream_answered else 0)
-        _turn(state, out)  # the end of a failed probe is a tick
+        _turn(state, out)  # the end of a failed probe coincides with a tick
 
 
-def _end(state: State, out: Outbox, health: int) -> None:
-    """No other probe has begun meanwhile, however long this one took."""
+def _end(state: State, out: Outbox, health_delta: int) -> None:
+    """End the current probe. The ticks that passed while it ran are skipped."""
     prober = state.prober
     prober.current = None
     prober.tick = prober.counted = max(prober.tick, state.coming_probe(out.now))
-    state.awareness.change(health)
+    state.awareness.change(health_delta)
 
 
 def _turn(state: State, out: Outbox) -> None:
@@ -144,31 +143,31 @@ def _turn(state: State, out: Outbox) -> None:
 
 
 def _ping(state: State, target: Member, out: Outbox) -> None:
-    """A suspected member is told so, that it may refute at once (Lifeguard's buddy system)."""
+    """Start a probe. A suspect is sent the suspicion, so that it can refute it (Lifeguard's buddy system)."""
     config = state.config
     deadline = out.now + state.awareness.stretch(config.probe_interval)
     probe = Probe(state.seq(), target.name, target.incarnation, deadline)
     state.prober.current = probe
-    told: tuple[Statement, ...]
+    statements: tuple[Statement, ...]
     if target.state is SUSPECT and config.tell_suspects:
-        told = (Suspect(target.name, target.incarnation, state.node),)
+        statements = (Suspect(target.name, target.incarnation, state.node),)
     else:
-        told = piggyback(state, out)
-    ping = Ping(probe.seq, target.name, target.incarnation.born, told)
+        statements = piggyback(state, out)
+    ping = Ping(probe.seq, target.name, target.incarnation.born, statements)
     out.send(Address(target.name, "gossip"), ping, DATAGRAM)
     out.set_timer("probe", config.probe_timeout, awaits=target.name)
 
 
 def _ask_others(state: State, probe: Probe, out: Outbox) -> None:
-    """SWIM's ping-req, and memberlist's TCP ping beside it."""
+    """Send SWIM's ping-req to the helpers, and memberlist's TCP ping to the target."""
     probe.indirect = True
     alive = state.others(lambda member: member.state is ALIVE, but=probe.target)
     in_time = probe.deadline - out.now > state.config.probe_timeout
     helpers = sample(out.rng, alive, state.config.indirect_checks)
     probe.helpers = len(helpers)
     for helper in helpers:
-        asked = IndirectPing(probe.seq, probe.target, probe.incarnation.born, in_time, piggyback(state, out))
-        out.send(Address(helper, "gossip"), asked, DATAGRAM)
+        request = IndirectPing(probe.seq, probe.target, probe.incarnation.born, in_time, piggyback(state, out))
+        out.send(Address(helper, "gossip"), request, DATAGRAM)
     if state.config.stream_pings:
         ping = StreamPing(probe.seq, probe.target, probe.incarnation.born)
         out.send(Address(probe.target, "gossip"), ping, STREAM)
@@ -176,7 +175,7 @@ def _ask_others(state: State, probe: Probe, out: Outbox) -> None:
 
 
 def _fail(state: State, probe: Probe, out: Outbox) -> None:
-    """Each helper that has not even sent a nack is a reason to doubt oneself; so is to have had none."""
+    """Suspect the target. Each missing nack worsens this node's health score, and so does having no helpers."""
     state.awareness.change(probe.helpers - probe.nacks if probe.helpers else 1)
     member = state.members[probe.target]
     if not member.live:
@@ -190,13 +189,13 @@ def _fail(state: State, probe: Probe, out: Outbox) -> None:
 
 
 def on_ack(state: State, seq: int, out: Outbox) -> None:
-    """Any ack before the deadline ends the probe: the target's own, or one that a helper relays."""
-    helping = state.prober.helping.pop(seq, None)
-    if helping is not None:
+    """End the probe on any ack before the deadline, from the target or a helper. As a helper, relay the ack."""
+    request = state.prober.helping.pop(seq, None)
+    if request is not None:
         out.cancel_timer(("help", seq))
-        if out.now <= helping.until:
-            ack = Ack(helping.seq, piggyback(state, out))
-            out.send(Address(helping.requester, "gossip"), ack, DATAGRAM)
+        if out.now <= request.until:
+            ack = Ack(request.seq, piggyback(state, out))
+            out.send(Address(request.requester, "gossip"), ack, DATAGRAM)
         return
     current = state.prober.current
     if current is not None and current.seq == seq and out.now < current.deadline:
@@ -206,22 +205,22 @@ def on_ack(state: State, seq: int, out: Outbox) -> None:
 
 
 def on_nack(state: State, src: Address, message: Nack, out: Outbox) -> None:
-    """Says nothing of the target, which may still answer."""
+    """Count a helper's nack. The target may still answer."""
     current = state.prober.current
     if current is not None and current.seq == message.seq:
         current.nacks += 1
 
 
 def on_stream_ack(state: State, src: Address, message: StreamAck, out: Outbox) -> None:
-    """Counts at the deadline only (state.go `probeNode`: the fallback's result is looked at last)."""
+    """Note a TCP ack. It counts only at the deadline, because state.go `probeNode` checks the fallback last."""
     current = state.prober.current
     if current is not None and current.seq == message.seq:
         current.stream_answered = True
 
 
-# ---- the probed, and the helper ------------------------------------------------------------------------
+# ---- answering probes and helping with them ------------------------------------------------------------
 def on_ping(state: State, src: Address, message: Ping, out: Outbox) -> None:
-    """Answer, unless another run of this daemon is meant (net.go `handlePing`: a wrong name is ignored)."""
+    """Answer, unless the ping is for another run of this daemon (net.go `handlePing` ignores other names)."""
     if message.target == state.node and message.born == state.me.born:
         out.send(src, Ack(message.seq, piggyback(state, out)), DATAGRAM)
 
@@ -232,7 +231,7 @@ def on_stream_ping(state: State, src: Address, message: StreamPing, out: Outbox)
 
 
 def on_indirect_ping(state: State, src: Address, message: IndirectPing, out: Outbox) -> None:
-    """Ping in another's stead (net.go `handleIndirectPing`)."""
+    """Ping the target on another node's behalf (net.go `handleIndirectPing`)."""
     _forget_old(state.prober, out)
     seq = state.seq()
     state.prober.helping[seq] = Helping(src.node, message.seq, out.now + state.config.probe_timeout)
@@ -243,17 +242,17 @@ def on_indirect_ping(state: State, src: Address, message: IndirectPing, out: Out
 
 
 def help_failed(state: State, seq: int, out: Outbox) -> None:
-    """Whoever asked must know that it was not for its own sake."""
-    helping = state.prober.helping.pop(seq, None)
-    if helping is not None:
-        out.send(Address(helping.requester, "gossip"), Nack(helping.seq, piggyback(state, out)), DATAGRAM)
+    """Send a nack, so that the requester knows that the failure is not on its own side."""
+    request = state.prober.helping.pop(seq, None)
+    if request is not None:
+        out.send(Address(request.requester, "gossip"), Nack(request.seq, piggyback(state, out)), DATAGRAM)
 
 
 def _forget_old(prober: Prober, out: Outbox) -> None:
-    for seq in [seq for seq, helping in prober.helping.items() if helping.until < out.now]:
+    for seq in [seq for seq, request in prober.helping.items() if request.until < out.now]:
         del prober.helping[seq]
 
 
 def piggyback(state: State, out: Outbox) -> tuple[Statement, ...]:
-    """Statements that ride on a probe's packet, of memberlist's queue first (state.go `sendMsg`)."""
+    """Take the statements to attach to a probe's packet, memberlist's own first (state.go `sendMsg`)."""
     return spread.fetch(state, state.config.packet_size - 90, out.now)

@@ -1,13 +1,12 @@
-"""Push/pull: two nodes tell each other all they know of members (memberlist state.go `pushPullNode`,
-`mergeState`).
+"""Push/pull: two nodes exchange their full member lists (memberlist state.go `pushPullNode`, `mergeState`).
 
-It serves three purposes: joining (a node that starts contacts its bootstrap peers), reconnecting (networkdb
-cluster.go `reconnectNode`: once a second a failed peer is tried), and repair of what gossip missed, every 30
-s, in a large cluster less often.
+It has three purposes: joining (a starting node contacts its bootstrap peers), reconnecting (one failed peer is tried
+each second; networkdb cluster.go `reconnectNode`), and repairing what gossip missed (every 30 s, or less often in a
+large cluster).
 
-The periodic one is with a neighbour, the next live name in a ring, not with anybody: when each node has
-found no difference with its neighbour, there is none in the cluster, and the timer may stop until something
-changes. The rate at which a node is compared with others (twice in an interval) is that of random partners.
+The periodic exchange is with the node's *neighbour*, the next live name in a ring, instead of a random peer. If no node
+differs from its neighbour, the whole cluster agrees, and the timer can stop until something changes. Each node is still
+compared twice per interval, as with random partners.
 """
 
 from __future__ import annotations
@@ -25,35 +24,35 @@ from .messages import Alive, Dead, Suspect
 from .state import DEAD, Member, State, fingerprint, sample, until_tick
 from .told import PushPull, Told
 
-#: Reap periods.
+#: The number of reap periods after which a failed node is forgotten.
 FORGOTTEN_AFTER = 12
 
 
-# ---- what is told --------------------------------------------------------------------------------------
+# ---- the local state -----------------------------------------------------------------------------------
 def digest(state: State) -> int:
-    """The live members and their networks: those whose digests are equal have nothing to tell each other.
+    """Hash the live members and their networks. Nodes with equal digests have nothing to exchange.
 
-    Taken from the common digest and what is believed otherwise, so it costs as much as there are differences.
+    This adjusts the digest of the common table, so its cost is proportional to the number of differences.
     """
     db, members = state.db, state.members
-    found = members.common.digest ^ fingerprint(state.node, *state.me)
+    result = members.common.digest ^ fingerprint(state.node, *state.me)
     for name, member in members.own.items():
         before = members.common.get(name)
         if before is not None:
-            found ^= fingerprint(name, *before.incarnation)
+            result ^= fingerprint(name, *before.incarnation)
         if member is not None and member.live:
-            found ^= fingerprint(name, *member.incarnation)
+            result ^= fingerprint(name, *member.incarnation)
     for network, own in db.own.items():
-        found ^= fingerprint(state.node, network, own.ltime)
-    for network, on in db.attachments.items():
-        found ^= on.common.digest
-        for name in {**on.own, **members.own}:
-            formerly, attachment = on.common.get(name), on.find(name)
-            if formerly is not None:
-                found ^= fingerprint(name, network, formerly.ltime)
+        result ^= fingerprint(state.node, network, own.ltime)
+    for network, attached in db.attachments.items():
+        result ^= attached.common.digest
+        for name in {**attached.own, **members.own}:
+            shared, attachment = attached.common.get(name), attached.find(name)
+            if shared is not None:
+                result ^= fingerprint(name, network, shared.ltime)
             if attachment is not None and not attachment.leaving and state.live(name):
-                found ^= fingerprint(name, network, attachment.ltime)
-    return found
+                result ^= fingerprint(name, network, attachment.ltime)
+    return result
 
 
 def everything(state: State, out: Outbox, reply: bool, join: bool) -> PushPull:
@@ -61,14 +60,14 @@ def everything(state: State, out: Outbox, reply: bool, join: bool) -> PushPull:
     for name in state.odd:
         if state.reaped(members[name], out.now):
             del members[name]
-    on = {network: attached.copy() for network, attached in db.attachments.items()}
+    attachments = {network: attached.copy() for network, attached in db.attachments.items()}
     own = {network: own.ltime for network, own in db.own.items()}
-    return PushPull(digest(state), Told(state.node, state.me, members, own, dict(db.left), on), reply, join)
+    return PushPull(digest(state), Told(state.node, state.me, members, own, dict(db.left), attachments), reply, join)
 
 
 # ---- the exchange --------------------------------------------------------------------------------------
 def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> None:
-    """The responder answers with its state as it was before the merge."""
+    """Reply with the state from before the merge, and merge the peer's state."""
     same = message.digest == digest(state)
     if not message.reply:
         out.send(src, everything(state, out, reply=True, join=message.join), REPLY)
@@ -79,53 +78,56 @@ def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> 
         _merge(state, message, out)
         if message.reply and message.join and _has_recovered(state, before):
             bulk_sync.request(state, src.node, list(state.db.own), out)
-    if state.joining:  # whoever of us has asked: now it knows the others
+    if state.joining:  # it now knows the others, whichever side started the exchange
         state.joining = state.rejoining = False
         state.touched = True
         out.cancel_timer("rejoin")
         if message.reply and out.now - state.join_started < state.config.rejoin_interval:
             bulk_sync.request_missing(state, out)
-        else:  # its first join failed, so Docker has joined the networks without any peer to ask
+        else:  # the first join failed, so Docker has joined the networks without any peer to ask
             for own in state.db.own.values():
                 own.in_sync = True
 
 
 def _has_recovered(state: State, before: Member | None) -> bool:
-    """`reconnectNode` asks for the failed peer's rows by its NodeID, which a restarted engine no longer has."""
+    """Return whether a dead peer is back without a restart.
+
+    `reconnectNode` requests the peer's rows by its NodeID, which changes with a restart.
+    """
     if before is None or before.state is not DEAD:
         return False
     return state.live(before.name) and state.members[before.name].incarnation.born == before.incarnation.born
 
 
 def _merge(state: State, message: PushPull, out: Outbox) -> None:
-    """A remote "dead" accuses only, in my name; a remote "left" is believed (state.go `mergeState`)."""
-    told = message.told
-    _adopt(state, told, out)
-    for said in list(told.of_members(state.members)):
-        if isinstance(said, Alive):
-            membership.alive_node(state, said, out)
-        elif isinstance(said, Dead) and said.accuser == said.node:
-            membership.dead_node(state, said, out)
-        elif isinstance(said, Dead | Suspect):
-            membership.suspect_node(state, Suspect(said.node, said.incarnation, state.node), out)
-    for event in list(told.of_networks(state.db.attachments)):
+    """Merge a peer's state. A remote "dead" only starts a suspicion, but "left" is accepted (state.go `mergeState`)."""
+    remote = message.told
+    _adopt(state, remote, out)
+    for statement in list(remote.of_members(state.members)):
+        if isinstance(statement, Alive):
+            membership.alive_node(state, statement, out)
+        elif isinstance(statement, Dead) and statement.accuser == statement.node:
+            membership.dead_node(state, statement, out)
+        elif isinstance(statement, Dead | Suspect):
+            membership.suspect_node(state, Suspect(statement.node, statement.incarnation, state.node), out)
+    for event in list(remote.of_networks(state.db.attachments)):
         network_db.apply_network_event(state, event, out, relay=True)
 
 
-def _adopt(state: State, told: Told, out: Outbox) -> None:
-    """Take over common tables that a newcomer has not got, without those of whom either believes something else.
+def _adopt(state: State, remote: Told, out: Outbox) -> None:
+    """Adopt the peer's common tables if this node has none yet.
 
-    These it hears of one by one, and passes on.
+    Entries on which either node differs from the common table are left out. They are merged and relayed one by one.
     """
     db = state.db
     if state.members.common is NOTHING:
-        otherwise = dict.fromkeys((*told.members.own, state.node))
-        state.members = Layered(told.members.common, {**otherwise, **state.members.own})
-    for network, on in told.attachments.items():
+        excluded = dict.fromkeys((*remote.members.own, state.node))
+        state.members = Layered(remote.members.common, {**excluded, **state.members.own})
+    for network, attached in remote.attachments.items():
         known = db.attachments.get(network, Layered())
-        if known.common is NOTHING and on.common is not NOTHING:
-            otherwise = dict.fromkeys((*told.members.own, *state.members.own, *on.own))
-            db.attachments[network] = Layered(on.common, {**otherwise, **known.own})
+        if known.common is NOTHING and attached.common is not NOTHING:
+            excluded = dict.fromkeys((*remote.members.own, *state.members.own, *attached.own))
+            db.attachments[network] = Layered(attached.common, {**excluded, **known.own})
             network_db.apply_early_rows(state, out)
 
 
@@ -149,9 +151,9 @@ def ensure_reconnect(state: State, out: Outbox) -> None:
 
 
 def reconnect(state: State, out: Outbox) -> None:
-    """Try one failed peer. A node that is alone for long tries more seldom (ours; a change wakes it)."""
+    """Try one failed peer. Unlike in Docker, a node that stays alone slows down until the network changes."""
     state.reconnecting = False
-    state.touched = True  # look again afterwards
+    state.touched = True  # recheck the timers afterwards
     candidates = _candidates(state, out.now)
     if not candidates:
         return
@@ -167,10 +169,10 @@ def reconnect(state: State, out: Outbox) -> None:
 
 
 def _candidates(state: State, now: Micros) -> list[str]:
-    """Failed peers that might answer, and are not forgotten.
+    """Return the failed peers that might answer and are not yet forgotten.
 
-    A peer that alone is out of order while every other is in order is off: it need not be tried, its return
-    is told.
+    If only failed peers are uncertain, they must be off. They are skipped, because the simulator announces their
+    return.
     """
     if not any(_is_tried(state, state.members[name], now) for name in state.odd):
         return []
@@ -181,7 +183,7 @@ def _candidates(state: State, now: Micros) -> list[str]:
 
 
 def _is_tried(state: State, member: Member, now: Micros) -> bool:
-    """A failed node is tried for 22 to 24 hours (networkdb cluster.go `reapDeadNode`)."""
+    """Return whether a failed node is still retried: for 22 to 24 hours (networkdb cluster.go `reapDeadNode`)."""
     if member.state is not DEAD:
         return False
     period, born = state.config.node_reap_period, state.me.born
@@ -196,7 +198,7 @@ def ensure_rejoin(state: State, out: Outbox) -> None:
 
 
 def _until_rejoin(config: GossipConfig, age: Micros) -> Micros:
-    """Each full minute after the first join starts ten tries, one second apart (`retryJoin`)."""
+    """Return the time until the next attempt. Each minute after the first join has ten, 1 s apart (`retryJoin`)."""
     minutes, rest = divmod(age, config.rejoin_interval)
     if minutes and rest < config.rejoin_effort:
         return until_tick(rest, 0, config.reconnect_interval)
@@ -204,27 +206,27 @@ def _until_rejoin(config: GossipConfig, age: Micros) -> Micros:
 
 
 def rejoin(state: State, out: Outbox) -> None:
-    """networkdb cluster.go `rejoinClusterBootStrap`: a node that knows no live manager tries those of its start.
+    """Contact the bootstrap managers if none is known to be alive (networkdb cluster.go `rejoinClusterBootStrap`).
 
-    Its first join may have failed, or the managers left in good order, so that nobody tries them as it tries the dead.
+    The first join may have failed, or the managers may have left gracefully, in which case `reconnect` skips them.
     """
     state.rejoining = False
-    state.touched = True  # look again afterwards
+    state.touched = True  # recheck the timers afterwards
     for peer in _lost(state, out.now):
         out.send(Address(peer, "gossip"), everything(state, out, reply=False, join=True), STREAM)
 
 
 def greet_lone_manager(state: State, name: str, out: Outbox) -> None:
-    """The only manager may have restarted between two probes, and knows nobody to join.
+    """Contact the only manager, which may have restarted between two probes and then knows no peer to join.
 
-    In Docker it has a new name then, so probes of the old one fail and the others rejoin; here they ask at once.
+    In Docker it gets a new name, so probes of the old name fail and the others rejoin. Here they rejoin immediately.
     """
     if tuple(state.bootstrap) == (name,) and name != state.node and state.live(name) and not state.doubts(name):
         out.send(Address(name, "gossip"), everything(state, out, reply=False, join=True), STREAM)
 
 
 def _lost(state: State, now: Micros) -> list[str]:
-    """The managers to try, if none is alive: those that may be there, but for the failed that are tried each second."""
+    """Return the managers to rejoin if none is alive, except those that are off or that `reconnect` already tries."""
     if any(state.live(name) for name in state.bootstrap if name != state.node):
         return []
     return [
@@ -238,53 +240,52 @@ def _lost(state: State, now: Micros) -> list[str]:
 
 # ---- repair --------------------------------------------------------------------------------------------
 def interval_scale(n: int) -> int:
-    """memberlist util.go `pushPullScale`: how many times the interval a cluster of n waits.
+    """Return the factor by which a cluster of n nodes lengthens the interval (memberlist util.go `pushPullScale`).
 
-    ceil(log2 n - 5) + 1 beyond 32 nodes, without floating point.
+    It is ceil(log2 n - 5) + 1 above 32 nodes, computed without floating point.
     """
     return max(1, (n - 1).bit_length() - 4)
 
 
-def neighbour(state: State, wanted: Callable[[str], bool]) -> str | None:
-    """The next name of those in the ring of the sorted names."""
+def neighbour(state: State, accept: Callable[[str], bool]) -> str | None:
+    """Return the next name after this node's, in the ring of sorted names, that satisfies `accept`."""
     node, ring = state.node, state.members.common.ring
     start = bisect_right(ring, node)
-    around = (ring[place % len(ring)] for place in range(start, start + len(ring)))
-    found = [name for name in state.members.added() if wanted(name)]
-    found += islice((name for name in around if name != node and wanted(name)), 1)
-    return min(found, key=lambda name: (name < node, name), default=None)
+    around = (ring[position % len(ring)] for position in range(start, start + len(ring)))
+    candidates = [name for name in state.members.added() if accept(name)]
+    candidates += islice((name for name in around if name != node and accept(name)), 1)
+    return min(candidates, key=lambda name: (name < node, name), default=None)
 
 
 def ensure_sync(state: State, out: Outbox) -> None:
     if state.syncing or not state.unsettled or not state.members:
         return
     state.syncing = True
-    interval, first = state.config.push_pull_interval, state.sync_phase - out.now  # of a node that has just started
+    # `first` is positive only for a node that has just started.
+    interval, first = state.config.push_pull_interval, state.sync_phase - out.now
     out.set_timer("sync", first if first > 0 else until_tick(out.now, state.sync_phase, interval))
 
 
 def sync(state: State, out: Outbox) -> None:
-    """Compare with the neighbour what has not been compared; go on until there is no difference and all is
-    calm. Rows may be compared each time, members only when it is their turn.
-    """
+    """Compare rows, and members if it is their turn, with the neighbour. Repeat until all is equal and stable."""
     state.syncing = False
     state.unsettled = not state.calm()
-    beside = neighbour(state, state.live)
-    if beside is not None and state.agreed != (beside, digest(state)):
+    partner = neighbour(state, state.live)
+    if partner is not None and state.agreed != (partner, digest(state)):
         state.unsettled = True
         if _members_turn(state, out.now):
-            out.send(Address(beside, "gossip"), everything(state, out, reply=False, join=False), STREAM)
-    wanted: dict[str, list[str]] = {}
+            out.send(Address(partner, "gossip"), everything(state, out, reply=False, join=False), STREAM)
+    networks_by_peer: dict[str, list[str]] = {}
     for network, own in state.db.own.items():
-        beside = neighbour(state, partial(network_db.is_peer, state, network))
-        if beside is not None and own.agreed != (beside, state.db.digests[network]):
-            wanted.setdefault(beside, []).append(network)
-    for peer, networks in wanted.items():
+        partner = neighbour(state, partial(network_db.is_peer, state, network))
+        if partner is not None and own.agreed != (partner, state.db.digests[network]):
+            networks_by_peer.setdefault(partner, []).append(network)
+    for peer, networks in networks_by_peer.items():
         state.unsettled = True
         bulk_sync.request(state, peer, networks, out)
 
 
 def _members_turn(state: State, now: Micros) -> bool:
-    """One in so many syncs; which of them is each node's own, by the microsecond of its phase."""
+    """Return whether this sync includes members. One in `interval_scale` does, staggered by the node's phase."""
     turn = (now - state.sync_phase) // state.config.push_pull_interval + state.sync_phase
     return turn % interval_scale(state.count(now)) == 0

@@ -1,15 +1,14 @@
-"""The gossip tick: queued statements go to three others every 200 ms, while there are any (memberlist
-state.go `gossip`).
+"""The gossip tick: sends queued statements to three peers every 200 ms (memberlist state.go `gossip`).
 
-Members' news goes to the whole cluster, a fetch for each recipient; rows go to the peers of their network,
-one fetch for all (networkdb cluster.go `gossip`).
+Statements about members go to the whole cluster, with one fetch from the queue per recipient. Endpoint rows go to the
+peers on their network, with one fetch for all recipients (networkdb cluster.go `gossip`).
 
-While the cluster is *calm* nothing can get lost and nobody can change the course of a rumour, so it need not
-be played: its course is drawn at its origin (`infect`, the same epidemic without messages), and the origin
-sends each node the one packet that would have been its first, when it would have come. That is n - 1
-messages instead of some 3 n log n; and no more if a hundred nodes find out the same at once, for a rumour that
-is on its way to everybody is not planned again (`Common.rumours`). When the calm ends, what was not delivered
-yet is queued as ever. `exact` plays every rumour.
+While the cluster is *stable*, no packet can be lost and no node can change how a rumour spreads, so the rumour is
+*planned*. Its origin simulates the epidemic without messages (`infect`), and sends each node a single packet at the
+time when the first one would have arrived. That takes n - 1 messages instead of about 3 n log n, even if a hundred
+nodes observe the same fact, because a rumour that will reach all nodes is not planned again
+(`SharedGossipState.rumours`). If the cluster stops being stable, undelivered rumours are queued normally. With `exact`,
+nothing is planned.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ from .state import DEAD, State, sample, until_tick
 
 
 def fetch(state: State, room: int, now: Micros) -> tuple[Statement, ...]:
-    """Memberlist's own statements first, NetworkDB's network events in the room that they leave."""
+    """Fill a packet with memberlist's own statements first, and then with NetworkDB's network events."""
     if not state.queue and not state.events:
         return ()
     limit = retransmit_limit(state.config.retransmit_mult, state.count(now))
@@ -35,9 +34,9 @@ def fetch(state: State, room: int, now: Micros) -> tuple[Statement, ...]:
     return (*own, *delegated)
 
 
-# ---- when ----------------------------------------------------------------------------------------------
+# ---- the tick ------------------------------------------------------------------------------------------
 def ensure_tick(state: State, out: Outbox) -> None:
-    """Ticks run only while something is queued that somebody can be told."""
+    """Set the gossip timer if a statement is queued and has a recipient."""
     if state.ticking or not _queued(state, out.now):
         return
     state.ticking = True
@@ -45,14 +44,14 @@ def ensure_tick(state: State, out: Outbox) -> None:
 
 
 def _queued(state: State, now: Micros) -> bool:
-    for own in state.db.own.values():  # asked after each stimulus: no calls
+    for own in state.db.own.values():  # runs after every stimulus, so avoid function calls
         if own.own.items or own.relayed.items:
             return True
     return bool(state.queue.items or state.events.items) and bool(_recipients(state, now))
 
 
 def _recipients(state: State, now: Micros) -> Sequence[str]:
-    """All but those who left and those dead for long: the dead are told, that they may refute."""
+    """Return the live and the recently dead members. The dead are included so that they can refute."""
     limit = state.config.gossip_to_the_dead_time
     return state.others(lambda member: member.live or (member.state is DEAD and now - member.changed_at <= limit))
 
@@ -98,7 +97,7 @@ def _plan_all(state: State, out: Outbox) -> None:
     if members:
         _plan(state, [(state.queue, 2), (state.events, 3)], room, members, limit, True, out)
     else:
-        _gossip_members(state, out)  # to the dead
+        _gossip_members(state, out)  # only dead members are left to notify
     for network, own in state.db.own.items():
         if own.own or own.relayed:
             peers = network_db.peers(state, network)
@@ -113,40 +112,46 @@ def _plan(
     room: int,
     peers: Sequence[str],
     limit: int,
-    each: bool,
+    per_recipient: bool,
     out: Outbox,
 ) -> None:
-    """Draw when each peer first hears of what is queued; the k-th packetful sets out at the k-th tick."""
+    """Plan when each peer first receives the queued statements. The k-th packet starts at the k-th tick."""
     config, offset = state.config, 0
     bucket = config.rumour_bucket
-    off: list[int] | None = None
+    offline: list[int] | None = None
     while any(queue for queue, _ in queues):
         parts: list[Statement] = []
-        left = room
+        free = room
         for queue, overhead in queues:
-            taken, left = queue.fetch(overhead, left, limit=1)
-            parts += (said for said in taken if _news(said) not in state.common.rumours)
+            taken, free = queue.fetch(overhead, free, limit=1)
+            parts += (statement for statement in taken if _news(statement) not in state.common.rumours)
         if not parts:
             continue
-        if off is None:
-            off = [i for i, peer in enumerate(peers) if state.doubts(peer)] if state.uncertain else []
-        heard = infect(out.rng, len(peers), limit, config.gossip_nodes, config.gossip_interval, each, off)
-        packet = Packet(tuple(parts), relay=False, complete=None not in heard)
+        if offline is None:
+            offline = [i for i, peer in enumerate(peers) if state.doubts(peer)] if state.uncertain else []
+        arrivals = infect(
+            out.rng, len(peers), limit, config.gossip_nodes, config.gossip_interval, per_recipient, offline
+        )
+        packet = Packet(tuple(parts), relay=False, complete=None not in arrivals)
         if packet.complete:
-            state.common.rumours.update((_news(said), None) for said in parts)
+            state.common.rumours.update((_news(statement), None) for statement in parts)
         else:
             state.unsettled = True
-        for peer, after in zip(peers, heard, strict=True):
-            if after is not None:
-                at = out.now + offset + (after + bucket // 2) // bucket * bucket
+        for peer, delay in zip(peers, arrivals, strict=True):
+            if delay is not None:
+                at = out.now + offset + (delay + bucket // 2) // bucket * bucket
                 heappush(state.planned, (at, state.next_order, peer, packet))
                 state.next_order += 1
         offset += config.gossip_interval
 
 
-def _news(said: Statement) -> Statement:
-    """What it comes to: that a member is dead is one piece of news, whoever found it."""
-    return said._replace(accuser="") if isinstance(said, Dead) and said.accuser != said.node else said
+def _news(statement: Statement) -> Statement:
+    """Return the statement without its accuser if it reports a death, so that all such reports compare equal."""
+    return (
+        statement._replace(accuser="")
+        if isinstance(statement, Dead) and statement.accuser != statement.node
+        else statement
+    )
 
 
 def infect(
@@ -158,15 +163,15 @@ def infect(
     each: bool,
     off: Sequence[int] = (),
 ) -> list[Micros | None]:
-    """The epidemic of one packet among `count` others: when each first has it (None: never).
+    """Simulate how one packet spreads to `count` peers. Return the time when each gets it, or None for never.
 
-    Everybody ticks with a phase of his own and tells `fanout` others a tick, until `limit` transmits are
-    spent: one for each recipient (`each`, memberlist) or one for each tick (NetworkDB's rows). Those that are `off`
-    are told as the others are, and tell nobody.
+    Each node ticks with its own phase and sends to `fanout` others per tick, until it has used `limit` transmits. A
+    transmit is counted per recipient (`per_recipient`, as in memberlist) or per tick (as for NetworkDB's rows). The
+    peers in `offline` are sent the packet but do not pass it on.
     """
     mute = {i + 1 for i in off}
-    heard: list[Micros | None] = [None] * (count + 1)
-    heard[0] = 0
+    arrivals: list[Micros | None] = [None] * (count + 1)
+    arrivals[0] = 0
     missing = count
     heap = [(0, 0, limit)]
     while heap and missing:
@@ -174,15 +179,15 @@ def infect(
         k = min(fanout, count, budget) if each else min(fanout, count)
         for other in rng.sample(range(count), k):
             target = other + 1 if other >= node else other
-            if heard[target] is None:
-                heard[target] = at
+            if arrivals[target] is None:
+                arrivals[target] = at
                 missing -= 1
                 if target not in mute:
                     heappush(heap, (at + 1 + int(rng.random() * interval), target, limit))
         budget -= k if each else 1
         if budget > 0:
             heappush(heap, (at + interval, node, budget))
-    return heard[1:]
+    return arrivals[1:]
 
 
 def _arm(state: State, out: Outbox) -> None:
@@ -191,7 +196,7 @@ def _arm(state: State, out: Outbox) -> None:
 
 
 def deliver(state: State, out: Outbox) -> None:
-    """Send what is due of the planned rumours."""
+    """Send the planned packets that are due."""
     while state.planned and state.planned[0][0] <= out.now:
         _, _, peer, packet = heappop(state.planned)
         out.send(Address(peer, "gossip"), packet, DATAGRAM)
@@ -199,7 +204,7 @@ def deliver(state: State, out: Outbox) -> None:
 
 
 def unplan(state: State, out: Outbox) -> None:
-    """The calm has ended: rumours that are on their way go on as real ones."""
+    """Queue the undelivered rumours for normal gossip, because the cluster is no longer stable."""
     waiting, state.planned = sorted(state.planned), []
     out.cancel_timer("rumour")
     statements: dict[Statement, None] = {}

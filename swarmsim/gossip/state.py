@@ -1,8 +1,7 @@
-"""What one node's gossip holds: the member list, the queues, the probe, the tables. Rules are in the other
-files.
+"""The data of one node's gossip: its member list, queues, prober and tables. The other files hold the rules.
 
-memberlist.go `Memberlist`, networkdb.go `NetworkDB`. Timers' phases are fixed by the start instant of a
-daemon, which is random for real daemons; here they are drawn when the machine starts.
+Follows memberlist.go `Memberlist` and networkdb.go `NetworkDB`. In a real daemon, the phases of the timers depend on
+its start time and are effectively random. Here they are drawn when the machine starts.
 """
 
 from __future__ import annotations
@@ -35,16 +34,16 @@ ALIVE, SUSPECT, DEAD, LEFT = MemberState
 
 
 class Member(NamedTuple):
-    """What this node believes of another (memberlist state.go `nodeState`).
+    """This node's record of another node (memberlist state.go `nodeState`).
 
-    A belief that changes is replaced (`State.believe`): in a large cluster the nodes share what they all believe.
+    Records are replaced rather than changed (`GossipState.set_member`), so that nodes can share identical ones.
     """
 
     name: str
     incarnation: Incarnation
     state: MemberState
     changed_at: Micros
-    alive_since: Micros  # whatever silenced it since then is to blame for a suspicion
+    alive_since: Micros  # the cause of a suspicion is looked for from this time on
     reported: bool = False  # a PeerSuspected or PeerDeclaredDead was emitted and no PeerRecovered since
 
     @property
@@ -53,40 +52,38 @@ class Member(NamedTuple):
 
 
 @lru_cache(maxsize=1 << 14)
-def fingerprint(*what: object) -> int:
-    """Of one fact; those of many are joined by exclusive or, so that the sum can follow each change."""
-    return int.from_bytes(blake2b(" ".join(map(str, what)).encode(), digest_size=8).digest(), "big")
+def fingerprint(*parts: object) -> int:
+    """Hash one fact. A digest is the XOR of many fingerprints, so it can be updated incrementally."""
+    return int.from_bytes(blake2b(" ".join(map(str, parts)).encode(), digest_size=8).digest(), "big")
 
 
 class Common:
-    """What the nodes of a cluster that is handed over formed believe from the beginning: kept once, not by each."""
+    """The initial state of all nodes in a pre-formed cluster, stored once instead of once per node."""
 
     def __init__(self) -> None:
         self._members: tuple[tuple[str, ...], Shared[Member]] = ((), Shared())
-        self.networks: dict[str, Shared[Attachment]] = {}  # who is on each since time zero
-        self.rumours: dict[Statement, None] = {}  # on their way to everybody, or there; since the last disturbance
+        self.networks: dict[str, Shared[Attachment]] = {}  # the nodes on each network at time zero
+        self.rumours: dict[Statement, None] = {}  # planned to reach all nodes, since the last disturbance
 
     def members(self, names: tuple[str, ...]) -> Shared[Member]:
-        """All alive since time zero."""
-        if self._members[0] is not names:  # to compare ten thousand names for each of as many nodes takes seconds
+        """Return the table in which all of `names` are alive since time zero."""
+        if self._members[0] is not names:  # comparing 10,000 names for each of 10,000 nodes would take seconds
             first = Incarnation(0, 1)
             members = {name: Member(name, first, ALIVE, 0, 0) for name in names}
             self._members = names, Shared(members, (fingerprint(name, *first) for name in names))
         return self._members[1]
 
     def attached(self, network: str, names: tuple[str, ...]) -> Shared[Attachment]:
-        """All on that network since time zero."""
-        found = self.networks.get(network)
-        if found is None:
-            on = dict.fromkeys(names, Attachment(0, False))
-            found = self.networks[network] = Shared(on, (fingerprint(name, network, 0) for name in names))
-        return found
+        """Return the table in which all of `names` are on the network since time zero."""
+        table = self.networks.get(network)
+        if table is None:
+            attachments = dict.fromkeys(names, Attachment(0, False))
+            table = self.networks[network] = Shared(attachments, (fingerprint(name, network, 0) for name in names))
+        return table
 
 
 class Balancer(Protocol):
-    """What gossip asks of the node's load balancer; each call says whether traffic to the endpoint began or
-    ended.
-    """
+    """The node's load balancer. A method that returns True has started or stopped traffic to the endpoint."""
 
     def learn(self, endpoint: EndpointRecord) -> bool: ...
     def disable(self, endpoint: EndpointRecord) -> bool: ...
@@ -95,7 +92,7 @@ class Balancer(Protocol):
 
 
 class NoBalancer:
-    """For a node whose traffic nobody looks at: all is news."""
+    """A stand-in for a node whose traffic is not tracked. It reports every update as a change."""
 
     def learn(self, endpoint: EndpointRecord) -> bool:
         return True
@@ -112,14 +109,14 @@ class NoBalancer:
 
 @dataclass(slots=True)
 class Probe:
-    """A probe under way (memberlist state.go `probeNode`)."""
+    """A probe in progress (memberlist state.go `probeNode`)."""
 
     seq: int
     target: str
     incarnation: Incarnation
     deadline: Micros
     indirect: bool = False
-    helpers: int = 0  # who were asked to ping in our stead
+    helpers: int = 0  # the number of nodes asked for an indirect ping
     nacks: int = 0
     stream_answered: bool = False
 
@@ -135,15 +132,15 @@ class Helping:
 
 @dataclass(slots=True)
 class Prober:
-    """The round-robin list and where it stands. Only those whose turn matters have a place, drawn when it begins to."""
+    """The round-robin probe list. A member gets a random position in it only once it needs a probe."""
 
-    length: int = 0  # 0 while nothing need be probed
+    length: int = 0  # 0 while no member needs a probe
     index: int = 0
-    tick: int = 0  # the number of the tick at which place `index` has its turn
+    tick: int = 0  # the tick at which position `index` has its turn
     places: dict[str, int] = field(default_factory=dict)
-    taken: dict[int, str] = field(default_factory=dict)  # the same the other way round
-    counted: int = 0  # the next tick; the health score has followed the probes of those before
-    alone: bool = False  # there is nobody to probe
+    taken: dict[int, str] = field(default_factory=dict)  # the inverse of `positions`
+    counted: int = 0  # the next tick; the health score includes the probes of all earlier ticks
+    alone: bool = False  # there is no live member to probe
     current: Probe | None = None
     helping: dict[int, Helping] = field(default_factory=dict)
 
@@ -161,7 +158,7 @@ class OwnNetwork:
 
 
 class Attachment(NamedTuple):
-    """That a peer is on a network, or leaves it."""
+    """A peer's membership in a network."""
 
     ltime: int
     leaving: bool
@@ -169,7 +166,7 @@ class Attachment(NamedTuple):
 
 @dataclass(slots=True)
 class Row:
-    """A row of a table; `until` says when a tombstone may be forgotten."""
+    """A row of an endpoint table. A tombstone can be deleted at the time `until`."""
 
     event: TableEvent
     until: Micros
@@ -177,22 +174,22 @@ class Row:
 
 @dataclass(slots=True)
 class NetworkDB:
-    """networkdb.go `NetworkDB`: who is on which network, and each network's rows."""
+    """The nodes and the endpoint rows of each network (networkdb.go `NetworkDB`)."""
 
     network_clock: int = 0
     table_clock: int = 0
     own: dict[str, OwnNetwork] = field(default_factory=dict)
-    left: dict[str, int] = field(default_factory=dict)  # networks that this node has left -> when, by its clock
-    attachments: dict[str, Layered[Attachment]] = field(default_factory=dict)  # network -> node -> it
+    left: dict[str, int] = field(default_factory=dict)  # network that this node has left -> Lamport time of leaving
+    attachments: dict[str, Layered[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
     rows: dict[str, dict[str, Row]] = field(default_factory=dict)  # network -> key -> row
-    digests: dict[str, int] = field(default_factory=dict)  # network -> of its visible rows
-    early: dict[str, list[TableEvent]] = field(default_factory=dict)  # owner -> rows that await it
-    early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)  # node -> what it joined or left
+    digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
+    early: dict[str, list[TableEvent]] = field(default_factory=dict)  # owner -> rows that arrived too early
+    early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)  # node -> events that arrived too early
 
 
 @dataclass(slots=True)
 class State:
-    """All of it. `uncertain`: hosts that are not known to be in order; None: no exchange with anybody is sure."""
+    """The complete gossip state of one node."""
 
     node: str
     peers: tuple[str, ...]
@@ -203,22 +200,23 @@ class State:
     awareness: Awareness = field(init=False)
     me: Incarnation = field(default_factory=lambda: Incarnation(0, 1))
     leaving: bool = False
-    members: Layered[Member] = field(default_factory=Layered)  # the others; written by `believe`
-    odd: dict[str, None] = field(default_factory=dict)  # those that are not plainly alive
+    members: Layered[Member] = field(default_factory=Layered)  # the other nodes; changed by `set_member`
+    odd: dict[str, None] = field(default_factory=dict)  # members that are suspected, dead or have left
+    #: Hosts that may not answer, or None if any exchange could fail.
     uncertain: Collection[str] | None = ()
     suspicions: dict[str, Suspicion] = field(default_factory=dict)
     queue: Queue = field(default_factory=Queue)  # memberlist's own
     events: Queue = field(default_factory=Queue)  # the delegate's: network events
     prober: Prober = field(default_factory=Prober)
     db: NetworkDB = field(default_factory=NetworkDB)
-    planned: list[tuple[Micros, int, str, Packet]] = field(default_factory=list)  # heap: at, order, to
+    planned: list[tuple[Micros, int, str, Packet]] = field(default_factory=list)  # heap of (time, order, peer, packet)
     next_order: int = 0
     next_seq: int = 0
     probe_phase: Micros = 0
     gossip_phase: Micros = 0
     sync_phase: Micros = 0
     reconnect_phase: Micros = 0
-    touched: bool = False  # the member list changed in this stimulus: who is to be probed must be asked again
+    touched: bool = False  # the member list has just changed, so the timers must be rechecked
     ticking: bool = False  # the gossip timer is set
     unsettled: bool = False  # something changed that this node and its neighbour have not compared yet
     syncing: bool = False  # the sync timer is set
@@ -228,14 +226,14 @@ class State:
     bootstrap: tuple[str, ...] = ()
     rejoining: bool = False  # the rejoin timer is set
     alone_since: Micros | None = None
-    agreed: tuple[str, Any] | None = None  # neighbour and digest at the last push/pull without one
+    agreed: tuple[str, Any] | None = None  # neighbour and digest at the last push/pull without a difference
 
     def __post_init__(self) -> None:
         self.awareness = Awareness(self.config.awareness_max_multiplier)
 
     # -- the member list --
     def believe(self, member: Member) -> Member:
-        """The one place where a belief about another node changes."""
+        """Store a member's record. All changes to records go through this method."""
         known = self.members.find(member.name)
         assert known is None or member.incarnation.born >= known.incarnation.born, f"{known} became {member}"
         assert member.state is SUSPECT or member.name not in self.suspicions, f"a suspicion runs for {member}"
@@ -247,7 +245,7 @@ class State:
         return member
 
     def known(self, name: str, now: Micros) -> Member | None:
-        """The record of `name`, unless it has been dead or gone so long that memberlist has reaped it."""
+        """Return the record of `name`, or None if there is none or memberlist would have reaped it."""
         member = self.members.find(name)
         return None if member is None or self.reaped(member, now) else member
 
@@ -255,7 +253,7 @@ class State:
         return not member.live and now - member.changed_at > self.config.gossip_to_the_dead_time
 
     def count(self, now: Micros) -> int:
-        """memberlist's n: all records that are not reaped, and itself."""
+        """Return memberlist's n: the number of unreaped records, plus one for this node."""
         return 1 + len(self.members) - sum(self.reaped(self.members[name], now) for name in self.odd)
 
     def live(self, name: str) -> bool:
@@ -268,36 +266,37 @@ class State:
         return self.uncertain is None or name in self.uncertain
 
     def calm(self) -> bool:
-        """Nothing is wrong that could change the course of a rumour: whoever is in order is believed to be alive, and
-        whoever is not is off, whatever is believed.
+        """Return whether no fault can change how a rumour spreads.
+
+        That is the case if all healthy nodes are known to be alive, and all other nodes are off.
         """
         for name in self.odd:
             if self.members[name].state is not LEFT and not self.doubts(name):
                 return False
         return self.uncertain is not None or len(self.odd) == len(self.members)
 
-    def others(self, wanted: Callable[[Member], bool], but: str = "") -> Sequence[str]:
-        """Those of whom `wanted` holds, in the order in which they became known. It holds for all that are alive."""
-        members, places = self.members, self.members.common.places
-        without = {places[name] for name in self.odd if name in places and not wanted(members[name])}
-        without.update(places[name] for name in (self.node, but, *members.removed()) if name in places)
-        more = [name for name in members.added() if name != but and wanted(members[name])]
+    def others(self, accept: Callable[[Member], bool], but: str = "") -> Sequence[str]:
+        """Return the members that satisfy `accept`, oldest record first. `accept` must hold for all ALIVE members."""
+        members, positions = self.members, self.members.common.places
+        without = {positions[name] for name in self.odd if name in positions and not accept(members[name])}
+        without.update(positions[name] for name in (self.node, but, *members.removed()) if name in positions)
+        more = [name for name in members.added() if name != but and accept(members[name])]
         return Names(members.common.names, without, more)
 
     def live_others(self) -> Sequence[str]:
         return self.others(lambda member: member.live)
 
     def coming_probe(self, now: Micros) -> int:
-        """The number of the first tick of the prober at or after now."""
+        """Return the number of the first probe tick at or after `now`."""
         return -((self.probe_phase - now) // self.config.probe_interval)
 
     def catch_up(self, now: Micros) -> None:
-        """The probes that were skipped until now would have succeeded, and each says that this node is in order."""
+        """Improve the health score for the probes that were skipped until now, which would all have succeeded."""
         prober = self.prober
-        coming = max(prober.counted, self.coming_probe(now))
+        next_tick = max(prober.counted, self.coming_probe(now))
         if self.awareness.score and prober.current is None and not prober.alone:
-            self.awareness.change(prober.counted - coming)
-        prober.counted = coming
+            self.awareness.change(prober.counted - next_tick)
+        prober.counted = next_tick
         prober.alone = len(self.odd) == len(self.members) and not any(self.live(name) for name in self.odd)
 
     def seq(self) -> int:
@@ -306,15 +305,15 @@ class State:
 
 
 def sample(rng: Random, names: Sequence[str], k: int) -> list[str]:
-    """Up to k distinct names (memberlist util.go `kRandomNodes`, as sampling without replacement)."""
+    """Choose up to k distinct names (memberlist util.go `kRandomNodes`, as sampling without replacement)."""
     return rng.sample(names, k) if len(names) > k else rng.sample(names, len(names))
 
 
 def until_tick(now: Micros, phase: Micros, interval: Micros) -> Micros:
-    """How long until the next tick of a grid, strictly after now."""
+    """Return the time until the next tick that is strictly after `now`."""
     return interval - (now - phase) % interval
 
 
 def watch(state: State, out: Outbox) -> None:
-    """Ask again whether all is in order, of all at once."""
+    """Ask the simulator which hosts may not answer."""
     state.uncertain = out.unwell()

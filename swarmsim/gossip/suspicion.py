@@ -1,8 +1,8 @@
-"""Suspicion timers: how long an accused member has to refute, shortened by independent accusers.
+"""Suspicion timers: the time that a suspected member has to refute, shortened by independent accusers.
 
-memberlist suspicion.go and util.go (`suspicionTimeout`), Lifeguard's "dogpile" (arXiv 1707.00788, section
-IV-B). A suspicion starts at its longest when others could confirm it, and each new accuser brings it nearer
-to the shortest: an isolated node, whom nobody confirms, is slow to declare everybody else dead.
+Follows memberlist suspicion.go and util.go (`suspicionTimeout`), and Lifeguard's "dogpile" (arXiv 1707.00788, section
+IV-B). If others could confirm a suspicion, it starts with the longest timeout, and each new accuser moves it toward the
+shortest. An isolated node gets no confirmations, so it is slow to declare all others dead.
 """
 
 from __future__ import annotations
@@ -15,20 +15,21 @@ from .messages import Incarnation
 
 
 def min_timeout(mult: int, n: int, interval: Micros) -> Micros:
-    """mult * max(1, log10 n) * interval; the scale is truncated to three decimals, as the code does (not the
-    comment).
+    """Return mult * max(1, log10 n) * interval.
+
+    The scale is truncated to three decimals, as in memberlist's code but not in its comment.
     """
     scale = floor(1000 * max(1.0, log10(max(1, n))) + 1e-9)
     return mult * scale * interval // 1000
 
 
 def wanted_confirmations(k: int, n: int) -> int:
-    """memberlist state.go `suspectNode`: none when there are too few members who could give them."""
+    """Return k, or 0 if there are too few members to give that many confirmations (state.go `suspectNode`)."""
     return k if n - 2 >= k else 0
 
 
 class Suspicion:
-    """One suspicion that runs. `incarnation` identifies what it accuses."""
+    """A running suspicion of one incarnation of a member. `k` confirmations bring it to the shortest timeout."""
 
     __slots__ = ("accusers", "confirmations", "incarnation", "k", "longest", "shortest", "started")
 
@@ -60,23 +61,19 @@ class Suspicion:
 
     @property
     def timeout(self) -> Micros:
-        """From the start, with the confirmations there are now; a whole number of milliseconds unless at an
-        end.
-        """
+        """The total timeout with the current confirmations, rounded down to milliseconds but at least `shortest`."""
         if self.k < 1:
             return self.shortest
-        share = log(self.confirmations + 1) / log(self.k + 1)
-        raw = self.longest - share * (self.longest - self.shortest)
+        fraction = log(self.confirmations + 1) / log(self.k + 1)
+        raw = self.longest - fraction * (self.longest - self.shortest)
         return max(self.shortest, floor(raw / MILLISECOND + 1e-9) * MILLISECOND)
 
     def remaining(self, now: Micros) -> Micros:
-        """Until it fires; negative when that is past."""
+        """Return the time until the timeout, which is negative if it has passed."""
         return self.started + self.timeout - now
 
     def confirm(self, accuser: str) -> bool:
-        """Count an accusation; False when it brings nothing new (enough of them, or this accuser counted
-        before).
-        """
+        """Count an accusation. Return False if there are enough already, or if this accuser was counted before."""
         if self.confirmations >= self.k or accuser in self.accusers:
             return False
         self.accusers[accuser] = None

@@ -1,6 +1,4 @@
-"""The machine: what reaches a node's gossip, and which rule takes it. Rules are in the files named in the
-tables.
-"""
+"""The gossip state machine of one node. Its tables dispatch each message and timer to a rule in another file."""
 
 from __future__ import annotations
 
@@ -38,12 +36,11 @@ from .told import PushPull
 
 
 class Gossip(Machine):
-    """A node's member of the gossip cluster, at `<node>/gossip`.
+    """A node's member of the gossip cluster, at the address `<node>/gossip`.
 
-    `peers` are the other members: known and alive if the machine starts at time zero (the cluster is handed
-    over formed), else those to join; without any, it waits for `JoinCluster`. `bootstrap`: the managers, through whom
-    it finds the others again (default: `peers`). `exact` skips nothing (scenario: `probes: exact`). `common` is one for
-    all nodes of a cluster.
+    If the machine starts at time zero, the cluster is pre-formed and `peers` are known to be alive. Otherwise it joins
+    `peers`, or waits for `JoinCluster` if there are none. `bootstrap` lists the managers through which it can rejoin
+    (default: `peers`). `exact` disables all shortcuts (`probes: exact` in a scenario). All nodes share one `common`.
     """
 
     def __init__(
@@ -61,7 +58,7 @@ class Gossip(Machine):
 
     # -- stimuli --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        """Nothing is remembered: a daemon that starts again is a new member at the old address."""
+        """Start without saved state, because a restarted daemon is a new member at the old address."""
         state, config, rng = self.state, self.state.config, out.rng
         state.balancer.clear()
         state.me = Incarnation(out.now, 1)
@@ -74,13 +71,13 @@ class Gossip(Machine):
             state.members.pop(state.node, None)
         else:
             state.sync_phase += config.push_pull_interval
-            state.queue.insert(state.node, Alive(state.node, state.me))  # for whoever it will know
+            state.queue.insert(state.node, Alive(state.node, state.me))  # sent once it has peers
             push_pull.join(state, state.peers, out)
-        out.set_timer("look", 1)  # at once, but after the other hosts have started
+        out.set_timer("look", 1)  # as soon as the other hosts have started
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
-        """One dispatch table; afterwards timers are set for what is to be done, if there is anything."""
+        """Dispatch the message, apply any statements attached to it, and set the timers that are now needed."""
         HANDLERS[type(message)](self.state, src, message, out)
         if getattr(message, "parts", ()):
             _hear(self.state, message, out)
@@ -89,15 +86,15 @@ class Gossip(Machine):
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         if isinstance(name, tuple):
-            kind, of = name
-            NAMED_TIMERS[kind](self.state, of, out)
+            kind, key = name
+            NAMED_TIMERS[kind](self.state, key, out)
         else:
             TIMERS[name](self.state, out)
         _arrange(self.state, out)
         return None
 
     def on_stop(self, out: Outbox) -> None:
-        """A node that leaves in good order says so (memberlist `Leave`): to a few, who pass it on."""
+        """Announce a graceful leave to a few peers, which pass it on (memberlist `Leave`)."""
         state = self.state
         state.leaving = True
         farewell = Packet((Dead(state.node, state.me, state.node),))
@@ -106,7 +103,7 @@ class Gossip(Machine):
 
 
 class OwnEndpoints(Gossip):
-    """For runs in which nobody looks at gossip: it has no peers, and does what concerns its own node only."""
+    """A stand-in for runs that skip gossip. It has no peers, and handles only its own node's endpoints."""
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         return None
@@ -130,33 +127,33 @@ def _arrange(state: State, out: Outbox) -> None:
 
 
 def _hear(state: State, message: Packet | Ping | IndirectPing | Ack | Nack, out: Outbox) -> None:
-    """Statements of a packet; each keeps the cause that the packet brought."""
+    """Apply a packet's statements, each with the packet's cause."""
     cause = out.cause
     relay = message.relay if isinstance(message, Packet) else True
-    for said in message.parts:
+    for statement in message.parts:
         out.cause = cause
-        if isinstance(said, TableEvent):  # by far the most
-            network_db.apply_table_event(state, said, out, relay)
-        elif isinstance(said, Alive):
-            membership.alive_node(state, said, out, relay)
-        elif isinstance(said, Suspect):
-            membership.suspect_node(state, said, out, relay)
-        elif isinstance(said, Dead):
-            membership.dead_node(state, said, out, relay)
+        if isinstance(statement, TableEvent):  # by far the most common
+            network_db.apply_table_event(state, statement, out, relay)
+        elif isinstance(statement, Alive):
+            membership.alive_node(state, statement, out, relay)
+        elif isinstance(statement, Suspect):
+            membership.suspect_node(state, statement, out, relay)
+        elif isinstance(statement, Dead):
+            membership.dead_node(state, statement, out, relay)
         else:
-            network_db.apply_network_event(state, said, out, relay)
+            network_db.apply_network_event(state, statement, out, relay)
     if isinstance(message, Packet) and not relay and not message.complete:
         state.unsettled = True
 
 
 # ---- from the host -------------------------------------------------------------------------------------
 def _disturbed(state: State, src: Address, message: Disturbed, out: Outbox) -> None:
-    """Something changed in the world, and is the cause of what follows: look whom it concerns."""
+    """Recheck which hosts may not answer, after a fault or a host has changed."""
     if message.node and not _is_known(state, message.node):
-        return  # while many join at once, most know nothing of most others yet
+        return  # while many nodes join concurrently, most do not know each other yet
     watch(state, out)
     push_pull.greet_lone_manager(state, message.node, out)
-    state.common.rumours.clear()  # who was to bring them may be off
+    state.common.rumours.clear()  # their origins may be off now
     state.touched = True
     if state.uncertain is None or state.uncertain or not state.calm():
         state.unsettled = True
@@ -166,14 +163,14 @@ def _disturbed(state: State, src: Address, message: Disturbed, out: Outbox) -> N
 
 
 def _is_known(state: State, node: str) -> bool:
-    """Or is it who this node will ask to be let in?"""
+    """Return whether `node` is this node, a member, or a bootstrap peer."""
     return node == state.node or node in state.members or node in state.bootstrap
 
 
 def _look(state: State, out: Outbox) -> None:
-    if state.members.common is not NOTHING:  # in a cluster that is handed over all know who is on which network
-        for network, on in state.common.networks.items():
-            state.db.attachments.setdefault(network, Layered(on))
+    if state.members.common is not NOTHING:  # in a pre-formed cluster, all nodes know each network's members
+        for network, attached in state.common.networks.items():
+            state.db.attachments.setdefault(network, Layered(attached))
     _disturbed(state, out.address, Disturbed(""), out)
 
 
@@ -208,7 +205,7 @@ def _remove_endpoint(state: State, src: Address, message: RemoveEndpoint, out: O
 
 
 def _packet(state: State, src: Address, message: Packet, out: Outbox) -> None:
-    """Statements only."""
+    """Do nothing: a packet holds only statements, which `on_message` applies."""
 
 
 def _ack(state: State, src: Address, message: Ack, out: Outbox) -> None:
@@ -235,7 +232,7 @@ HANDLERS: Mapping[type, Callable[[State, Address, Any, Outbox], None]] = {
     RemoveEndpoint: _remove_endpoint,
 }
 
-#: One for each suspected member, and for each probe that this node helps with.
+#: Timers named (kind, key): one for each suspected member, and one for each probe that this node helps with.
 NAMED_TIMERS: Mapping[str, Callable[[State, Any, Outbox], None]] = {
     "suspect": membership.suspicion_ran_out,
     "help": probe.help_failed,

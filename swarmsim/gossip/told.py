@@ -1,4 +1,4 @@
-"""What two nodes tell each other at a push/pull: all they know of members and their networks."""
+"""The state that two nodes exchange in a push/pull: all members and the networks that they are on."""
 
 from __future__ import annotations
 
@@ -11,12 +11,13 @@ from .state import DEAD, LEFT, SUSPECT, Attachment, Member
 
 
 class Told(NamedTuple):
-    """All that a node knew when it said so. It is put into words where it is heard, as far as it may be news there."""
+    """A snapshot of the sender's state. The receiver converts only the entries that may differ to statements."""
 
     node: str
     me: Incarnation
-    members: Layered[Member]  # without those that it had reaped
-    own: Mapping[str, int]  # its networks, and those that it has left -> when, by its clock
+    members: Layered[Member]  # without reaped members
+    own: Mapping[str, int]  # network that the sender is on -> Lamport time of joining
+    #: Network that the sender has left -> Lamport time of leaving.
     left: Mapping[str, int]
     attachments: Mapping[str, Layered[Attachment]]
 
@@ -36,22 +37,22 @@ class Told(NamedTuple):
                 yield Alive(name, member.incarnation)
 
     def of_networks(self, known: Mapping[str, Layered[Attachment]]) -> Iterator[NetworkEvent]:
-        """Who is on which network, and who has left it, as far as live nodes go."""
+        """Yield the network joins and leaves of the sender and of the live members."""
         for network, ltime in self.own.items():
             yield NetworkEvent(self.node, self.me.born, network, ltime, False)
         for network, ltime in self.left.items():
             yield NetworkEvent(self.node, self.me.born, network, ltime, True)
-        for network, on in self.attachments.items():
-            for name in on.beside(known.get(network) or Layered()):
-                member, attachment = self.members.find(name), on.find(name)
+        for network, attached in self.attachments.items():
+            for name in attached.beside(known.get(network) or Layered()):
+                member, attachment = self.members.find(name), attached.find(name)
                 if attachment is not None and member is not None and member.live:
                     yield NetworkEvent(name, member.incarnation.born, network, attachment.ltime, attachment.leaving)
 
 
 class PushPull(NamedTuple):
-    """Everything a node knows. `digest` lets equals save the merge."""
+    """A node's full state. A receiver with the same `digest` can skip the merge."""
 
     digest: int
     told: Told
-    reply: bool  # an answer: do not answer it
+    reply: bool  # this is a reply, which must not be answered
     join: bool
