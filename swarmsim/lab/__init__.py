@@ -1,11 +1,13 @@
-"""Programming labs: a student's own Raft or reconciler is run under faults, judged and graded (docs/labs.md).
+"""Programming labs: runs a student's own Raft or reconciler under faults, checks it and grades it (docs/labs.md).
 
-raft.py, reconciler.py  what a student imports; `handouts/` has the skeletons and the handouts
-submission.py           loads her file, and reports its exceptions with her line
+Read `check.py` first.
+
+raft.py, reconciler.py  the interfaces that students import; `handouts/` has the skeletons and the handouts
+submission.py           loads a student's file, and reports its exceptions with the line in that file
 check.py                runs a stage with many seeds, and shrinks a failure
-grades.py               a folder of submissions, and their grades
-raft_run.py             the faults, and one run of her servers; `raft_rules.py` judges them after every handler
-raft_clients.py         the key-value clients, and linearizability
-raft_animation.py       a failed run, as data for the Raft view
-reconciler_run.py       her reconciler in place of a swarm's orchestrator; `reconciler_rules.py` judges each call
+grades.py               finds the submissions in a folder, and formats their grades
+raft_run.py             generates faults and runs the student's servers; `raft_rules.py` checks every handler call
+raft_clients.py         the key-value clients, and the linearizability check
+raft_animation.py       records a failed run for the Raft view
+reconciler_run.py       runs the student's reconciler in a swarm; `reconciler_rules.py` checks every call
 """

@@ -21,13 +21,13 @@ from ..runner.collector import collecting_seldom
 from ..scenario.run_spec import RunSpec
 from .submission import ENDLESS, Failure, Lab, Outcome, Submission, Words
 
-#: CPU seconds after which a run counts as an endless loop, and the same while such a run is shrunk.
+#: The CPU seconds after which a run counts as an endless loop: normally, and while shrinking such a run.
 RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
-#: Seconds on the wall after which a run that cannot be interrupted ends its process.
+#: The wall-clock seconds after which the process of a run that cannot be interrupted exits.
 HARD_LIMIT = 60
-#: A failure that needs more than `FEW` actions is compared with others, up to `ATTEMPTS` in all.
+#: Shrinking tries other failed seeds until one has at most this many actions, up to this many seeds in all.
 FEW, ATTEMPTS = 4, 5
-#: Characters of a log, which an endless loop that prints would exceed.
+#: The maximum length of a log in characters. An endless loop that prints would exceed it.
 MAX_LOG = 10_000_000
 
 
@@ -46,7 +46,7 @@ class Job(NamedTuple):
 
 @dataclass(kw_only=True)
 class StageResult(RunRecord):
-    """`seed` is that of the failure in `lines`."""
+    """The result of one stage for one submission. `seed` is the seed of the failure that `lines` describes."""
 
     stage: str
     runs: int
@@ -66,10 +66,10 @@ class StageResult(RunRecord):
 def check(
     lab: str, file: str, stages: Sequence[str], seeds: Sequence[int] | None, jobs: int | None, explain: bool
 ) -> Iterator[StageResult]:
-    """The result of each stage. The processes are new, so nothing that a file does to them affects another file."""
+    """Yield the result of each stage. Fresh worker processes keep one submission from affecting another."""
     runs = lab_named(lab).stages
-    given = [Job(lab, file, stage, seeds or range(1, runs[stage] + 1), explain) for stage in stages]
-    return iter(InOrder(check_stage, given, _died, jobs))
+    stage_jobs = [Job(lab, file, stage, seeds or range(1, runs[stage] + 1), explain) for stage in stages]
+    return iter(InOrder(check_stage, stage_jobs, _died, jobs))
 
 
 def _result(job: Job, state: str, lines: list[str], seed: int | None = None, passed: int = 0) -> StageResult:
@@ -82,7 +82,7 @@ def _died(job: Job) -> StageResult:
 
 
 def check_stage(job: Job) -> StageResult:
-    began = time.monotonic()
+    started_at = time.monotonic()
     try:
         submission = Submission(job.file)
     except SyntaxError as error:
@@ -101,7 +101,7 @@ def check_stage(job: Job) -> StageResult:
             if failure.rule == ENDLESS:
                 break  # each further run could take as long
     result = stage.report(failures, passed) if failures else _result(job, "PASS", [], passed=passed)
-    result.seconds = time.monotonic() - began
+    result.seconds = time.monotonic() - started_at
     return result
 
 
@@ -109,21 +109,21 @@ class _Stage:
     def __init__(self, job: Job, submission: Submission) -> None:
         self.job, self.submission, self.lab = job, submission, lab_named(job.lab)
 
-    def run(self, words: Words, seed: int, limit: float | None = None, record: bool = False) -> Outcome:
+    def run(self, scenario: Words, seed: int, limit: float | None = None, record: bool = False) -> Outcome:
         random.seed(seed)  # for students who use the module instead of `self.random`
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
             faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
             try:
                 with limited(limit or RUN_LIMIT), collecting_seldom():
-                    return self.lab.run(self.submission, self.job.stage, words, seed, record)
-            except Exception as error:  # the time limit, or a value of the student's that the checker cannot handle
+                    return self.lab.run(self.submission, self.job.stage, scenario, seed, record)
+            except Exception as error:  # the time limit, or a value that the checker cannot handle
                 return Outcome(self.submission.failure(error, "the run", 0), [])
             finally:
                 faulthandler.cancel_dump_traceback_later()
 
     def shrink(self, seed: int, rule: str) -> Words:
-        def fails(words: Words) -> bool:
-            failure = self.run(words, seed, SHRINK_LIMIT if rule == ENDLESS else RUN_LIMIT).failure
+        def fails(scenario: Words) -> bool:
+            failure = self.run(scenario, seed, SHRINK_LIMIT if rule == ENDLESS else RUN_LIMIT).failure
             return failure is not None and failure.rule == rule
 
         return minimal(self.lab.scenario(self.job.stage, seed), fails)[0]

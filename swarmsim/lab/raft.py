@@ -47,7 +47,7 @@ class AppendEntries(NamedTuple):
 
 
 class AppendEntriesReply(NamedTuple):
-    """A reply does not come with its request, so `match_index` can say what it confirms."""
+    """A reply is not paired with its request, so `match_index` can state how much of the log it confirms."""
 
     term: int
     success: bool
@@ -73,16 +73,16 @@ class RaftServer:
     commit_index: int
 
     def on_start(self, saved: dict[str, Any]) -> None:
-        """The server starts, or restarts after a crash. `saved` is what its disk holds."""
+        """Handle a start, or a restart after a crash. `saved` holds the contents of the server's disk."""
 
     def on_timer(self, name: str) -> None:
-        """A timer has run out."""
+        """Handle a timer that has expired."""
 
     def on_message(self, sender: str, message: Message) -> None:
-        """A message has arrived from another server."""
+        """Handle a message from another server."""
 
     def on_request(self, command: Command) -> None:
-        """A command has arrived from a client."""
+        """Handle a command from a client."""
 
     @property
     def now(self) -> float:

@@ -1,4 +1,4 @@
-"""A run of the Raft lab as the viewer's data: events in the trace, the rows of `web.recording`, and a text log."""
+"""Records a run of the Raft lab for the viewer: trace events, rows as in `web.recording`, and a text log."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .submission import Failure
 
 #: Simulated seconds per second at which the page starts to play.
 SPEED = 0.05
-#: Timers have names of the student's choice. One that is at least this long is drawn as the election timer.
+#: Students choose their own timer names, so any timer at least this long is shown as the election timer.
 SHORTEST_TIMEOUT: Micros = 100_000
 
 
@@ -35,7 +35,7 @@ class Animation:
         self._shown: dict[tuple[str, str], Any] = {}
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
-        self._cause = self._handled = 0  # of the latest handler: its last event, and its time
+        self._cause = self._handled = 0  # the last event and the time of the latest handler call
         network.observer = self
         self.trace.listeners.append(self._heard)
 
@@ -69,17 +69,17 @@ class Animation:
         self._rows.append(["message", self.env.now, *row])
 
     def discarded(self, packet: Packet, due: Micros) -> None:
-        """No fault of the lab destroys a packet on its way."""
+        """Do nothing, because the lab's faults never drop a packet that is in flight."""
 
     def handled(
         self, machine: Any, new: State, arguments: tuple[Any, ...], sent: list[tuple[str, Message]], applied: list[int]
     ) -> None:
         name, term = machine.name, new.current_term
-        sender, got = arguments if len(arguments) == 2 else ("", None)
+        sender, received = arguments if len(arguments) == 2 else ("", None)
         votes = self._votes.setdefault((name, term), {name: True})
-        if type(got) is RequestVoteReply and got.term == term:
-            votes[sender] = bool(got.vote_granted or votes.get(sender))
-        elif type(got) is AppendEntries and got.term == term:
+        if type(received) is RequestVoteReply and received.term == term:
+            votes[sender] = bool(received.vote_granted or votes.get(sender))
+        elif type(received) is AppendEntries and received.term == term:
             self._leaders[name, term] = sender
         leader = name if new.role == "leader" else self._leaders.get((name, term), "")
         for event in self._events(name, self._states.get(name), new, leader, sent, applied):
@@ -90,7 +90,9 @@ class Animation:
         log = 1, len(new.log), new.commit_index
         server = Server(new.role, term, new.voted_for or "", leader, *log, self.names, dict(votes), progress, False)
         self._show("server", name, list(server))
-        timers = [one for one in machine.out.driver.timers() if one[1] >= SHORTEST_TIMEOUT and new.role != "leader"]
+        timers = [
+            timer for timer in machine.out.driver.timers() if timer[1] >= SHORTEST_TIMEOUT and new.role != "leader"
+        ]
         self._show("timer", name, *max(timers, default=(None, 0)))
 
     def _events(
@@ -101,13 +103,13 @@ class Animation:
         if old is None:
             events.append(ev.RaftRestarted(name, term, new.voted_for or "", 0, len(terms), terms[-1] if terms else 0))
         elif (old.role, old.current_term) != (new.role, term):
-            became = {"leader": ev.BecameLeader, "candidate": ev.BecameCandidate}.get(new.role)
-            events.append(became(name, term) if became else ev.BecameFollower(name, term, leader))
+            event_class = {"leader": ev.BecameLeader, "candidate": ev.BecameCandidate}.get(new.role)
+            events.append(event_class(name, term) if event_class else ev.BecameFollower(name, term, leader))
         if old is not None and (kept := common(old.log, new.log)) < len(terms):
             events.append(ev.EntriesAppended(name, term, kept + 1, terms[kept:]))
         if any(type(message) is RequestVote for _, message in sent):
             events.append(ev.VoteGranted(name, term, name))
-        events += [ev.VoteGranted(name, term, to) for to, one in sent if type(one) is RequestVoteReply and one[1]]
+        events += [ev.VoteGranted(name, term, to) for to, reply in sent if type(reply) is RequestVoteReply and reply[1]]
         if applied and 1 <= applied[0] <= applied[-1] <= len(terms):
             events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
         return events

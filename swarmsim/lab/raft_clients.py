@@ -1,8 +1,8 @@
-"""The clients of the Raft lab's key-value stage, and the check that what they see is linearizable.
+"""The clients of the Raft lab's key-value stage, and the check that their results are linearizable.
 
-Every append adds a letter of its own and returns the new value, so a result names the order of all appends before it.
-That makes a search over orders unnecessary: the results of a key must be prefixes of each other, and each must include
-all that had been returned when its request began.
+Each append adds a unique letter and returns the new value, so a result shows the order of all earlier appends. No
+search over orders is needed: the results for a key must be prefixes of each other, and each must include every result
+that was returned before its request began.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ LINEARIZABLE = "Linearizability: an operation appears to execute once, between i
 
 
 class Results:
-    """What the clients have asked for and seen."""
+    """The commands that the clients have sent, and the results that they have received."""
 
     def __init__(self) -> None:
         self._longest: dict[str, str] = {}  # by key
@@ -29,10 +29,10 @@ class Results:
         self._known[command] = self._longest.get(command.key, "")
 
     def problem(self, command: Command, result: str) -> str:
-        """Note a result, and return why it is impossible; "" if it is possible."""
+        """Record a result. Return the reason why it is not linearizable, or ""."""
         longest, known = self._longest.get(command.key, ""), self._known[command]
         self._longest[command.key] = max(longest, result, key=len)
-        sent = {one.value for one in self._known if one.key == command.key}
+        sent = {other.value for other in self._known if other.key == command.key}
         for letter in result:
             if letter not in sent:
                 return f"nobody has appended {letter!r} to {command.key}"
@@ -48,12 +48,14 @@ class Results:
 
 
 class Client(Machine):
-    """Sends one command at a time to all servers, again and again until one answers."""
+    """A client that sends one command at a time to all servers, and retries until one answers."""
 
-    def __init__(self, servers: Sequence[str], results: Results, answered: Callable[[str, Command, str], None]) -> None:
+    def __init__(
+        self, servers: Sequence[str], results: Results, on_answer: Callable[[str, Command, str], None]
+    ) -> None:
         self.servers = servers
         self.results = results
-        self.answered = answered
+        self.answered = on_answer
         self.waiting: deque[Command] = deque()
         self.attempts = 0  # of the first waiting command
 

@@ -1,7 +1,8 @@
-"""Judges a student's servers by the rules of the Raft paper's Figure 2 and the properties of its Figure 3.
+"""Checks a student's servers against the rules in Figure 2 of the Raft paper and the properties in Figure 3.
 
-It sees their messages and the state that Figure 2 names, after every handler. So a run stops at the step that breaks a
-rule, which is long before the damage shows. How a server finds `next_index`, or when it sends entries, is not judged.
+After every handler call, it looks at the messages and at the state that Figure 2 names. A run therefore stops at the
+step that breaks a rule, long before the damage would show. It does not check how a server finds `next_index`, or when
+it sends entries.
 """
 
 from __future__ import annotations
@@ -52,9 +53,9 @@ def said(entry: Entry) -> str:
     return f"{entry.command or 'no-op'} (term {entry.term})"
 
 
-def common(one: Sequence[Entry], other: Sequence[Entry]) -> int:
-    """The length of the prefix that two logs share."""
-    return next((i for i, (a, b) in enumerate(zip(one, other, strict=False)) if a != b), min(len(one), len(other)))
+def common(log: Sequence[Entry], other: Sequence[Entry]) -> int:
+    """Return the length of the longest common prefix of two logs."""
+    return next((i for i, (a, b) in enumerate(zip(log, other, strict=False)) if a != b), min(len(log), len(other)))
 
 
 def _end(log: Sequence[Entry]) -> tuple[int, int]:
@@ -62,30 +63,34 @@ def _end(log: Sequence[Entry]) -> tuple[int, int]:
 
 
 class Rules:
-    """`fail(rule, seen)` is called for each violation."""
+    """The checker for one run. It calls `fail(rule, details)` for each violation."""
 
     def __init__(self, names: Sequence[str], fail: Callable[[str, str], None]) -> None:
         self.fail = fail
         self.states = dict.fromkeys(names, State())
         self.last_applied = dict.fromkeys(names, 0)
-        self.committed: list[tuple[Entry, int]] = []  # with the term in which it was committed
-        self._leaders: dict[int, tuple[str, tuple[Entry, ...]]] = {}  # by term, with the log as it last was
+        self.committed: list[tuple[Entry, int]] = []  # (entry, the term in which it was committed)
+        self._leaders: dict[int, tuple[str, tuple[Entry, ...]]] = {}  # term -> leader and its latest log
         self._votes: dict[tuple[str, int], str] = {}  # by voter and term
         self._received: dict[tuple[str, int], set[str]] = {}  # votes, by candidate and term
-        self._candidates: dict[tuple[str, int], tuple[int, int]] = {}  # where the log ended, by candidate and term
-        self._entries: dict[tuple[int, int], tuple[Any, str]] = {}  # by index and term: command and previous term
-        self._timer_from: dict[str, Micros] = {}  # the latest moment at which the election timer may have started
-        self._durable = {name: [State()] for name in names}  # the states since the last one that others have seen
+        self._candidates: dict[tuple[str, int], tuple[int, int]] = {}  # (candidate, term) -> last term and index
+        # (index, term) -> (command, previous term), and the first server that stored the entry.
+        self._entries: dict[tuple[int, int], tuple[Any, str]] = {}
+        self._timer_from: dict[str, Micros] = {}  # the latest time at which each election timer may have started
+        # The states that each server may restart with: the last one that others could observe, and all later ones.
+        self._durable = {name: [State()] for name in names}
 
     def started(self, name: str, state: State, now: Micros) -> None:
         allowed = self._durable[name]
         for field in ("current_term", "voted_for", "log"):
-            had, has = getattr(allowed[-1], field), getattr(state, field)
-            allowed = [one for one in allowed if getattr(one, field) == has]
+            expected, actual = getattr(allowed[-1], field), getattr(state, field)
+            allowed = [candidate for candidate in allowed if getattr(candidate, field) == actual]
             if not allowed:
-                had, has = (f"[{', '.join(map(said, one))}]" if field == "log" else one for one in (had, has))
-                seen = f"{name} started with {field} = {has}, but before it had {had}"
-                return self.fail(PERSISTENT, f"{seen}; attributes and global variables do not survive, only save()")
+                expected, actual = (
+                    f"[{', '.join(map(said, value))}]" if field == "log" else value for value in (expected, actual)
+                )
+                details = f"{name} started with {field} = {actual}, but before it had {expected}"
+                return self.fail(PERSISTENT, f"{details}; attributes and global variables do not survive, only save()")
         self._durable[name] = [state]
         self.states[name] = state._replace(role="follower", commit_index=0)
         self.last_applied[name] = 0
@@ -95,19 +100,19 @@ class Rules:
     def check_timer(self, name: str, now: Micros) -> None:
         waited = now - self._timer_from[name]
         if waited > LONGEST_TIMEOUT and self.states[name].role != "leader":
-            seen = f"{name} has not heard a leader, voted or started an election for {waited // 1000} ms"
-            self.fail(TIMEOUT, f"{seen}; its election timer is not running, or something else restarted it")
+            details = f"{name} has not heard a leader, voted or started an election for {waited // 1000} ms"
+            self.fail(TIMEOUT, f"{details}; its election timer is not running, or something else restarted it")
 
     def handled(
-        self, name: str, new: State, sender: str, got: Any, sent: list[tuple[str, Message]], now: Micros
+        self, name: str, new: State, sender: str, received: Any, sent: list[tuple[str, Message]], now: Micros
     ) -> None:
-        """A handler has returned. `got` is the message from `sender` that it was called for, if any."""
+        """Check a handler call that has returned. `received` is the message from `sender` that caused it, if any."""
         old, self.states[name] = self.states[name], new
-        if got is not None:
-            self._check_terms(name, old, new, sender, got, sent)
-            if type(got) is RequestVoteReply and got.vote_granted:
-                self._received.setdefault((name, got.term), set()).add(sender)
-        if old.role == "leader" or (type(got) is AppendEntries and got.term >= old.current_term):
+        if received is not None:
+            self._check_terms(name, old, new, sender, received, sent)
+            if type(received) is RequestVoteReply and received.vote_granted:
+                self._received.setdefault((name, received.term), set()).add(sender)
+        if old.role == "leader" or (type(received) is AppendEntries and received.term >= old.current_term):
             self._timer_from[name] = now
         for to, message in sent:
             if type(message) is RequestVote:
@@ -125,10 +130,10 @@ class Rules:
         if new.role == "leader":
             self._check_leader(name, old, new)
         if new.log != old.log:
-            self._check_log(name, old, new, got)
+            self._check_log(name, old, new, received)
         if new.commit_index > old.commit_index:
-            if type(got) is AppendEntries:
-                self._check_follower_commit(name, new, sender, got)
+            if type(received) is AppendEntries:
+                self._check_follower_commit(name, new, sender, received)
             self._check_commit(name, old, new)
 
     def applied(self, name: str, index: int) -> None:
@@ -140,18 +145,20 @@ class Rules:
         self.last_applied[name] = index
 
     def _check_terms(
-        self, name: str, old: State, new: State, sender: str, got: Message, sent: list[tuple[str, Message]]
+        self, name: str, old: State, new: State, sender: str, received: Message, sent: list[tuple[str, Message]]
     ) -> None:
-        if got.term == old.current_term:
+        if received.term == old.current_term:
             return
-        seen = f"{name}, in term {old.current_term}, got {type(got).__name__} of term {got.term} from {sender}"
-        if got.term > old.current_term:
-            if (new.role, new.current_term) != ("follower", got.term):
-                self.fail(NEWER_TERM, f"{seen}, and is now {new.role} in term {new.current_term}")
-        elif type(got) in (RequestVote, AppendEntries) and any(
+        details = (
+            f"{name}, in term {old.current_term}, got {type(received).__name__} of term {received.term} from {sender}"
+        )
+        if received.term > old.current_term:
+            if (new.role, new.current_term) != ("follower", received.term):
+                self.fail(NEWER_TERM, f"{details}, and is now {new.role} in term {new.current_term}")
+        elif type(received) in (RequestVote, AppendEntries) and any(
             type(message) in (RequestVoteReply, AppendEntriesReply) and message[1] for _, message in sent
         ):
-            self.fail(OLDER_TERM, f"{seen}, and accepted it")
+            self.fail(OLDER_TERM, f"{details}, and accepted it")
 
     def _voted(self, name: str, candidate: str, term: int, now: Micros) -> None:
         self._timer_from[name] = now
@@ -182,33 +189,37 @@ class Rules:
             if since < term and new.log[index - 1 : index] != (entry,):
                 self.fail(COMPLETENESS, f"{name} leads term {term} without the committed entry {index}, {said(entry)}")
 
-    def _check_log(self, name: str, old: State, new: State, got: Any) -> None:
+    def _check_log(self, name: str, old: State, new: State, received: Any) -> None:
         kept = common(old.log, new.log)
         for index, entry in enumerate(new.log[kept:], kept + 1):
             content = entry.command, new.log[index - 2].term if index > 1 else 0
             first, holder = self._entries.setdefault((index, entry.term), (content, name))
             if first != content:
-                how = "its command" if first[0] != entry.command else "the entry before it"
-                seen = f"{name} stored an entry {index} of term {entry.term}, as {holder} did, but {how} differs"
-                self.fail(LOG_MATCHING, seen)
+                difference = "its command" if first[0] != entry.command else "the entry before it"
+                details = (
+                    f"{name} stored an entry {index} of term {entry.term}, as {holder} did, but {difference} differs"
+                )
+                self.fail(LOG_MATCHING, details)
         if kept < len(old.log):
             lost = old.log[kept]
             leader, log = self._leaders.get(new.current_term, ("", ()))
             if log[kept : kept + 1] == (lost,):
-                seen = f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too"
-                is_late = type(got) is AppendEntries and got.prev_log_index + len(got.entries) <= kept
-                self.fail(CONFLICT, seen + "; the AppendEntries ends before it, as a late one can" * is_late)
+                details = f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too"
+                is_late = type(received) is AppendEntries and received.prev_log_index + len(received.entries) <= kept
+                self.fail(CONFLICT, details + "; the AppendEntries ends before it, as a late one can" * is_late)
             elif kept < len(self.committed) and self.committed[kept][0] == lost:
                 self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {said(lost)}")
 
-    def _check_follower_commit(self, name: str, new: State, sender: str, got: AppendEntries) -> None:
-        prev, last = got.prev_log_index, got.prev_log_index + len(got.entries)
-        seen = f"{name} raised its commit index to {new.commit_index} for an AppendEntries from {sender}"
-        if prev > len(new.log) or _end(new.log[:prev])[0] != got.prev_log_term:
-            self.fail(FOLLOWER_COMMIT, f"{seen} whose previous entry, {prev} of term {got.prev_log_term}, it lacks")
-        elif new.commit_index > min(got.leader_commit, last):
-            limits = f"leader_commit = {got.leader_commit} and prev_log_index + len(entries) = {last}"
-            self.fail(FOLLOWER_COMMIT, f"{seen} with {limits}")
+    def _check_follower_commit(self, name: str, new: State, sender: str, received: AppendEntries) -> None:
+        prev, last = received.prev_log_index, received.prev_log_index + len(received.entries)
+        details = f"{name} raised its commit index to {new.commit_index} for an AppendEntries from {sender}"
+        if prev > len(new.log) or _end(new.log[:prev])[0] != received.prev_log_term:
+            self.fail(
+                FOLLOWER_COMMIT, f"{details} whose previous entry, {prev} of term {received.prev_log_term}, it lacks"
+            )
+        elif new.commit_index > min(received.leader_commit, last):
+            limits = f"leader_commit = {received.leader_commit} and prev_log_index + len(entries) = {last}"
+            self.fail(FOLLOWER_COMMIT, f"{details} with {limits}")
 
     def _check_commit(self, name: str, old: State, new: State) -> None:
         index, known = new.commit_index, len(self.committed)
@@ -216,18 +227,18 @@ class Rules:
             return self.fail(COMMIT, f"{name} set its commit index to {index}, but its log ends at {len(new.log)}")
         for i in range(old.commit_index, min(index, known)):
             if new.log[i] != self.committed[i][0]:
-                seen = f"{name} committed {said(new.log[i])} at index {i + 1}"
-                self.fail(MACHINE_SAFETY, f"{seen}, where {said(self.committed[i][0])} was committed before")
+                details = f"{name} committed {said(new.log[i])} at index {i + 1}"
+                self.fail(MACHINE_SAFETY, f"{details}, where {said(self.committed[i][0])} was committed before")
         if index <= known:
             return None
         entry = new.log[index - 1]
-        holders = [one for one, state in self.states.items() if state.log[index - 1 : index] == (entry,)]
-        seen = f"{name}, {new.role} in term {new.current_term}, committed entry {index}, {said(entry)}"
+        holders = [server for server, state in self.states.items() if state.log[index - 1 : index] == (entry,)]
+        details = f"{name}, {new.role} in term {new.current_term}, committed entry {index}, {said(entry)}"
         if 2 * len(holders) <= len(self.states):
-            self.fail(COMMIT, f"{seen}, which is only on {', '.join(holders)}")
+            self.fail(COMMIT, f"{details}, which is only on {', '.join(holders)}")
         elif new.role != "leader":
-            self.fail(COMMIT, f"{seen}, which no leader has committed")
+            self.fail(COMMIT, f"{details}, which no leader has committed")
         elif entry.term != new.current_term:
-            self.fail(OWN_TERM, seen)
-        self.committed += [(one, new.current_term) for one in new.log[known:index]]
+            self.fail(OWN_TERM, details)
+        self.committed += [(new_entry, new.current_term) for new_entry in new.log[known:index]]
         return None

@@ -1,7 +1,7 @@
 """One run of the Raft lab: a student's servers as SimPy processes on the simulated network and disks.
 
-The faults of a scenario come first. When they are over, the servers must agree on a leader, apply one more command,
-answer all clients, and then stay quiet. The run stops at the first failure.
+The scenario's faults come first. After they end, the servers must agree on a leader, apply one more command, answer all
+clients, and then send few messages while idle. The run stops at the first failure.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ if TYPE_CHECKING:
 SIZES = (3, 5)
 LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
 POLL = 50 * MILLISECOND
-#: How late a delayed message, and the second copy of a message, may be.
+#: The maximum extra delay of a delayed message, and of the second copy of a duplicated one.
 MAX_LATE = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
 #: A leader is established when all servers have been in its term for longer than any election timeout.
 ESTABLISHED = 400 * MILLISECOND
 ELECTION_LIMIT, APPLY_LIMIT, IDLE = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
-#: Messages for each follower while the cluster is idle, and of all servers in a whole run.
+#: The maximum number of messages: per follower while the cluster is idle, and for all servers in a whole run.
 IDLE_BUDGET, RUN_BUDGET = 40, 20_000
 CLIENTS = ("c1", "c2", "c3")
 
@@ -48,7 +48,7 @@ ANSWERED = "Progress: once a majority can communicate, every client gets an answ
 BUDGET = "Message budget: an idle leader sends little more than a heartbeat every 50 ms"
 
 _NETWORK = ["partition"] * 4 + ["loss", "delay", "delay", "duplicate"]
-#: The actions of each stage. One that is listed twice is drawn twice as often.
+#: The actions of each stage. Repeating an action makes it more likely.
 _VERBS = {
     "elections": _NETWORK,
     "replication": _NETWORK + ["propose"] * 8,
@@ -58,49 +58,65 @@ _VERBS = {
 
 
 def scenario(stage: str, seed: int) -> Words:
-    dice = rng.stream(seed, "lab", stage)
-    size = dice.choice(SIZES)
+    random_source = rng.stream(seed, "lab", stage)
+    size = random_source.choice(SIZES)
     names = [f"m{i + 1}" for i in range(size)]
     timeline = []
-    for at in sorted(dice.randrange(0, 2500, 10) for _ in range(dice.randint(6, 24))):
-        verb = dice.choice(_VERBS[stage])
-        target = dice.choice(("leader", "leader", "follower", dice.choice(names)))
-        lasts = {"for": f"{dice.choice((50, 200, 400, 700, 1000))}ms"}
+    for at in sorted(random_source.randrange(0, 2500, 10) for _ in range(random_source.randint(6, 24))):
+        verb = random_source.choice(_VERBS[stage])
+        target = random_source.choice(("leader", "leader", "follower", random_source.choice(names)))
+        duration = {"for": f"{random_source.choice((50, 200, 400, 700, 1000))}ms"}
         action: dict[str, Any]
         if verb == "partition":
             action = {
                 verb: target,
-                **lasts,
-                **dice.choice(({}, {}, *({k: dice.choice(names)} for k in ("with", "from")))),
+                **duration,
+                **random_source.choice(({}, {}, *({k: random_source.choice(names)} for k in ("with", "from")))),
             }
         elif verb == "crash":
-            action = {verb: dice.choice((target, target, target, "all")), **lasts}
+            action = {verb: random_source.choice((target, target, target, "all")), **duration}
         elif verb == "propose":
             action = {verb: "leader"}
         elif verb in ("append", "get"):
-            action = {verb: dice.choice("xxy"), "name": dice.choice(CLIENTS)}
+            action = {verb: random_source.choice("xxy"), "name": random_source.choice(CLIENTS)}
         else:
-            action = {verb: "all", **lasts}
+            action = {verb: "all", **duration}
         timeline.append({"at": f"{at}ms", **action})
-        if target == "leader" and verb in ("partition", "crash") and stage != "elections" and dice.random() < 0.6:
-            request = {"append": "x", "name": dice.choice(CLIENTS)} if stage == "key-value" else {"propose": "leader"}
-            timeline.append({"at": f"{max(0, at - dice.choice((-10, 5, 20)))}ms", **request})  # so that logs diverge
-    if dice.random() < 0.4:  # a minority never returns
-        timeline += [{"at": f"{dice.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
-    if stage == "replication" and dice.random() < 0.4:  # so that a follower's log goes on after the last new entry
-        timeline.append({"at": f"{dice.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
-    if stage == "persistence" and dice.random() < 0.7:  # the next append would save an entry that was overwritten
+        if (
+            target == "leader"
+            and verb in ("partition", "crash")
+            and stage != "elections"
+            and random_source.random() < 0.6
+        ):
+            request = (
+                {"append": "x", "name": random_source.choice(CLIENTS)}
+                if stage == "key-value"
+                else {"propose": "leader"}
+            )
+            timeline.append(
+                {"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request}
+            )  # so that logs diverge
+    if random_source.random() < 0.4:  # a minority never returns
+        timeline += [{"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
+    if stage == "replication" and random_source.random() < 0.4:  # makes a follower's log extend past the last new entry
+        timeline.append({"at": f"{random_source.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
+    if (
+        stage == "persistence" and random_source.random() < 0.7
+    ):  # restart before the next append can hide an unsaved overwrite
         timeline.append({"at": "0ms", "restart": "all", "for": "3600ms"})
-    return {"cluster": {"managers": size}, "timeline": sorted(timeline, key=lambda one: parse_duration(one["at"]))}
+    return {
+        "cluster": {"managers": size},
+        "timeline": sorted(timeline, key=lambda action: parse_duration(action["at"])),
+    }
 
 
 class _LinkFault:
-    """A rule of the network. A partition separates `nodes` from `peers`; the other kinds affect all links."""
+    """A rule for `sim.network`. A partition separates `nodes` from `peers`; the other kinds affect all links."""
 
     port, protocol, hits = 0, "", 0
 
-    def __init__(self, fault: FaultStarted, cause: int, dice: random.Random) -> None:
-        self.fault, self.entry, self.cause, self.dice = fault, fault.entry, cause, dice
+    def __init__(self, fault: FaultStarted, cause: int, random_source: random.Random) -> None:
+        self.fault, self.entry, self.cause, self.dice = fault, fault.entry, cause, random_source
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
         kind = self.fault.kind
@@ -119,7 +135,7 @@ class _LinkFault:
 
 
 def _copy(value: Any) -> Any:
-    """Entries cannot change, so a log needs no deep copy."""
+    """Copy a value. Entries are immutable, so a log needs no deep copy."""
     return list(value) if type(value) is list and set(map(type, value)) <= {Entry} else deepcopy(value)
 
 
@@ -128,7 +144,7 @@ def _is_odd(entry: Any) -> bool:
 
 
 class ServerMachine(Machine):
-    """Calls the handlers of a student's server, performs its effects, and shows the result to the rules."""
+    """An adapter that calls the handlers of a student's server, performs its effects, and checks the result."""
 
     server: Any
     out: Outbox
@@ -141,9 +157,9 @@ class ServerMachine(Machine):
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> None:
         self.out = out
-        given = {"me": self.name, "peers": list(self.peers), "random": out.rng, "_host": self}
+        attributes = {"me": self.name, "peers": list(self.peers), "random": out.rng, "_host": self}
         try:
-            self.server = self.run.submission.create("Server", RaftServer, **given)
+            self.server = self.run.submission.create("Server", RaftServer, **attributes)
         except BaseException as error:
             self.run.raised(error, self.name)
             return
@@ -170,9 +186,9 @@ class ServerMachine(Machine):
         if run.animation:
             run.animation.calls(name, handler, arguments)
         self._sent, self._applied = [], []
-        sender, got = arguments if handler == "on_message" else ("", None)
+        sender, received = arguments if handler == "on_message" else ("", None)
         try:
-            is_stale = type(got) is AppendEntriesReply and got.term < rules.states[name].current_term
+            is_stale = type(received) is AppendEntriesReply and received.term < rules.states[name].current_term
             before = self.progress(sender) if is_stale else None
             getattr(self.server, handler)(*arguments)
             state = self._state()
@@ -186,17 +202,17 @@ class ServerMachine(Machine):
         if handler == "on_start":
             rules.started(name, state, out.now)
         if before and (after := self.progress(sender)) and after[0] > before[0]:
-            seen = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {after[0]}"
-            run.fail(STALE_REPLY, f"{seen} for a reply of term {got.term}")
-        had = rules.states[name].log
-        if run.restarting and state.log[: len(had)] != had:
+            details = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {after[0]}"
+            run.fail(STALE_REPLY, f"{details} for a reply of term {received.term}")
+        old_log = rules.states[name].log
+        if run.restarting and state.log[: len(old_log)] != old_log:
             run.env.process(run.act({"at": "1ms", "crash": name, "for": "50ms"}))
-        rules.handled(name, state, sender, got, self._sent, out.now)
+        rules.handled(name, state, sender, received, self._sent, out.now)
         for index in self._applied:
             rules.applied(name, index)
 
     def progress(self, peer: str) -> list[int] | None:
-        """A leader's match index and next index for a peer, if it keeps them as the handout suggests."""
+        """Return a leader's match index and next index for a peer, if it stores them as the handout suggests."""
         try:
             server = self.server
             return [int(server.match_index[peer]), int(server.next_index[peer])] if server.role == "leader" else None
@@ -213,14 +229,14 @@ class ServerMachine(Machine):
             problem = "self.voted_for must be the name of a server, or None"
         elif type(log) is not list or set(map(type, log)) - {Entry}:
             problem = "self.log must be a list of Entry"
-        elif tuple(log) != self.run.rules.states[self.name].log and (odd := next(filter(_is_odd, log), None)):
-            problem = f"self.log has {odd!r}; it starts empty, and an entry has a term from 1 and a Command or None"
+        elif tuple(log) != self.run.rules.states[self.name].log and (invalid := next(filter(_is_odd, log), None)):
+            problem = f"self.log has {invalid!r}; it starts empty, and an entry has a term from 1 and a Command or None"
         else:
             return State(role, term, vote, tuple(log), commit)
         self.run.fail(INTERFACE, f"on {self.name}, {problem}")
         return None
 
-    # -- what `RaftServer` offers; an exception here is reported with the student's line --
+    # -- the methods behind `RaftServer`; an exception here is reported with the student's line --
     def send(self, to: str, message: Any) -> None:
         if to not in self.peers:
             raise ValueError(f"{to!r} is not one of self.peers")
@@ -258,10 +274,10 @@ Process = Generator[Any, Any, None]
 
 
 class Run:
-    def __init__(self, submission: Submission, stage: str, words: Words, seed: int) -> None:
+    def __init__(self, submission: Submission, stage: str, data: Words, seed: int) -> None:
         self.submission, self.stage, self.seed = submission, stage, seed
-        self.timeline: list[dict[str, Any]] = words["timeline"]
-        self.names = [f"m{i + 1}" for i in range(words["cluster"]["managers"])]
+        self.timeline: list[dict[str, Any]] = data["timeline"]
+        self.names = [f"m{i + 1}" for i in range(data["cluster"]["managers"])]
         self.env, self.trace = Clock(), Trace()
         self.network = Network(self.env, self.trace, seed, LATENCY)
         self.rules = Rules(self.names, self.fail)
@@ -277,15 +293,15 @@ class Run:
         self.culprit = ""  # the server that failed, if one did
         self.actions: list[str] = []
         self.messages = 0
-        self.trimming: random.Random | None = None  # during a trim fault, draws the messages that lose their entries
+        self.trimming: random.Random | None = None  # during a trim fault, picks the messages that lose their entries
         self.restarting = False  # during a restart fault
-        self._commands: dict[Command, int] = {}  # with the event of each
+        self._commands: dict[Command, int] = {}  # command -> the seq of its StepSent event
 
-    def fail(self, rule: str, seen: str) -> None:
-        self.failure = self.failure or Failure(rule, seen, self.env.now)
+    def fail(self, rule: str, details: str) -> None:
+        self.failure = self.failure or Failure(rule, details, self.env.now)
 
     def blame(self, name: str) -> None:
-        """This server has just been judged."""
+        """Mark the server that was just checked as the culprit if that check produced the first failure."""
         if self.failure and not self.culprit:
             self.culprit = name
 
@@ -325,7 +341,7 @@ class Run:
             self.animation.note(text)
 
     def _targets(self, target: str) -> list[str]:
-        """Without a leader, `leader` is the server with the highest term."""
+        """Resolve a target to running servers. Without a leader, `leader` is the server with the highest term."""
         up = self._up()
         ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
         return {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}.get(target, [target] * (target in up))
@@ -345,8 +361,10 @@ class Run:
             nodes = sorted({*nodes, action["with"]})
         peers = [name for name in self.names if name not in nodes]
         peers = [action["from"]] if action.get("from") in peers else peers
-        off, lasts = "power" * (kind == "crash"), parse_duration(action["for"]) if "for" in action else None
-        if lasts is None and sum("for" not in one and "crash" in one for one in self.timeline) * 2 > len(self.names):
+        crash_kind, duration = "power" * (kind == "crash"), parse_duration(action["for"]) if "for" in action else None
+        if duration is None and sum("for" not in other and "crash" in other for other in self.timeline) * 2 > len(
+            self.names
+        ):
             return  # the scenario was shrunk to fewer servers, and a majority must remain
         text = {
             "crash": f"crash {', '.join(nodes)}",
@@ -357,27 +375,29 @@ class Run:
             "delay": "delay half of the messages by up to 300 ms",
             "duplicate": "repeat half of the messages up to 1.5 s later",
         }[kind]
-        self._note(text + (f", for {action['for']}" if lasts else ", for good"))
+        self._note(text + (f", for {action['for']}" if duration else ", for good"))
         if kind not in ("crash", "partition"):
             nodes = peers = self.names
         entry = f"{kind} {len(self.actions)}"
-        fault = FaultStarted(entry, kind, tuple(nodes), () if off else tuple(peers), lasts, "", off=off)
+        fault = FaultStarted(
+            entry, kind, tuple(nodes), () if crash_kind else tuple(peers), duration, "", off=crash_kind
+        )
         seq = self.trace.record(fault, self.env.now, 0)
         rule = _LinkFault(fault, seq, rng.stream(self.seed, kind, action["at"]))
-        if off:
+        if crash_kind:
             for name in nodes:
-                self.hosts[name].crash(off, seq)
+                self.hosts[name].crash(crash_kind, seq)
         elif kind == "trim":
             self.trimming = rule.dice
         elif kind == "restart":
             self.restarting = True
         else:
             self.network.install(rule)
-        if lasts is None:
+        if duration is None:
             return
-        yield self.env.timeout(lasts)
-        seq = self.trace.record(FaultEnded(entry, kind, fault.nodes, off), self.env.now, seq)
-        if off:
+        yield self.env.timeout(duration)
+        seq = self.trace.record(FaultEnded(entry, kind, fault.nodes, crash_kind), self.env.now, seq)
+        if crash_kind:
             for name in nodes:
                 self.hosts[name].start(seq)
         elif kind == "trim":
@@ -390,8 +410,8 @@ class Run:
             yield self.env.timeout(MAX_LATE.get(kind, 0))  # the fault is over when its last message has arrived
 
     def _request(self, op: str, key: str, client: str) -> Command:
-        """Without a client, every server gets the command once, at once, and no answer is expected."""
-        number = 1 + sum(one.client == (client or "c0") for one in self._commands)
+        """Submit a command. Without a client, all servers get it immediately and once, and no answer is expected."""
+        number = 1 + sum(other.client == (client or "c0") for other in self._commands)
         command = Command(client or "c0", number, op, key, ascii_letters[len(self._commands)] * (op == "append"))
         leaders = [name for name, state in self._up().items() if state.role == "leader"]
         proposal = f"propose {command} to all servers (leader: {', '.join(leaders) or 'none'})"
@@ -409,13 +429,13 @@ class Run:
     def _answered(self, server: str, command: Command, result: str) -> None:
         attempts = self.clients[command.client].attempts
         retried = f" (sent {attempts} times)" * (attempts > 1)
-        seen = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
+        details = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
         entry = f"{command.client} #{command.number}"
         self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])
         if self.animation:
-            self.animation.note(seen)
+            self.animation.note(details)
         if problem := self.results.problem(command, result):
-            self.fail(LINEARIZABLE, f"{seen}, but {problem}")
+            self.fail(LINEARIZABLE, f"{details}, but {problem}")
             self.blame(server)
 
     # -- progress --
@@ -469,25 +489,27 @@ class Run:
         return f"entry {index} is committed, but not applied on {', '.join(behind)}" if behind else ""
 
     def _not_answered(self) -> str:
-        waiting = (f"{name} has no answer to {one.waiting[0]}" for name, one in self.clients.items() if one.waiting)
+        waiting = (
+            f"{name} has no answer to {client.waiting[0]}" for name, client in self.clients.items() if client.waiting
+        )
         return ", ".join(waiting)
 
 
-def run(submission: Submission, stage: str, words: Words, seed: int, record: bool) -> Outcome:
-    if words["cluster"]["managers"] not in SIZES:  # the shrinker tries other sizes
+def run(submission: Submission, stage: str, data: Words, seed: int, record: bool) -> Outcome:
+    if data["cluster"]["managers"] not in SIZES:  # the shrinker tries other sizes
         return Outcome(None, [])
-    one = Run(submission, stage, words, seed)
+    lab_run = Run(submission, stage, data, seed)
     if record:
         from .raft_animation import Animation
 
-        one.animation = Animation(one.network, one.names)
-    with redirect_stdout(one.animation.log) if one.animation else nullcontext():
-        one.go()
-    actions = [f"{0:6.3f} s  start {len(one.names)} servers", *one.actions]
-    if one.animation is None or one.failure is None:
-        return Outcome(one.failure, actions)
-    page = one.animation.page(one.failure, one.culprit, actions)
-    return Outcome(one.failure, actions, page, LOG_HEADING + one.animation.log.getvalue())
+        lab_run.animation = Animation(lab_run.network, lab_run.names)
+    with redirect_stdout(lab_run.animation.log) if lab_run.animation else nullcontext():
+        lab_run.go()
+    actions = [f"{0:6.3f} s  start {len(lab_run.names)} servers", *lab_run.actions]
+    if lab_run.animation is None or lab_run.failure is None:
+        return Outcome(lab_run.failure, actions)
+    page = lab_run.animation.page(lab_run.failure, lab_run.culprit, actions)
+    return Outcome(lab_run.failure, actions, page, LOG_HEADING + lab_run.animation.log.getvalue())
 
 
 LAB = Lab(dict.fromkeys(_VERBS, 200), scenario, run)

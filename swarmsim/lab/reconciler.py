@@ -27,7 +27,7 @@ class ServiceReconciler:
     _stopped: list[str]
 
     def reconcile(self, service: Service, tasks: list[Task], nodes: dict[str, str]) -> None:
-        """Compare what the service wants with the tasks that exist. A node is "ready", "unknown" or "down"."""
+        """Compare the service's desired state with the existing tasks. A node is "ready", "unknown" or "down"."""
 
     def create_task(self, slot: int) -> None:
         """Add a task with the service's current image."""
@@ -36,7 +36,7 @@ class ServiceReconciler:
         self._created.append(slot)
 
     def stop_task(self, task: Task) -> None:
-        """Stop a task for good."""
+        """Stop a task permanently."""
         if type(task) is not Task:
             raise TypeError(f"stop_task() takes one of the tasks, not {task!r}")
         self._stopped.append(task.id)

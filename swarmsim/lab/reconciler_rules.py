@@ -1,4 +1,4 @@
-"""Judges a student's reconciler by what it saw and what it wrote, so it is never blamed for the rest of the swarm."""
+"""Checks a student's reconciler by its inputs and writes only, so it is never blamed for the rest of the swarm."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ class View(NamedTuple):
     nodes: Mapping[str, str]
 
     def live(self) -> list[Task]:
-        wanted = (task for task in self.tasks if not task.stopped and task.state != "ended")
-        return [task for task in wanted if self.nodes.get(task.node or "") != "down"]
+        active = (task for task in self.tasks if not task.stopped and task.state != "ended")
+        return [task for task in active if self.nodes.get(task.node or "") != "down"]
 
     def describe(self, tasks: Iterable[Task]) -> str:
-        """The tasks by slot, with those that are alike together: `web.1, web.2 (running, image web:1)`."""
+        """Format tasks in slot order, grouping equal ones: `web.1, web.2 (running, image web:1)`."""
         groups: dict[str, list[str]] = {}
         for task in sorted(tasks, key=lambda task: task.slot):
             node = self.nodes.get(task.node or "", "ready")
@@ -37,30 +37,33 @@ class View(NamedTuple):
 
 
 def violation(view: View, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str] | None:
-    """The rule that these writes break, and what the reconciler did."""
+    """Return the rule that these writes break and a description of the mistake, or None."""
     (replicas, image, max_unavailable), live = view.service, view.live()
-    kept, gone = [task for task in live if task.id not in stopped], [task for task in live if task.id in stopped]
+    kept, removed = [task for task in live if task.id not in stopped], [task for task in live if task.id in stopped]
     if created and len(kept) + len(created) > replicas:
         return TOO_MANY, f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}"
     for slot, count in Counter([*(task.slot for task in kept), *created]).items():
         if count > 1:
-            did = "created a task in" if slot in created else "stopped too few tasks in"
-            return ONE_IN_A_SLOT, f"{did} slot {slot}, which now has {count} live tasks"
-    current = [task for task in gone if task.image == image]
+            action = "created a task in" if slot in created else "stopped too few tasks in"
+            return ONE_IN_A_SLOT, f"{action} slot {slot}, which now has {count} live tasks"
+    current = [task for task in removed if task.image == image]
     if len(current) > max(0, len(live) - replicas):
         counts = f"there were {len(live)} live tasks, and the service wants {replicas}"
         return NEEDLESS, f"stopped {view.describe(current)}; {counts}"
-    running, left = [task for task in gone if task.state == "running"], sum(task.state == "running" for task in kept)
-    if running and left < replicas - max_unavailable:
-        counts = f"{left} task{'s' * (left != 1)} available instead of at least {replicas - max_unavailable}"
-        seen = f"stopped {view.describe(running)}, which leaves {counts}"
+    running, available = (
+        [task for task in removed if task.state == "running"],
+        sum(task.state == "running" for task in kept),
+    )
+    if running and available < replicas - max_unavailable:
+        counts = f"{available} task{'s' * (available != 1)} available instead of at least {replicas - max_unavailable}"
+        details = f"stopped {view.describe(running)}, which leaves {counts}"
         starting = view.describe(task for task in kept if task.state == "starting")
-        return AVAILABLE, seen + f". It kept {starting}" * bool(starting)
+        return AVAILABLE, details + f". It kept {starting}" * bool(starting)
     return None
 
 
 def work_left(view: View) -> str:
-    """What a reconciler still has to do; "" if it is done or has to wait for a task to start."""
+    """Describe the reconciler's remaining work. Return "" if it is done or must wait for a task to start."""
     live, service = view.live(), view.service
     if len(live) != service.replicas:
         return f"the service wants {service.replicas} live tasks and has {len(live)}"

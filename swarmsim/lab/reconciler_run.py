@@ -29,12 +29,12 @@ from .submission import LOG_HEADING, Failure, Lab, Outcome, Submission, Words
 
 #: How long a reconciler may leave work undone while nothing changes, and how long a run lasts.
 PATIENCE, DURATION = 30 * SECOND, 300 * SECOND
-#: More new tasks than this are a failure already, and would only fill the picture.
+#: Creating more tasks than this is already a failure, and would only clutter the animation.
 MAX_CREATED = 30
 _WORKERS = ("w1", "w2", "w3")
 _NODE_STATES = {NodeState.READY: "ready", NodeState.DOWN: "down"}
 
-#: The actions of each stage. One that is listed twice is drawn twice as often.
+#: The actions of each stage. Repeating an action makes it more likely.
 _VERBS = {
     "replicas": ["scale", "scale", "kill", "squeeze"],
     "dead-node": ["scale", "kill", "crash", "partition"],
@@ -44,31 +44,33 @@ _VERBS = {
 
 
 def scenario(stage: str, seed: int) -> Words:
-    dice = rng.stream(seed, "lab", stage)
+    random_source = rng.stream(seed, "lab", stage)
     timeline: list[dict[str, Any]] = []
     at = 0
-    for number in range(dice.randint(3, 7)):
-        at += dice.choice((1, 1, 2, 5, 15))
-        verb = dice.choice(_VERBS[stage])
+    for number in range(random_source.randint(3, 7)):
+        at += random_source.choice((1, 1, 2, 5, 15))
+        verb = random_source.choice(_VERBS[stage])
         if verb == "squeeze":  # scale down while tasks in random slots are starting, so that the choice matters
-            replicas, at = dice.randint(5, 6), at + 5
+            replicas, at = random_source.randint(5, 6), at + 5
             timeline += [
                 {"at": f"{at - 5}s", "scale": replicas},
                 {"at": f"{at}s", "kill": 3},
                 {"at": f"{at}.3s", "scale": replicas - 1},
             ]
             continue
-        node = dice.choice(_WORKERS)
-        target = {"scale": dice.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}.get(verb, node)
-        lasts = {"for": f"{dice.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
-        timeline.append({"at": f"{at}s", verb: target, **lasts})
-    if "hang" in _VERBS[stage] and dice.random() < 0.4:  # last, because a later action can free a stuck update
+        node = random_source.choice(_WORKERS)
+        target = {"scale": random_source.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}.get(
+            verb, node
+        )
+        duration = {"for": f"{random_source.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
+        timeline.append({"at": f"{at}s", verb: target, **duration})
+    if "hang" in _VERBS[stage] and random_source.random() < 0.4:  # last, because a later action can free a stuck update
         timeline += [{"at": f"{at + 15}s", "hang": 10}, {"at": f"{at + 17}s", "update": 11}]
     return {"cluster": {}, "timeline": timeline}
 
 
 def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
-    """An action in the scenario language, and in words."""
+    """Convert an action to a timeline entry and a description."""
     verb, target = next(item for item in action.items() if item[0] != "at")
     update = {"update": "web", "image": f"web:{target}"}
     entries: dict[str, tuple[dict[str, Any], str]] = {
@@ -81,19 +83,19 @@ def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
         "hang": (update | {"x-sim": {"pull": "1h"}}, f"update to web:{target}, which never starts"),
     }
     entry, text = entries[verb]
-    lasts = f", for {action['for']}" if "for" in action else ""
-    return {key: action[key] for key in ("at", "for") if key in action} | entry, text + lasts
+    duration = f", for {action['for']}" if "for" in action else ""
+    return {key: action[key] for key in ("at", "for") if key in action} | entry, text + duration
 
 
 def _task(task: StoredTask) -> Task:
     state = task.status.state
-    said = "starting" if state < TaskState.RUNNING else "running" if state is TaskState.RUNNING else "ended"
+    lab_state = "starting" if state < TaskState.RUNNING else "running" if state is TaskState.RUNNING else "ended"
     image = task.spec.container.image.partition("@")[0]
-    return Task(task.id, task.slot, image, task.node_id or None, said, task.desired_state > TaskState.RUNNING)
+    return Task(task.id, task.slot, image, task.node_id or None, lab_state, task.desired_state > TaskState.RUNNING)
 
 
 class StudentOrchestrator(ReplicatedOrchestrator):
-    """Calls a new instance of the student's class on each leader, and writes its decisions in one transaction."""
+    """An orchestrator that calls the student's class (one instance per leader) and writes its decisions atomically."""
 
     run: ClassVar[Run]
     _reconciler: Any = None
@@ -133,8 +135,8 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self._work_left and not self.run.failure:
-            seen = f"your reconciler has done nothing for {PATIENCE // SECOND} s, but {self._work_left}"
-            self.run.failure = Failure(CONVERGENCE, seen, out.now)
+            details = f"your reconciler has done nothing for {PATIENCE // SECOND} s, but {self._work_left}"
+            self.run.failure = Failure(CONVERGENCE, details, out.now)
 
     def _view(self, service: StoredService) -> View:
         tasks = sorted(map(_task, self.store.tasks_of_service(service.id)), key=lambda task: task.id)
@@ -151,17 +153,17 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
 
 class Run:
-    def __init__(self, submission: Submission, stage: str, words: Words, seed: int, record: bool) -> None:
-        dice = rng.stream(seed, "lab", "service")
+    def __init__(self, submission: Submission, stage: str, data: Words, seed: int, record: bool) -> None:
+        random_source = rng.stream(seed, "lab", "service")
         self.submission, self.log = submission, StringIO() if record else None
-        self.replicas, self.max_unavailable = dice.randint(3, 6), dice.randint(1, 2)
+        self.replicas, self.max_unavailable = random_source.randint(3, 6), random_source.randint(1, 2)
         self.failure: Failure | None = None
-        self.is_writing = False  # the writes that broke a rule are not in the picture yet
+        self.is_writing = False  # the writes that broke a rule are not in the animation yet
         web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
         keys = {
             "cluster": {"managers": 3 if "depose" in _VERBS[stage] else 1, "workers": len(_WORKERS)},
             "services": {"web": web},
-            "timeline": [_entry(action)[0] for action in words["timeline"]],
+            "timeline": [_entry(action)[0] for action in data["timeline"]],
             "components": [StudentOrchestrator],
         }
         StudentOrchestrator.run = self
@@ -179,23 +181,23 @@ class Run:
             env.step()
 
 
-def run(submission: Submission, stage: str, words: Words, seed: int, record: bool) -> Outcome:
-    one = Run(submission, stage, words, seed, record)
-    recording = Recording(one.simulation.cluster, MAX_REPORT_ROWS) if record else None
-    with nullcontext() if one.log is None else redirect_stdout(one.log):
-        one.go()
-    failure, trace = one.failure, one.simulation.trace
-    steps = [(0, f"create web with {one.replicas} replicas and max_unavailable {one.max_unavailable}")]
-    steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in words["timeline"]]
+def run(submission: Submission, stage: str, data: Words, seed: int, record: bool) -> Outcome:
+    lab_run = Run(submission, stage, data, seed, record)
+    recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
+    with nullcontext() if lab_run.log is None else redirect_stdout(lab_run.log):
+        lab_run.go()
+    failure, trace = lab_run.failure, lab_run.simulation.trace
+    steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
+    steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
     actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
-    if failure is None or recording is None or one.log is None:
+    if failure is None or recording is None or lab_run.log is None:
         return Outcome(failure, actions)
-    one.note(f"{failure.rule}: {failure.seen}")
-    now = one.simulation.now
+    lab_run.note(f"{failure.rule}: {failure.seen}")
+    now = lab_run.simulation.now
     trace.record(RunEnded("a rule is broken"), now, len(trace) if trace.events[-1].at == now else 0)
     picture = {"recording": recording.since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
     page = page_of_failure(trace, failure.rule, failure.seen, actions, picture)
-    return Outcome(failure, actions, page, LOG_HEADING + one.log.getvalue())
+    return Outcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
 
 
 LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run)

@@ -1,4 +1,4 @@
-"""A student's file, and what can go wrong in a run of it."""
+"""Loads a student's file, and defines the results of running it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ LOG_HEADING = "swarmsim lab check: every call of your code, with its time in sec
 
 
 class Failure(NamedTuple):
-    """`rule` is the same for all failures of one kind, and `seen` says what happened in this run."""
+    """A failed run. `rule` is the same for all failures of one kind, and `details` describes this one."""
 
     rule: str
     seen: str
@@ -29,7 +29,7 @@ class Failure(NamedTuple):
 
 
 class Outcome(NamedTuple):
-    """`actions`: what was done to the cluster, in words. Only a recorded run has a `page` and a `log`."""
+    """The result of a run. `actions` describes the steps and faults. Only a recorded run has a `page` and a `log`."""
 
     failure: Failure | None
     actions: list[str]
@@ -38,38 +38,38 @@ class Outcome(NamedTuple):
 
 
 class Submission:
-    """Compiled once, and executed anew for each instance, so that instances share no global or class variables."""
+    """A student's file. It is executed again for each instance, so instances share no global or class variables."""
 
     def __init__(self, file: str) -> None:
         self.file = file
         self._code = compile(Path(file).read_bytes(), file, "exec", dont_inherit=True)
 
     def create(self, name: str, base: type, **attributes: Any) -> Any:
-        """An instance of the file's class of that name, which has the attributes even in its `__init__`."""
+        """Instantiate the file's class `name`, setting `attributes` before its `__init__` runs."""
         module = sys.modules["submission"] = ModuleType("submission")  # dataclasses look their module up
         module.__file__ = self.file
         exec(self._code, module.__dict__)
-        found: Any = getattr(module, name, None)
-        if not (isinstance(found, type) and issubclass(found, base)):
+        cls: Any = getattr(module, name, None)
+        if not (isinstance(cls, type) and issubclass(cls, base)):
             raise TypeError(f"the file needs a `class {name}({base.__name__})`")
-        instance: Any = object.__new__(found)
+        instance: Any = object.__new__(cls)
         vars(instance).update(attributes)
         instance.__init__()
         return instance
 
     def failure(self, error: BaseException, where: str, at: Micros) -> Failure:
-        """An exception as a failure, with the innermost line of the student's that it passed."""
-        own = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename == self.file]
-        line = f", at {self.file}:{own[-1].lineno} in {own[-1].name}: {own[-1].line}" if own else ""
+        """Convert an exception to a failure that names the innermost line of the student's file in the traceback."""
+        frames = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename == self.file]
+        line = f", at {self.file}:{frames[-1].lineno} in {frames[-1].name}: {frames[-1].line}" if frames else ""
         if isinstance(error, TimeoutError):
             return Failure(ENDLESS, f"{where} was interrupted{line}", at)
-        said = traceback.format_exception_only(error)[-1].strip()[:300]
-        return Failure(EXCEPTION, f"{said} on {where}{line}", at)
+        message = traceback.format_exception_only(error)[-1].strip()[:300]
+        return Failure(EXCEPTION, f"{message} on {where}{line}", at)
 
 
 class Lab(NamedTuple):
-    """`scenario(stage, seed)` draws the faults of a run. `run(submission, stage, words, seed, record)` makes it."""
+    """A lab. `scenario(stage, seed)` generates a scenario, and `run(submission, stage, data, seed, record)` runs it."""
 
-    stages: Mapping[str, int]  # with the number of runs that each gets by default
+    stages: Mapping[str, int]  # stage -> its default number of runs
     scenario: Callable[[str, int], Words]
     run: Callable[[Submission, str, Words, int, bool], Outcome]
