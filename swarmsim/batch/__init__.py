@@ -1,9 +1,10 @@
-"""What all commands that make many runs share: `test`, `survive`, `explore`, the crash matrix and sweeps.
+"""Runs many simulations in parallel, for `test`, `survive`, `explore`, the crash matrix and sweeps.
 
-record.py       `RunRecord`, the result of one run, which each command extends; `junit.py` writes records as XML
-in_order.py     the one parallel loop
-processes.py    its worker processes; `dask_pool.py` puts a Dask cluster in their place
-time_limit.py   ends a run that takes too long
-log.py          saves records, so that an interrupted command can resume
-fingerprint.py  hashes of code and files, for logs and for Dask workers
+record.py        `RunRecord`, the result of one run, which each command extends. Read this first.
+junit.py         writes records as JUnit XML
+parallel_map.py  the parallel loop that all these commands use
+processes.py     local worker processes; `dask_pool.py` replaces them with a Dask cluster
+time_limit.py    stops a run that takes too long
+log.py           saves records, so that an interrupted command can resume
+fingerprint.py   hashes code and input files, so that logs and Dask workers can detect changes
 """

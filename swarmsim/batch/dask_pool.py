@@ -1,8 +1,9 @@
-"""A Dask cluster in the place of this machine's processes, behind the interface of `concurrent.futures`.
+"""Runs simulations on a Dask cluster, behind the `Executor` interface of `concurrent.futures`.
 
-The scheduler gives a run to another worker if one dies, and each run has one result. A worker process does one run at a
-time, in the folder in which the command was started: paths mean there what they mean here. Before its first run for a
-pool it imports the user's modules again, and refuses the work unless its files and code are those of the client.
+If a worker dies, Dask's scheduler moves its run to another worker, so each run has exactly one result. A worker process
+does one run at a time. It changes to the client's working directory, so that relative paths mean the same on both.
+Before its first run for a pool, the worker reimports the user's modules and checks that its files and code match the
+client's.
 """
 
 from __future__ import annotations
@@ -30,13 +31,13 @@ from .fingerprint import Fingerprint, Load, fingerprint, program
 P = ParamSpec("P")
 T = TypeVar("T")
 
-#: How long to wait for the scheduler, for a first worker, and for another after the last one is gone, in seconds.
+#: Seconds to wait for the scheduler, for the first worker, and for a new worker after the last one has left.
 PATIENCE = 30
 
 
 @contextmanager
 def connected(address: str) -> Iterator[Any]:
-    """A client of the cluster, which has a worker."""
+    """Connect to the scheduler, wait until it has a worker, and yield the Dask client."""
     try:
         from distributed import Client
     except ModuleNotFoundError as error:
@@ -55,44 +56,46 @@ def connected(address: str) -> Iterator[Any]:
 
 
 class DaskPool(Executor):
-    """Gives runs to the workers of a cluster; each of their processes calls `prepare` before its first."""
+    """An executor that sends runs to Dask workers. Each worker process calls `prepare` before its first run."""
 
     def __init__(
         self,
         client: Any,
         prepare: Callable[[], object] | None,
-        loads: Sequence[Load],
+        loaders: Sequence[Load],
         code: Sequence[Any],
-        piped: bytes | None,
+        piped_input: bytes | None,
     ) -> None:
         self._executor = client.get_executor(pure=False)
-        seen = _fingerprints(loads, code)
-        self._order = _Order(uuid4().hex, os.getcwd(), program(), _pickled((prepare, loads, code)), seen, piped)
+        fingerprints = _fingerprints(loaders, code)
+        self._order = _Order(
+            uuid4().hex, os.getcwd(), program(), _pickled((prepare, loaders, code)), fingerprints, piped_input
+        )
         self._client = client
         self._pending: set[Future[Any]] = set()
         self._closed = threading.Event()
         threading.Thread(target=self._watch_workers, daemon=True).start()
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        asked: Future[T] = self._executor.submit(_work, self._order, *map(_pickled, (fn, args, kwargs)))
-        answer: Future[T] = Future()
-        self._pending.add(answer)
-        answer.add_done_callback(self._pending.discard)
-        asked.add_done_callback(lambda done: self._hand_on(done, answer))
-        return answer
+        dask_future: Future[T] = self._executor.submit(_work, self._order, *map(_pickled, (fn, args, kwargs)))
+        future: Future[T] = Future()
+        self._pending.add(future)
+        future.add_done_callback(self._pending.discard)
+        dask_future.add_done_callback(lambda done: self._hand_on(done, future))
+        return future
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """What has begun ends on its worker, also where nobody waits for it any more."""
+        """Close the pool. Runs that have started still finish on their workers, even if their results are dropped."""
         self._executor.shutdown(wait=wait and not cancel_futures)
         self._closed.set()
 
     def _watch_workers(self) -> None:
-        """Fail the pending runs once the cluster has had no worker for too long. Dask would keep them for ever."""
+        """Fail the pending runs if the cluster has no workers for too long. Dask would keep them forever."""
         address, empty_since = self._client.scheduler.address, None
         while not self._closed.wait(PATIENCE / 30):
             try:
                 has_workers = bool(self._client.nthreads())
-            except Exception:  # the scheduler is lost, which cancels the runs
+            except Exception:  # the scheduler is unreachable, so Dask cancels the runs
                 continue
             if has_workers:
                 empty_since = None
@@ -101,47 +104,47 @@ class DaskPool(Executor):
                 print(f"--dask: no worker is left; waiting {PATIENCE} s for another", file=sys.stderr)
             elif time.monotonic() - empty_since >= PATIENCE:
                 text = f"--dask: {address} has had no workers for {PATIENCE} s; start some: dask worker {address}"
-                for answer in self._pending.copy():
+                for future in self._pending.copy():
                     with suppress(InvalidStateError):
-                        answer.set_exception(SwarmsimError(text))
+                        future.set_exception(SwarmsimError(text))
 
-    def _hand_on(self, done: Future[T], answer: Future[T]) -> None:
-        """Give the result or the error as a pool of processes would, unless `_watch_workers` has failed the run."""
+    def _hand_on(self, dask_future: Future[T], future: Future[T]) -> None:
+        """Copy the outcome to `future` as a process pool would, unless `_watch_workers` has already failed it."""
         from distributed import KilledWorker
 
         with suppress(InvalidStateError):
-            if done.cancelled():
-                answer.set_exception(SwarmsimError("--dask: the connection to the scheduler was lost"))
-            elif (error := done.exception()) is None:
-                answer.set_result(done.result())
+            if dask_future.cancelled():
+                future.set_exception(SwarmsimError("--dask: the connection to the scheduler was lost"))
+            elif (error := dask_future.exception()) is None:
+                future.set_result(dask_future.result())
             elif isinstance(error, KilledWorker):
-                answer.set_exception(BrokenProcessPool("every worker that started it died"))
+                future.set_exception(BrokenProcessPool("every worker that started it died"))
             else:
-                answer.set_exception(error)
+                future.set_exception(error)
 
 
 def _pickled(value: Any) -> bytes:
-    """Dask would unpickle it too early: before the worker has changed its folder and dropped its old modules."""
+    """Pickle a value here. Dask would unpickle it before the worker has changed directory and dropped old modules."""
     import cloudpickle  # type: ignore[import-untyped]
 
     pickled: bytes = cloudpickle.dumps(value)
     return pickled
 
 
-def _fingerprints(loads: Sequence[Load], code: Sequence[Any]) -> list[Fingerprint | str]:
-    """One for `code` and one for each scenario, or the error that prevents it."""
-    found: list[Fingerprint | str] = [fingerprint([], code)]
-    for load in loads:
+def _fingerprints(loaders: Sequence[Load], code: Sequence[Any]) -> list[Fingerprint | str]:
+    """Return a fingerprint for `code`, then one for each scenario, or an error message if it does not load."""
+    results: list[Fingerprint | str] = [fingerprint([], code)]
+    for load in loaders:
         try:
-            found.append(fingerprint([load]))
+            results.append(fingerprint([load]))
         except SwarmsimError as error:
-            found.append(str(error))
-    # The classes of a script or a notebook travel with the job, and the worker's `__main__` is Dask's.
-    return [_without_main(one) if isinstance(one, Fingerprint) else one for one in found]
+            results.append(str(error))
+    # Classes from a script or notebook are pickled with the job, and the worker's `__main__` belongs to Dask.
+    return [_without_main(result) if isinstance(result, Fingerprint) else result for result in results]
 
 
-def _without_main(one: Fingerprint) -> Fingerprint:
-    return one._replace(modules={}, libraries={}) if "__main__" in one.modules else one
+def _without_main(hashes: Fingerprint) -> Fingerprint:
+    return hashes._replace(modules={}, libraries={}) if "__main__" in hashes.modules else hashes
 
 
 # ---- in a worker -----------------------------------------------------------------------------------------
@@ -149,59 +152,59 @@ def _without_main(one: Fingerprint) -> Fingerprint:
 
 @dataclass(frozen=True)
 class _Order:
-    """What a worker must know besides the run."""
+    """The data that a worker needs from the client, in addition to the run itself."""
 
-    name: str  # of the pool
+    name: str
     folder: str
     program: str
-    setup: bytes  # `prepare`, `loads` and `code`, pickled
-    fingerprints: list[Fingerprint | str]  # as the client sees them
+    setup: bytes  # `prepare`, `loaders` and `code`, pickled
+    fingerprints: list[Fingerprint | str]  # computed on the client
     piped: bytes | None  # the client's standard input, if it was read
 
 
 _one_at_a_time = threading.Lock()
-_prepared: list[str] = []  # the pool that this process was prepared for last
+_prepared: list[str] = []  # the ID of the last pool that this process was prepared for
 
 
-def _work(order: _Order, fn: bytes, args: bytes, kwargs: bytes) -> Any:
+def _work(context: _Order, fn: bytes, args: bytes, kwargs: bytes) -> Any:
     with _one_at_a_time:
-        if order.program != program():
+        if context.program != program():
             raise SwarmsimError(
                 f"{_here()} has a different version of swarmsim; install the same version and restart the worker"
             )
-        before = os.getcwd()
+        previous_folder = os.getcwd()
         try:
-            os.chdir(order.folder)
+            os.chdir(context.folder)
         except OSError as error:
-            text = f"{_here()} cannot use the folder {order.folder}: {error.strerror}"
+            text = f"{_here()} cannot use the folder {context.folder}: {error.strerror}"
             raise SwarmsimError(f"{text}; make it available to the worker under the same path") from None
         try:
-            if _prepared != [order.name]:
+            if _prepared != [context.name]:
                 _prepared.clear()
-                _prepare(order)
-                _prepared.append(order.name)
+                _prepare(context)
+                _prepared.append(context.name)
             return _unpickled(fn)(*_unpickled(args), **_unpickled(kwargs))
         finally:
-            os.chdir(before)
+            os.chdir(previous_folder)
 
 
-def _prepare(order: _Order) -> None:
-    """A worker outlives the command, and the user's files may have changed since it read them."""
+def _prepare(context: _Order) -> None:
+    """Reload and verify the user's code. A worker outlives the command, so its imports may be out of date."""
     forget()
-    for one in order.fingerprints:
-        for name in one.modules if isinstance(one, Fingerprint) else ():
+    for hashes in context.fingerprints:
+        for name in hashes.modules if isinstance(hashes, Fingerprint) else ():
             sys.modules.pop(name, None)
     invalidate_caches()
-    if order.piped is not None:
-        take_standard_input(order.piped)
-    prepare, loads, code = _unpickled(order.setup)
-    for theirs, ours in zip(order.fingerprints, _fingerprints(loads, code), strict=True):
-        if isinstance(theirs, str):
-            if not isinstance(ours, str):  # otherwise the run reports the error
-                raise SwarmsimError(theirs)
-        elif isinstance(ours, str):
-            raise SwarmsimError(f"{_here()} cannot load a file that loads on this machine: {ours}")
-        elif changed := ours.differences(theirs):
+    if context.piped is not None:
+        take_standard_input(context.piped)
+    prepare, loaders, code = _unpickled(context.setup)
+    for on_client, on_worker in zip(context.fingerprints, _fingerprints(loaders, code), strict=True):
+        if isinstance(on_client, str):
+            if not isinstance(on_worker, str):  # otherwise the run reports the error
+                raise SwarmsimError(on_client)
+        elif isinstance(on_worker, str):
+            raise SwarmsimError(f"{_here()} cannot load a file that loads on this machine: {on_worker}")
+        elif changed := on_worker.differences(on_client):
             raise SwarmsimError(
                 f"{_here()} has a different version of {', '.join(changed)}; copy your version to the worker"
             )

@@ -1,8 +1,8 @@
-"""Hashes of everything that decides the result of a run, besides the seed.
+"""Hashes everything that determines the result of a run, except the seed.
 
-A log and a Dask job carry them, so that a result of other code or other files is never taken for a current one. They
-cover swarmsim itself, the files that a scenario reads, and the source of the user's classes: their modules, those of
-their base classes, and the modules that these import. Data files that a component opens itself are not covered.
+Logs and Dask jobs store these hashes, so that a result from other code or other files is never mistaken for a current
+one. The hashes cover swarmsim itself, the files that a scenario reads, and the user's classes: their modules, the
+modules of their base classes, and everything these import. Data files that a component opens itself are not covered.
 """
 
 from __future__ import annotations
@@ -28,49 +28,49 @@ from ..files import tracking_inputs
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
-#: Reads a scenario, in this process or in another.
+#: A function that loads a scenario. It may be called in another process.
 Load = Callable[[], "Scenario"]
 
-#: Stands for the hash of a module that has no file, such as a notebook.
+#: The placeholder hash of a module that has no source file, such as a notebook.
 NO_SOURCE = "no source"
 _INSTALLED = tuple({sysconfig.get_path(name) for name in ("purelib", "platlib")})
 
 
 class Fingerprint(NamedTuple):
-    """Hashes of the user's part of a run."""
+    """Hashes of the user's files and code."""
 
-    files: dict[str, str]  # by file name, without the folder: a project may be moved
+    files: dict[str, str]  # by file name without the directory, so that a project can be moved
     modules: dict[str, str]  # by module name
-    libraries: dict[str, str]  # installed packages that the modules import: their version, or a hash
+    libraries: dict[str, str]  # installed packages that the modules import; the hash includes their version
 
     def differences(self, other: Fingerprint) -> list[str]:
-        """The files and modules that are not the same in both, named for a message."""
+        """Return the files, modules and packages whose hashes differ, formatted for an error message."""
         parts = zip(("{}", "the module `{}`", "the package `{}`"), self, other, strict=True)
-        return [form.format(name) for form, a, b in parts for name in {**a, **b} if a.get(name) != b.get(name)]
+        return [template.format(name) for template, a, b in parts for name in {**a, **b} if a.get(name) != b.get(name)]
 
 
 @cache
 def program() -> str:
-    """The version of swarmsim and a hash of its source: many commits share a version number."""
+    """Return swarmsim's version plus a hash of its source, because many commits have the same version number."""
     version = sys.modules["swarmsim"].__version__
     package = Path(__file__).parents[1]
     files = sorted((file.relative_to(package).as_posix(), file) for file in package.rglob("*.py"))
     return f"{version}+{_hash(b''.join(name.encode() + _source(file) for name, file in files))}"
 
 
-def fingerprint(loads: Iterable[Load], code: Iterable[Any] = ()) -> Fingerprint:
-    """Of the scenarios that `loads` read. `code`: other classes or functions of the user's that the runs call."""
-    found = Fingerprint({}, {}, {})
+def fingerprint(loaders: Iterable[Load], code: Iterable[Any] = ()) -> Fingerprint:
+    """Hash the scenarios that `loaders` load, and `code`: other user classes or functions that the runs call."""
+    hashes = Fingerprint({}, {}, {})
     with tracking_inputs() as paths:
-        for load in loads:
-            _add_code(found, load().components)
-    _add_code(found, code)
+        for load in loaders:
+            _add_code(hashes, load().components)
+    _add_code(hashes, code)
     for path in paths:
         with suppress(OSError):  # a missing file that `stand_in` replaces
             content = standard_input() if path == STANDARD_INPUT else Path(path).read_bytes()
             name = Path(path).name
-            found.files[name] = _hash(found.files.get(name, "").encode() + content)
-    return found
+            hashes.files[name] = _hash(hashes.files.get(name, "").encode() + content)
+    return hashes
 
 
 def _hash(content: bytes) -> str:
@@ -78,7 +78,7 @@ def _hash(content: bytes) -> str:
 
 
 def _source(file: Path) -> bytes:
-    """The same for a checkout with Windows line endings."""
+    """Read a source file with normalized line endings, so that a Windows checkout has the same hash."""
     return file.read_bytes().replace(b"\r\n", b"\n")
 
 
@@ -87,12 +87,12 @@ def _source(file: Path) -> bytes:
 _first_seen: WeakKeyDictionary[ModuleType, str] = WeakKeyDictionary()
 
 
-def _add_code(found: Fingerprint, code: Iterable[Any]) -> None:
-    """Follow the imports from the modules of these classes and functions, but not into other installed packages."""
-    waiting = [part.__module__ for one in code for part in getattr(one, "__mro__", [one])]
-    own, seen = {name.partition(".")[0] for name in waiting}, set()
-    while waiting:
-        name = waiting.pop()
+def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
+    """Hash the modules of these classes and functions, following imports but not into other installed packages."""
+    pending = [part.__module__ for item in code for part in getattr(item, "__mro__", [item])]
+    user_packages, seen = {name.partition(".")[0] for name in pending}, set()
+    while pending:
+        name = pending.pop()
         top = name.partition(".")[0]
         if name in seen or top == "swarmsim" or top in sys.stdlib_module_names:
             continue
@@ -101,22 +101,22 @@ def _add_code(found: Fingerprint, code: Iterable[Any]) -> None:
         file = getattr(module, "__file__", None) or (spec.origin if spec and spec.has_location else None)
         if file is None or not Path(file).is_file():
             if module is not None and not hasattr(module, "__path__"):
-                found.modules[name] = NO_SOURCE
+                hashes.modules[name] = NO_SOURCE
             continue
-        waiting.append(name.rpartition(".")[0] or name)
+        pending.append(name.rpartition(".")[0] or name)
         source = _source(Path(file))
-        if top not in own and file.startswith(_INSTALLED):
-            found.libraries[name] = _hash(source + _version(top).encode())
+        if top not in user_packages and file.startswith(_INSTALLED):
+            hashes.libraries[name] = _hash(source + _version(top).encode())
             continue
-        found.modules[name] = _hash(source)
+        hashes.modules[name] = _hash(source)
         if module is not None and _first_seen.setdefault(module, _hash(source)) != _hash(source):
             raise SwarmsimError(f"{from_here(file)} has changed since Python imported it; restart Python")
         package = name if Path(file).stem == "__init__" else name.rpartition(".")[0]
-        waiting += [*_imported_by(source, package), *_used_by(module)]
+        pending += [*_imported_by(source, package), *_used_by(module)]
 
 
 def _spec(name: str) -> ModuleSpec | None:
-    """Where a module would be found, without importing it or its packages."""
+    """Locate a module without importing it or its parent packages."""
     if name in sys.modules:
         return getattr(sys.modules[name], "__spec__", None)
     path = None
@@ -138,7 +138,7 @@ def _version(package: str) -> str:
 
 
 def _imported_by(source: bytes, package: str) -> Iterator[str]:
-    """What the import statements may name, including those inside functions."""
+    """Yield the possible module names in all import statements, including those inside functions."""
     try:
         nodes = ast.walk(ast.parse(source))
     except (SyntaxError, ValueError):  # a compiled extension, or a module that fails when it is imported
@@ -152,10 +152,11 @@ def _imported_by(source: bytes, package: str) -> Iterator[str]:
 
 
 def _used_by(module: ModuleType | None) -> Iterator[str]:
-    """The modules behind its global names: this finds what `importlib.import_module` has loaded."""
+    """Yield the modules that a module's globals come from. This catches `importlib.import_module` calls."""
     for value in vars(module).values() if module is not None else ():
         if isinstance(value, ModuleType):
-            if not value.__name__.startswith(f"{module and module.__name__}."):  # appears only once it is imported
+            # Skip submodules, which appear only once imported.
+            if not value.__name__.startswith(f"{module and module.__name__}."):
                 yield value.__name__
         elif callable(value) and isinstance(name := getattr(value, "__module__", None), str):
             yield name

@@ -1,4 +1,4 @@
-"""Records of runs as a JUnit report."""
+"""Formats run records as a JUnit report."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ _FIELDS = ("name", "kind", "service", "slot", "node", "time", "cause", "componen
 
 
 def junit(records: Sequence[RunRecord]) -> str:
-    """One test for each run, in JUnit's XML."""
+    """Return JUnit XML with one test case per run."""
     failures = sum(record.state in ("FAIL", "UNKNOWN") for record in records)
     errors = sum(record.state in ("ERROR", "BUG", "DIFFERED") for record in records)
-    numbers = {"tests": str(len(records)), "failures": str(failures), "errors": str(errors)}
+    counts = {"tests": str(len(records)), "failures": str(failures), "errors": str(errors)}
     skipped = sum(record.state == "SKIPPED" for record in records)
-    numbers |= {"skipped": str(skipped)} if skipped else {}
-    suite = ElementTree.Element("testsuite", {"name": "swarmsim", **numbers})
+    counts |= {"skipped": str(skipped)} if skipped else {}
+    suite = ElementTree.Element("testsuite", {"name": "swarmsim", **counts})
     for record in records:
         case = ElementTree.SubElement(
             suite,

@@ -1,8 +1,8 @@
-"""`--log FILE`: the results of many runs, saved as they arrive, so that an interrupted command can resume.
+"""Implements `--log FILE`: saves results as they arrive, so that an interrupted command can resume.
 
-The file has one JSON object per line: a header that says what was run and with which code, then a record for each run.
-Lines are only ever appended. A log of another scenario, or of other files or components, is refused. A log of another
-version of swarmsim opens and keeps its lines, but its runs are repeated, below a new header.
+The file has one JSON object per line: a header that describes what was run and with which code, then one record per
+run. Lines are only appended. A log for a different scenario, input files or components is rejected. A log from another
+version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header.
 
 The first releases wrote the header `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
 """
@@ -25,10 +25,10 @@ _INSTEAD = "name another file, or delete this one"
 
 
 class Log(Generic[R]):
-    """The records of one command in one file.
+    """The log file of one command.
 
-    `subject`: what is run, as JSON data. `key` tells which run a record belongs to. `encode` and `decode` convert
-    between a record and a JSON object, which must not have the key `log`.
+    `subject` describes what is run, as JSON data. `key` identifies the run that a record belongs to. `encode` and
+    `decode` convert between a record and a JSON object, which must not have the key `log`.
     """
 
     def __init__(
@@ -43,8 +43,8 @@ class Log(Generic[R]):
         decode: Callable[[Json], R],
     ) -> None:
         self.path = path
-        self.reused = 0  # results that `keep` has passed on from the file, not from a run
-        self.outdated: list[Json] = []  # records of other versions of swarmsim, as they were written
+        self.reused = 0  # how many results were taken from the file instead of being run
+        self.outdated: list[Json] = []  # raw records from other versions of swarmsim
         self._key, self._encode = key, encode
         self._known: dict[Hashable, R] = {}
         for name, digest in inputs.modules.items():
@@ -67,11 +67,11 @@ class Log(Generic[R]):
         self._append("" if current else json.dumps(self._header) + "\n")
 
     def get(self, key: Hashable) -> R | None:
-        """The result of this run, if the file had it."""
+        """Return the record that the file had for this run, if any."""
         return self._known.get(key)
 
     def keep(self, results: Iterable[R]) -> Iterator[R]:
-        """Pass the results on, and save those that are new. A run whose process died is tried again next time."""
+        """Yield the results, saving the new ones. A run whose process died is not saved, so it is retried later."""
         for record in results:
             if self._key(record) in self._known:
                 self.reused += 1
@@ -80,25 +80,25 @@ class Log(Generic[R]):
             yield record
 
     def _is_current(self, header: Json) -> bool:
-        """Did this version of swarmsim write it? Raises if it describes other runs."""
-        ours = self._header
+        """Return whether this version of swarmsim wrote the header. Raise if it describes different runs."""
+        expected = self._header
         if "log" not in header:
-            command, same = "explore", _without_cluster(header["explored"]) == _without_cluster(ours["subject"])
+            command, same = "explore", _without_cluster(header["explored"]) == _without_cluster(expected["subject"])
         else:  # compared as text, because the order of services matters
-            command, same = header["log"], json.dumps(header["subject"]) == json.dumps(ours["subject"])
-        if command != ours["log"]:
+            command, same = header["log"], json.dumps(header["subject"]) == json.dumps(expected["subject"])
+        if command != expected["log"]:
             raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_INSTEAD}")
         if not same:
             raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_INSTEAD}")
         if "log" not in header:
             return False
-        changed = Fingerprint(**header["inputs"]).differences(Fingerprint(**ours["inputs"]))
+        changed = Fingerprint(**header["inputs"]).differences(Fingerprint(**expected["inputs"]))
         if changed:
             raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_INSTEAD}")
-        return bool(header["swarmsim"] == ours["swarmsim"])
+        return bool(header["swarmsim"] == expected["swarmsim"])
 
     def _lines(self) -> Iterator[tuple[int, Json]]:
-        """With their numbers. A last record that was only partly written is removed."""
+        """Yield each line's number and JSON object. Truncate a last record that was only partly written."""
         try:
             with Path(self.path).open("rb") as file:
                 text, size = b"\n", 0
@@ -134,7 +134,7 @@ class Log(Generic[R]):
 
 
 def _without_cluster(subject: Any) -> Any:
-    """The cluster for a stack file is assumed, and the first releases assumed other labels than this one does."""
+    """Drop the assumed cluster of a stack file, because the first releases assumed different node labels."""
     if isinstance(subject, dict) and "stack" in subject:
         return {key: value for key, value in subject.items() if key != "cluster"}
     return subject

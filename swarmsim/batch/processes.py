@@ -1,10 +1,10 @@
-"""Worker processes for many runs, which never outlive the wish for them.
+"""Creates pools of worker processes that never outlive the parent process.
 
-A pool of `concurrent.futures` would go on after Ctrl-C with all the runs it was given, and its processes would wait for
-ever if ours was killed. Here Ctrl-C is heard by our process alone, which ends the others at once, whatever they do; and
-each of them watches for our end.
+A plain `concurrent.futures` pool would finish all submitted runs after Ctrl-C, and its workers would wait forever if
+the parent were killed. Here only the parent handles Ctrl-C and kills the workers immediately. Each worker also exits
+when the parent does.
 
-Inside `with on_dask(address):` all runs go to a Dask cluster instead; whoever asks for a pool need not know.
+Inside `with on_dask(address):`, all pools use a Dask cluster instead, without any change to their callers.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ from .fingerprint import Load
 #: Python allows no more processes in one pool on Windows.
 MAX_ON_WINDOWS = 61
 
-_clusters: list[Any] = []  # the client of the Dask cluster that is in use
+_clusters: list[Any] = []  # the last one is in use
 
 
 @contextmanager
 def on_dask(address: str | None) -> Iterator[None]:
-    """Use the cluster of this scheduler for all pools; None: this machine."""
+    """Send all pools in the block to the Dask scheduler at `address`, or keep them local if it is None."""
     if address is None:
         yield
         return
@@ -47,7 +47,7 @@ def on_dask(address: str | None) -> Iterator[None]:
 
 
 def processors() -> int:
-    """How many runs can go on at once: one on each processor that this process may use, or on each Dask worker."""
+    """Return how many runs can execute in parallel: the number of usable processors, or of Dask workers."""
     if _clusters:
         return max(1, len(_clusters[-1].nthreads()))
     if hasattr(os, "sched_getaffinity"):
@@ -57,18 +57,18 @@ def processors() -> int:
 
 @contextmanager
 def pool_of(
-    processes: int, prepare: Callable[[], object] | None = None, loads: Sequence[Load] = (), code: Sequence[Any] = ()
+    processes: int, prepare: Callable[[], object] | None = None, loaders: Sequence[Load] = (), code: Sequence[Any] = ()
 ) -> Iterator[Executor]:
-    """So many processes to give runs to; they are gone when the block is left, at once if by an exception.
+    """Yield a pool of worker processes. It is shut down when the block ends, or killed if the block raises.
 
-    Each of them calls `prepare` first. On a Dask cluster there are as many as it has, and each checks that
-    it sees the same files and source code behind `loads` and `code` (see `fingerprint`).
+    Each worker calls `prepare` first. On a Dask cluster `processes` is ignored, and each worker checks that it has the
+    same files and source code for `loaders` and `code` (see `fingerprint`).
     """
     pool: Executor
     if _clusters:
         from .dask_pool import DaskPool
 
-        pool = DaskPool(_clusters[-1], prepare, loads, code, piped_input())
+        pool = DaskPool(_clusters[-1], prepare, loaders, code, piped_input())
     elif sys.platform == "emscripten":
         pool = _InThisProcess(prepare)
     else:
@@ -83,7 +83,7 @@ def pool_of(
 
 
 class _InThisProcess(Executor):
-    """For a browser, where Python can start neither processes nor threads."""
+    """An executor for the browser, where Python cannot start processes or threads."""
 
     def __init__(self, prepare: Callable[[], object] | None) -> None:
         if prepare is not None:
@@ -96,12 +96,12 @@ class _InThisProcess(Executor):
 
 
 def piped_input() -> bytes | None:
-    """The standard input, if a stack file was read from it."""
+    """Return the contents of standard input, if a stack file was read from it."""
     return _PIPED[0] if _PIPED else None
 
 
 def _end(pool: Executor) -> None:
-    """What runs is lost, and what waits is dropped: `shutdown` alone would wait for it."""
+    """Kill the running work and drop the queued work. `shutdown` alone would wait for running work to finish."""
     if isinstance(pool, ProcessPoolExecutor):
         for process in list((pool._processes or {}).values()):
             process.kill()
@@ -112,11 +112,11 @@ def _end(pool: Executor) -> None:
 
 
 def _begin(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
-    """Where there is no `fork`, as on macOS and Windows, a worker inherits nothing but these arguments."""
+    """Set up a worker. Without `fork`, as on macOS and Windows, it inherits nothing but these arguments."""
     from ..runner.collector import COLLECT_AFTER
 
-    gc.freeze()  # what is imported stays: the collector need not look at it
-    gc.set_threshold(*COLLECT_AFTER)  # between runs, too
+    gc.freeze()  # imported modules are never freed, so the collector can skip them
+    gc.set_threshold(*COLLECT_AFTER)  # also applies between runs
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # a terminal sends Ctrl-C to all processes
     parent = multiprocessing.parent_process()
     if parent is not None:

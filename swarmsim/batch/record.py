@@ -1,4 +1,4 @@
-"""The result of one run, small enough to send between processes, and the exit code that follows from many."""
+"""Defines `RunRecord`, a run's result in a form small enough to send between processes, and the exit codes."""
 
 from __future__ import annotations
 
@@ -25,23 +25,23 @@ _DIED = "a bug in swarmsim: its process died"
 
 @dataclass
 class RunRecord:
-    """One spec with one seed. Each command adds its own data in a subclass."""
+    """The result of running one `RunSpec` with one seed. Each command adds its own data in a subclass."""
 
     spec: RunSpec
-    seed: int  # -1 if the file was to give it and did not load
+    seed: int  # -1 if the seed should have come from a file that did not load
     state: str = "PASS"
     lines: list[str] = field(default_factory=list)  # why the state is not PASS
     _: KW_ONLY
-    digest: str = ""  # "" if the run did not finish, and in commands that show no digests, because they cost time
+    digest: str = ""  # empty if the run did not finish, or if the command skips digests to save time
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
     downtime: dict[str, dict[str, float]] | None = None  # by service; None if it was not measured
     strict: bool = False
-    seconds: float = field(default=0.0, compare=False)  # of wall time
+    seconds: float = field(default=0.0, compare=False)  # wall-clock time
 
     @classmethod
-    def of(cls, spec: RunSpec, result: Result, **own: Any) -> Self:
-        """The record of a finished run. `own` are the fields of a subclass."""
+    def of(cls, spec: RunSpec, result: Result, **extra: Any) -> Self:
+        """Create the record of a finished run. `extra` holds the fields of a subclass."""
         lines = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         if lines and result.scenario.stamp is not None:
             from ..report.page import replay_notes
@@ -49,19 +49,19 @@ class RunRecord:
             lines += replay_notes(result)
         fields: dict[str, Any] = {"digest": result.digest, "judgement": result.judgement, "unused": result.unused}
         fields["downtime"] = _downtime(result)
-        return cls(spec, result.seed, result.state, lines, strict=result.strict, **(fields | own))
+        return cls(spec, result.seed, result.state, lines, strict=result.strict, **(fields | extra))
 
     @classmethod
-    def of_error(cls, spec: RunSpec, seed: int, error: Exception, **own: Any) -> Self:
-        """The record of a run that raised an exception."""
+    def of_error(cls, spec: RunSpec, seed: int, error: Exception, **extra: Any) -> Self:
+        """Create the record of a run that raised an exception."""
         if isinstance(error, SwarmsimError):
-            return cls(spec, seed, "ERROR", _error_lines(error, spec.file), **own)
-        return cls(spec, seed, "BUG", [f"a bug in swarmsim: {bug_said(error)}"], **own)
+            return cls(spec, seed, "ERROR", _error_lines(error, spec.file), **extra)
+        return cls(spec, seed, "BUG", [f"a bug in swarmsim: {bug_said(error)}"], **extra)
 
     @classmethod
-    def of_dead_worker(cls, spec: RunSpec, seed: int, **own: Any) -> Self:
-        """For a run whose process dies each time. Every command lists it as BUG, goes on, and exits with 3."""
-        return cls(spec, seed, "BUG", [_DIED], **own)
+    def of_dead_worker(cls, spec: RunSpec, seed: int, **extra: Any) -> Self:
+        """Create the record of a run that keeps killing its process. Commands report BUG, continue and exit with 3."""
+        return cls(spec, seed, "BUG", [_DIED], **extra)
 
     @property
     def worker_died(self) -> bool:
@@ -69,7 +69,7 @@ class RunRecord:
 
     @property
     def error(self) -> str:
-        """Why the run has no result; "" if it has one."""
+        """The reason why the run has no result, or "" if it has one."""
         return "\n".join(self.lines) if self.state in ("ERROR", "BUG") else ""
 
     @property
@@ -78,18 +78,18 @@ class RunRecord:
 
     @property
     def name(self) -> str:
-        """Tells the run from the others of its file."""
+        """A label that distinguishes this run from other runs of the same file."""
         return f"seed {self.seed}" if self.seed >= 0 else "load"
 
     @property
     def command(self) -> str:
-        """The command that repeats the run; "" for a scenario that exists only in memory."""
+        """The command that repeats the run, or "" if the scenario exists only in memory."""
         if self.spec.keys is not None:
             return ""
         return self.spec.command(None if self.seed < 0 else self.seed, *["--strict"] * self.strict)
 
     def again(self) -> list[str]:
-        """The line that ends the report of a run that did not pass."""
+        """Return the `again:` line that ends the report of a run that did not pass, or no lines."""
         return [f"again: {self.command}"] if self.state != "PASS" and self.command else []
 
     @property
@@ -98,34 +98,34 @@ class RunRecord:
         return " ".join(f"{self.state} {self.name}: {' '.join(self.lines)}".splitlines())
 
     def report(self, command: str = "") -> list[str]:
-        """For a list of the runs that have no result. `command` repeats a run that its spec alone does not describe."""
+        """Return the lines for a run that has no result. Pass `command` if the spec alone cannot repeat the run."""
         return [self.headline, f"  again: {command or self.command}"]
 
     def to_json(self) -> dict[str, Any]:
-        """See docs/ci.md for the keys."""
+        """Return the record as JSON data. See docs/ci.md for the keys."""
         return (
             {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.lines, "digest": self.digest}
             | ({} if self.judgement is None else self.judgement.to_json())
-            | {"unused": [one.to_json() for one in self.unused or ()], "downtime": self.downtime}
+            | {"unused": [unused.to_json() for unused in self.unused or ()], "downtime": self.downtime}
             | {"error": self.error or None, "again": self.command or None}
         )
 
 
 def _downtime(result: Result) -> dict[str, dict[str, float]] | None:
-    """The times of each service, in seconds."""
+    """Return each service's downtime in seconds, or None if it was not measured."""
     history = result.history
     if history.why_not_measured and history.longest_outage is None:
         return None
     return {
         result.scenario.stack.short(name): {
-            "longest_down": one.down / 1e6,
-            "total_down": one.total_down / 1e6,
-            "longest_degraded": one.degraded / 1e6,
-            "total_degraded": one.total_degraded / 1e6,
-            "longest_recovery": one.longest / 1e6,
-            "recovered": one.recovered,
+            "longest_down": downtime.down / 1e6,
+            "total_down": downtime.total_down / 1e6,
+            "longest_degraded": downtime.degraded / 1e6,
+            "total_degraded": downtime.total_degraded / 1e6,
+            "longest_recovery": downtime.longest / 1e6,
+            "recovered": downtime.recovered,
         }
-        for name, one in history.downtime.items()
+        for name, downtime in history.downtime.items()
     }
 
 
@@ -139,7 +139,7 @@ def exit_code(records: Iterable[RunRecord]) -> int:
 
 
 def format_seeds(seeds: Sequence[int]) -> str:
-    """`seed 3`, `seeds 3 and 5`."""
+    """Format seeds for a message, such as `seed 3` or `seeds 3 and 5`."""
     if len(seeds) == 1:
         return f"seed {seeds[0]}"
     shown = [str(seed) for seed in seeds[:5]]
@@ -148,27 +148,27 @@ def format_seeds(seeds: Sequence[int]) -> str:
 
 
 def seeds_argument(seeds: Sequence[int]) -> str:
-    """The value of `--seeds` that gives these ascending seeds: `1..5`, or `1..3,7..7`."""
-    ranges = [[seed for _, seed in some] for _, some in groupby(enumerate(seeds), lambda pair: pair[1] - pair[0])]
-    return ",".join(f"{some[0]}..{some[-1]}" for some in ranges)
+    """Format ascending seeds as a value for `--seeds`, such as `1..5` or `1..3,7..7`."""
+    ranges = [[seed for _, seed in group] for _, group in groupby(enumerate(seeds), lambda pair: pair[1] - pair[0])]
+    return ",".join(f"{group[0]}..{group[-1]}" for group in ranges)
 
 
 def verdict_line(verdict: Verdict) -> str:
-    """`line 14: web running 8 within 60s after partition.end: 7 from 85.3 s to the end`."""
+    """Format a verdict, such as `line 14: web running 8 within 60s after partition.end: 7 from 85.3 s to the end`."""
     return f"{f'line {verdict.line}: ' if verdict.line else ''}{verdict.name}: {verdict.seen}"
 
 
 def _error_lines(error: SwarmsimError, file: str) -> list[str]:
-    """Without the name of `file`, which the report has already."""
+    """Format an error's problems. The name of `file` is omitted, because the report already shows it."""
     from ..scenario.problems import MAX_PROBLEMS
 
     if not isinstance(error, ScenarioError):
         return [str(error)]
     lines = []
     for problem in error.problems[:MAX_PROBLEMS]:
-        where = f"line {problem.line}: " if problem.line else ""
-        other = "" if problem.file == file else f"{problem.file}: "
-        lines.append(f"{other}{where}{problem.text}")
+        line_prefix = f"line {problem.line}: " if problem.line else ""
+        file_prefix = "" if problem.file == file else f"{problem.file}: "
+        lines.append(f"{file_prefix}{line_prefix}{problem.text}")
     return lines
 
 

@@ -1,7 +1,7 @@
-"""A limit on the processor time of one run among many.
+"""Limits the CPU time of a run, so that an endless run cannot block a whole batch.
 
-A second thread watches the clock. Unlike a timer signal, this works on every platform and outside the main thread,
-where a Dask worker does its runs.
+A second thread watches the clock. Unlike a timer signal, this works on every platform, and also outside the main
+thread, which is where a Dask worker executes runs.
 """
 
 from __future__ import annotations
@@ -12,20 +12,20 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-#: Seconds of processor time that a run may take; most take less than one.
+#: The default limit in seconds of CPU time. Most runs take less than one second.
 LIMIT = 60
 
 
 @contextmanager
 def limited(seconds: float | None = None) -> Iterator[None]:
-    """Raise `TimeoutError` inside the block after `seconds` or `LIMIT`: an endless run must not hold up all others."""
+    """Raise `TimeoutError` inside the block once it has used `seconds` of CPU time."""
     limit = seconds or LIMIT
-    thread, over = threading.get_ident(), threading.Event()
-    until = time.process_time() + limit  # a process does one run at a time
+    thread, finished = threading.get_ident(), threading.Event()
+    deadline = time.process_time() + limit  # a process does one run at a time
 
     def watch() -> None:
-        while not over.wait(min(0.5, limit / 2)):
-            if time.process_time() > until:
+        while not finished.wait(min(0.5, limit / 2)):
+            if time.process_time() > deadline:
                 # Only a class can be raised in another thread, so the class carries the message.
                 error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {limit} s"})
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(error))
@@ -36,7 +36,7 @@ def limited(seconds: float | None = None) -> Iterator[None]:
     try:
         yield
     finally:
-        over.set()
+        finished.set()
         watcher.join()
 
 

@@ -1,9 +1,9 @@
-"""`swarmsim test`: files with several seeds, in parallel, reported by file (docs/ci.md).
+"""Implements `swarmsim test`: runs files with several seeds in parallel, and reports on each file (docs/ci.md).
 
-runs.py       runs one file with one seed, and all of them
+runs.py       runs each file with each seed. Read this first.
 results.py    the record of a run, and the report of a file
 reports.py    the summary line and the JSON report
-twice.py      `--twice`: the same run in another interpreter
-baseline.py   `--baseline`: recovery times that must not grow
-mutate.py     `--mutate`: the same run on the broken swarms of `mutants.py`
+twice.py      `--twice`: repeats a run in another interpreter to check determinism
+baseline.py   `--baseline`: fails a file whose recovery times have grown
+mutate.py     `--mutate`: repeats a run on the deliberately broken swarms of `mutants.py`
 """

@@ -1,14 +1,15 @@
-"""How long services were under-replicated when all was well, kept in a file: `swarmsim test --baseline FILE`.
+"""Implements `swarmsim test --baseline FILE`, which fails a scenario whose recovery times have grown.
 
-For each file and service it holds the longest time over the seeds, in seconds. Each service has its line, so a diff of
-two versions shows which one changed.
+For each scenario file and service, the baseline stores the longest under-replicated time over all seeds, in seconds,
+from `history.downtime`. Each service has its own line, so a diff shows which one changed. A service that had not
+recovered by the end of a run is stored as "never", with its time so far under `until the run ended`.
 
-The times are those of `history.downtime`. The first releases did not merge outages that are less than a second apart,
-and counted partitioned tasks as serving. A file that is not listed under `measured as downtime` is compared that way.
-Later ones did not count interrupted starts, which applies to files that are not listed under `interrupted starts`.
+Older releases measured differently, and a file is compared using the method that it was recorded with:
 
-A service that had not recovered when a run ended has "never", and its time until then is under `until the run ended`.
-Files not listed under `interrupted starts` have that time in place of "never", and look as if it recovered.
+- Files not listed under `measured as downtime`: outages less than a second apart were not merged, and partitioned tasks
+  counted as serving.
+- Files not listed under `interrupted starts`: interrupted starts were not counted. A service that never recovered was
+  stored with its time so far, as if it had recovered.
 """
 
 from __future__ import annotations
@@ -26,77 +27,80 @@ from ..trace.saved import KIND_KEY, VERSION_KEY
 from ..version import __version__
 from .results import FileReport, SuiteRun
 
-#: Shorter differences are no drift, whatever their percentage, in seconds.
+#: An increase of up to this many seconds is always tolerated, whatever its percentage.
 MIN_INCREASE = 1.0
 NEVER = "never"
 
-Times = dict[str, float]  # by service
+Times = dict[str, float]  # seconds, by service
 
 
 @dataclass
 class Baseline:
-    """The times of a file, and what they are compared with."""
+    """The contents of a baseline file."""
 
     path: str
-    seeds: str  # of which they are; "" for each file's own
-    by_file: dict[str, Times] = field(default_factory=dict)  # by file, as its path from the baseline on
-    current: list[str] = field(default_factory=list)  # those of the files that were measured as downtime
-    with_starts: list[str] = field(default_factory=list)  # those of them for which interrupted starts were counted
+    seeds: str  # the seeds that were measured, or "" if each file used its own seed
+    by_file: dict[str, Times] = field(default_factory=dict)  # keyed by the file's path relative to the baseline
+    current: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
+    with_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
     never: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
 
-    def judge(self, report: FileReport, tolerated: float) -> bool:
-        """Fail a report if a service was under-replicated for longer than before; False for an unknown file."""
-        before = self.by_file.get(self._relative(report.file))
+    def judge(self, report: FileReport, tolerance: float) -> bool:
+        """Fail the report if a service was under-replicated for longer than in the baseline.
+
+        Return False if the file passed but is not in the baseline.
+        """
+        recorded = self.by_file.get(self._relative(report.file))
         if report.state != "PASS":
             return True
-        if before is None:
+        if recorded is None:
             return False
-        longer: list[tuple[float, str, SuiteRun]] = []
+        regressions: list[tuple[float, str, SuiteRun]] = []
         file, never = self._relative(report.file), not_recovered(report.runs)
-        as_before = longest(report.runs, self._method(file))
-        for service, (now, run) in longest(report.runs).items():
-            then = before.get(service)
+        by_old_method = longest(report.runs, self._method(file))
+        for service, (new, run) in longest(report.runs).items():
+            old = recorded.get(service)
             if service in self.never.get(file, ()):
                 if service not in never:
                     continue  # any recovery is better than none
-            elif then is not None and service in never and self._method(file) == "outages":
+            elif old is not None and service in never and self._method(file) == "outages":
                 run = never[service]
-                text = f"{service}: never recovered with seed {run.seed}; {then:.1f} s in {self.path}"
-                longer.append((inf, text, run))
+                text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
+                regressions.append((inf, text, run))
                 continue
-            # An older method that finds much less than it did may have lost sight of the outage.
-            if then is not None and as_before[service][0] >= then - max(MIN_INCREASE, then * tolerated):
-                now, run = as_before[service]
-            if then is not None and now > then * (1 + tolerated) and now - then > MIN_INCREASE:
-                text = f"{service}: under-replicated for {now:.1f} s with seed {run.seed}; {then:.1f} s in {self.path}"
-                longer.append((now - then, text, run))
-        if longer:
-            _, _, worst = max(longer, key=lambda one: one[0])
-            worst.state, worst.lines = "FAIL", [text for _, text, _ in longer]
+            # Prefer the baseline's method, unless it now measures much less: then it may have missed the outage.
+            if old is not None and by_old_method[service][0] >= old - max(MIN_INCREASE, old * tolerance):
+                new, run = by_old_method[service]
+            if old is not None and new > old * (1 + tolerance) and new - old > MIN_INCREASE:
+                text = f"{service}: under-replicated for {new:.1f} s with seed {run.seed}; {old:.1f} s in {self.path}"
+                regressions.append((new - old, text, run))
+        if regressions:
+            _, _, worst = max(regressions, key=lambda regression: regression[0])
+            worst.state, worst.lines = "FAIL", [text for _, text, _ in regressions]
         return True
 
     def undecided(self, report: FileReport) -> list[str]:
-        """The services that did not recover, if the baseline is too old to say whether they did before."""
+        """Return the unrecovered services for which the baseline is too old to show whether they used to recover."""
         file = self._relative(report.file)
         if report.state != "PASS" or self._method(file) == "outages":
             return []
         return [service for service in not_recovered(report.runs) if service in self.by_file.get(file, ())]
 
     def _method(self, file: str) -> str:
-        """The field of `SuiteRun` that is measured as this file's times were."""
+        """Return the name of the `SuiteRun` field that is measured the same way as this file's baseline."""
         if file not in self.current:
             return "unmerged_outages"
         return "outages" if file in self.with_starts else "outages_without_starts"
 
     def record(self, reports: Iterable[FileReport]) -> None:
-        """The times of those that passed; what is known of other files stays, as long as these are there."""
+        """Store the times of the files that passed. Keep the entries of other files, if those files still exist."""
         folder = Path(self.path).parent
         self.by_file = {file: times for file, times in self.by_file.items() if (folder / file).exists()}
         for report in reports:
             if report.state == "PASS":
-                found = longest(report.runs)
+                worst = longest(report.runs)
                 self.by_file[self._relative(report.file)] = {
-                    service: round(now, 1) for service, (now, _) in found.items()
+                    service: round(seconds, 1) for service, (seconds, _) in worst.items()
                 }
                 self.never[self._relative(report.file)] = set(not_recovered(report.runs))
                 self.current.append(self._relative(report.file))
@@ -123,22 +127,22 @@ class Baseline:
 
 
 def longest(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
-    """The longest time that each service was under-replicated, and the run in which it was."""
-    found: dict[str, tuple[float, SuiteRun]] = {}
+    """Return each service's longest under-replicated time, and the run in which it occurred."""
+    worst: dict[str, tuple[float, SuiteRun]] = {}
     for run in runs:
         for service, seconds in getattr(run, method).items():
-            if service not in found or seconds > found[service][0]:
-                found[service] = (seconds, run)
-    return found
+            if service not in worst or seconds > worst[service][0]:
+                worst[service] = (seconds, run)
+    return worst
 
 
 def not_recovered(runs: Sequence[SuiteRun]) -> dict[str, SuiteRun]:
-    """Each service that lacked replicas at the end of a run, and the first such run."""
+    """Map each service that was still under-replicated at the end of a run to the first such run."""
     return {service: run for run in reversed(runs) for service in run.not_recovered}
 
 
 def read_baseline(path: str) -> Baseline | None:
-    """None for an empty file. Raises `SwarmsimError` if it cannot be read, or is something else."""
+    """Read a baseline, or return None if the file is empty. Raise `SwarmsimError` if it is unreadable or invalid."""
     try:
         data = Path(path).read_bytes()
         text = data.decode(encoding_of(data))
@@ -151,7 +155,7 @@ def read_baseline(path: str) -> Baseline | None:
     try:
         keys = json.loads(text)
     except json.JSONDecodeError as error:
-        # Only a damaged baseline may be deleted. Anything else is a file of the user's that was named by mistake.
+        # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
         advice = _DELETE if '"seconds short"' in text else _OTHER
         raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
     by_file = keys.get("seconds short") if isinstance(keys, dict) else None

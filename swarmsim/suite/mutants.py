@@ -1,7 +1,7 @@
-"""The broken swarms of `swarmsim test --mutate` (docs/ci.md#find-expectations-that-cannot-fail).
+"""Defines the mutants of `swarmsim test --mutate` (docs/ci.md#find-expectations-that-cannot-fail).
 
-Each mutant changes how the swarm responds to a scenario's timeline. None adds a fault: with enough faults every
-expectation fails, and that would say nothing about the scenario.
+A mutant is a deliberately broken swarm that responds differently to a scenario's timeline. No mutant adds a fault,
+because enough faults make every expectation fail, and that would reveal nothing about the scenario.
 """
 
 from __future__ import annotations
@@ -44,19 +44,19 @@ class IgnoresHeartbeats(RefusesAgents):
 
 class NeverCampaigns(RawNode):
     def hup(self, transfer: bool) -> None:
-        """Only the election before `0s` takes place."""
+        """Start no election except the one before `0s`."""
         if self.current_term <= 1:
             super().hup(transfer)
 
 
 class TimesOutLate(RawNode):
     def election_ticks(self) -> tuple[int, int]:
-        least, most = super().election_ticks()
-        return 100 * least, 100 * most
+        low, high = super().election_ticks()
+        return 100 * low, 100 * high
 
 
 class TimesOutEarly(RawNode):
-    """Its election timeout is about as long as the pause between two heartbeats."""
+    """A Raft server whose election timeout is about as short as the heartbeat interval."""
 
     def election_ticks(self) -> tuple[int, int]:
         return 1, self.config.heartbeat_tick + 1
@@ -66,9 +66,13 @@ class TimesOutEarly(RawNode):
 
 
 def _services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
-    """A scenario can override the services that it defines, and those of its first stack."""
-    short = {name: scenario.stack.short(name) for name in scenario.services}
-    names = [short[name] for name in short if short[name] != name or name in (scenario.words.get("services") or {})]
+    """Apply `changes` to all services that a scenario can override: its own, and those of its first stack."""
+    short_names = {name: scenario.stack.short(name) for name in scenario.services}
+    names = [
+        short_names[name]
+        for name in short_names
+        if short_names[name] != name or name in (scenario.words.get("services") or {})
+    ]
     return scenario.but(services=dict.fromkeys(names, changes)) if names else None
 
 
@@ -105,7 +109,10 @@ def _unmodified(scenario: Scenario) -> Scenario | None:
 
 
 def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], scenario: Scenario) -> Scenario | None:
-    """Each entry begins, chooses its targets and ends as before, so that anchors and `.target` keep working."""
+    """Apply `change` to the timeline entries that match `applies`.
+
+    Each entry still starts, picks its targets and ends, so that anchors and `.target` keep working.
+    """
     if not any(applies(entry.what) for entry in scenario.timeline):
         return None
     mutant = copy(scenario)
@@ -113,13 +120,13 @@ def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], 
     return mutant
 
 
-def _is_fault(what: Any) -> bool:
-    return isinstance(what, Fault)
+def _is_fault(action: Any) -> bool:
+    return isinstance(action, Fault)
 
 
-def _is_command(what: Any) -> bool:
-    """Without its service or its client, an expectation would fail for no interesting reason."""
-    return isinstance(what, Step) and what.verb not in ("create", "request")
+def _is_command(action: Any) -> bool:
+    """Return whether this is a step to disable. Without `create` or `request`, expectations would fail trivially."""
+    return isinstance(action, Step) and action.verb not in ("create", "request")
 
 
 def _ignored(step: Step) -> Step:
@@ -149,7 +156,7 @@ def _deploy(key: str, **settings: Any) -> Mutant:
     return partial(_services, {"deploy": {key: settings}})
 
 
-#: In the order in which they are tried: those that are cheap and break most expectations come first.
+#: Mutants are tried in this order. Cheap ones that break the most expectations come first.
 MUTANTS: dict[str, Mutant] = {
     "unmodified SwarmKit": _unmodified,
     "no restarts": _deploy("restart_policy", condition="none"),

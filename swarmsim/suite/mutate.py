@@ -1,4 +1,7 @@
-"""`swarmsim test --mutate`: finds the expectations that no broken swarm makes fail (docs/ci.md)."""
+"""Implements `swarmsim test --mutate`, which finds expectations that cannot fail (docs/ci.md).
+
+It repeats a run with each mutant, a deliberately broken swarm. An expectation that always passes tests nothing.
+"""
 
 from __future__ import annotations
 
@@ -14,33 +17,36 @@ from ..runner.result import Result
 from ..trace.events import RunEnded
 from .mutants import MUTANTS, Mutant
 
-#: A broken swarm may restart tasks or retry a request without end. Its run stops after this many times the SimPy
-#: events of the original run, plus the minimum, and is judged as far as it got.
+#: A broken swarm may restart tasks or retry a request forever. So its run is stopped and judged after `MIN_EVENTS`
+#: SimPy events plus `EVENT_FACTOR` times the events of the original run.
 EVENT_FACTOR, MIN_EVENTS = 2, 30_000
-#: The longest simulated time between two looks at that number: an hour.
+#: The event count is checked at least once per simulated hour.
 MAX_PAUSE = 3_600_000_000
 
 
 def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
-    """The first mutant with which each expectation fails, and the expectations that fail with none.
+    """Return the first mutant that breaks each expectation, and the expectations that no mutant breaks.
 
-    An expectation that held throughout is not tried, because `original.unused` reports it already.
+    An expectation that held for the whole run is skipped, because `original.unused` already reports it.
     """
     undisturbed = {verdict.name for verdict in original.verdicts if verdict.undisturbed}
-    left = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.text in undisturbed)]
+    remaining = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.text in undisturbed)]
     fails_with: dict[str, str] = {}
     for name, mutant in MUTANTS.items():
-        failed = _failed(mutant, original) if left else set()
-        fails_with |= {e.text: name for e in left if e.text in failed}
-        left = [e for e in left if e.text not in failed]
-    return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in left]
+        failed = _failed(mutant, original) if remaining else set()
+        fails_with |= {e.text: name for e in remaining if e.text in failed}
+        remaining = [e for e in remaining if e.text not in failed]
+    return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in remaining]
 
 
 def _failed(mutant: Mutant, original: Result) -> set[str]:
-    """Only FAIL counts: a verdict that is UNKNOWN, because the swarm never becomes steady, was not tested."""
+    """Return the checks that FAIL with this mutant.
+
+    UNKNOWN does not count: a swarm that is never steady tests nothing.
+    """
     try:
         broken = mutant(original.scenario)
-    except SwarmsimError:  # the change contradicts the file, as an update setting does for a job
+    except SwarmsimError:  # the mutant does not fit the file, such as an update setting on a job
         return set()
     if broken is None:
         return set()
@@ -51,11 +57,11 @@ def _failed(mutant: Mutant, original: Result) -> set[str]:
 
 
 def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]:
-    """Looks less often while little happens, so that a run of many days stays cheap."""
+    """End the run after this many events. Poll less often while little happens, to keep very long runs cheap."""
     env = simulation.cluster.env
-    pause, before = 1_000_000, 0
+    interval, previous_count = 1_000_000, 0
     while (count := env.scheduled()) <= events:
-        pause = min(2 * pause, MAX_PAUSE) if count - before < events // 100 else 1_000_000
-        before = count
-        yield env.timeout(pause)
+        interval = min(2 * interval, MAX_PAUSE) if count - previous_count < events // 100 else 1_000_000
+        previous_count = count
+        yield env.timeout(interval)
     simulation.trace.record(RunEnded("too many events"), int(env.now), 0)

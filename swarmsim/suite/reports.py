@@ -1,4 +1,4 @@
-"""The results of all runs of `swarmsim test`: the summary line and the JSON report."""
+"""Formats the overall result of `swarmsim test`: the summary line and the JSON report."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from .results import FileReport, SuiteRun
 
 
 def tally(records: Iterable[SuiteRun]) -> Tally:
-    counted = Tally()
+    totals = Tally()
     for record in records:
         if record.judgement is not None:
-            counted.add(record.judgement, record.seed)
-    return counted
+            totals.add(record.judgement, record.seed)
+    return totals
 
 
 def summary(reports: list[FileReport], seconds: float, code: int) -> str:
-    """`1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
+    """Return a line such as `1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
     labels = {
         "PASS": "passed",
         "FAIL": "failed",
@@ -41,6 +41,6 @@ def as_json(records: Sequence[SuiteRun]) -> str:
         record.to_json() | ({} if record.fails_with is None else {"fails_with": record.fails_with})
         for record in records
     ]
-    reports = [FileReport(file, list(some)) for file, some in groupby(records, lambda record: record.file)]
-    unused = [{"file": report.file, **one.to_json()} for report in reports for one in report.unused]
+    reports = [FileReport(file, list(group)) for file, group in groupby(records, lambda record: record.file)]
+    unused = [{"file": report.file, **item.to_json()} for report in reports for item in report.unused]
     return json.dumps({**tally(records).to_json(), "unused": unused, "runs": runs}, indent=2) + "\n"

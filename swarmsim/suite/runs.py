@@ -17,12 +17,12 @@ from .mutate import mutate
 from .results import FileReport, SuiteRun
 from .twice import run_again
 
-#: A spec, its seed unless the file gives it, and whether to run it twice.
+#: A spec, the seed (None for the file's own seed), and whether to run it twice.
 _Job = tuple[RunSpec, int | None, bool]
 
 
-def run_one(spec: RunSpec, seed: int | None, strict: bool = False, mutates: bool = False) -> SuiteRun:
-    """Never raises: a bug of ours gets a record, too, so that the other files run."""
+def run_one(spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: bool = False) -> SuiteRun:
+    """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run."""
     started = time.perf_counter()
     try:
         scenario = spec.load()
@@ -30,7 +30,7 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False, mutates: bool
         if spec.script:
             record = _with_script(spec, scenario, seed, strict)
         else:
-            record = _record(spec, replace(run(scenario, seed, gossip=False), strict=strict), mutates)
+            record = _record(spec, replace(run(scenario, seed, gossip=False), strict=strict), use_mutants)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
@@ -38,16 +38,18 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False, mutates: bool
 
 
 def _with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
-    """A failure is repeated, because the script may do something else next time."""
+    """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
     from ..engine_api.command import run_command
 
-    done = run_command(scenario, seed, spec.script or ())
-    record = _record(spec, replace(done.result, strict=strict), mutates=False)
+    script_run = run_command(scenario, seed, spec.script or ())
+    record = _record(spec, replace(script_run.result, strict=strict), mutates=False)
     if record.state != "PASS":
-        again = replace(run_command(scenario, seed, done.command).result, strict=strict)
-        record.lines += [*done.notes, *done.last_lines]
-        if again.digest != record.digest:
-            record.lines.append(f"the command is not deterministic: a second run differed, and was {again.state}")
+        second_result = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
+        record.lines += [*script_run.notes, *script_run.last_lines]
+        if second_result.digest != record.digest:
+            record.lines.append(
+                f"the command is not deterministic: a second run differed, and was {second_result.state}"
+            )
     return record
 
 
@@ -55,10 +57,12 @@ def _record(spec: RunSpec, result: Result, mutates: bool) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short
     record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
-    record.not_recovered = tuple(short_name(name) for name, one in history.downtime.items() if not one.recovered)
+    record.not_recovered = tuple(
+        short_name(name) for name, downtime in history.downtime.items() if not downtime.recovered
+    )
     record.outages_without_starts = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
     for name, outages in history.outages.items():
-        record.unmerged_outages[short_name(name)] = max((one.length / 1e6 for one in outages), default=0)
+        record.unmerged_outages[short_name(name)] = max((outage.length / 1e6 for outage in outages), default=0)
     if mutates and result.passed:
         record.fails_with, untested = mutate(result)
         record.unused = (*result.unused, *untested)
@@ -74,35 +78,36 @@ def run_all(
     jobs: int | None = None,
     parts: Collection[str] = (),
     strict: bool = False,
-    mutates: bool = False,
+    use_mutants: bool = False,
     script: tuple[str, ...] | None = None,
 ) -> Iterator[FileReport]:
-    """The files in order, each as soon as all its seeds are done. `progress(done, of)` is called after each run.
+    """Yield a report for each file, in order, as soon as all its seeds are done.
 
-    `jobs`: how many processes; default: one for each processor. `parts`: files that are skipped if in error.
+    `progress(done, total)` is called after each run. `jobs` is the number of processes, by default one per processor.
+    Files in `parts` may be fragments of a stack, so an error in one of them is reported as SKIPPED.
     """
-    chosen: list[int | None] = list(seeds) if seeds else [None]
+    run_seeds: list[int | None] = list(seeds) if seeds else [None]
     specs = [RunSpec.one_of_many(file, overrides, script) for file in files]
-    given = [(spec, seed, twice and seed == chosen[0]) for spec in specs for seed in chosen]
-    work, died = partial(_work, strict, mutates), partial(_died, strict)
+    items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
+    work, on_crash = partial(_work, strict, use_mutants), partial(_died, strict)
     records = []
-    for done, record in enumerate(InOrder(work, given, died, jobs, loads=[spec.load for spec in specs]), 1):
-        progress(done, len(given))
+    for done, record in enumerate(InOrder(work, items, on_crash, jobs, loads=[spec.load for spec in specs]), 1):
+        progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
         records.append(record)
-        if len(records) == len(chosen):
+        if len(records) == len(run_seeds):
             report = FileReport(record.file, records)
-            if mutates:
+            if use_mutants:
                 report.fail_untested()
             yield report
             records = []
 
 
-def _work(strict: bool, mutates: bool, job: _Job) -> SuiteRun:
+def _work(strict: bool, use_mutants: bool, job: _Job) -> SuiteRun:
     spec, seed, twice = job
-    record = run_one(spec, seed, strict, mutates)
-    if twice and record.digest:  # a run without a digest has reported its own error
+    record = run_one(spec, seed, strict, use_mutants)
+    if twice and record.digest:  # a run without a digest has already reported an error
         run_again(record)
     return record
 

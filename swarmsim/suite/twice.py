@@ -1,4 +1,4 @@
-"""`swarmsim test --twice`: a run is repeated in a fresh interpreter with another PYTHONHASHSEED."""
+"""Implements `swarmsim test --twice`: repeats a run in a new interpreter with a different PYTHONHASHSEED."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..errors import SwarmsimError
 from ..scenario.run_spec import RunSpec
 from .results import SuiteRun
 
-#: What the other process does: its exit code is `swarmsim run`'s, and what went wrong is its last line of errors.
+#: The subprocess prints the digest. On failure it exits like `swarmsim run`, and its last stderr line is the error.
 _RUN_ONE = """
 import pickle, sys
 from swarmsim.batch.record import exit_code
@@ -26,7 +26,7 @@ print(record.digest)
 """
 
 
-#: The same, but it prints the trace.
+#: A subprocess that prints the whole trace instead.
 _TRACE_ONE = """
 import pickle, sys
 from swarmsim.runner.run import run
@@ -52,15 +52,15 @@ def run_again(first: SuiteRun) -> None:
 
 
 def digest_elsewhere(spec: RunSpec, seed: int | None) -> str:
-    """The digest of the same run in a fresh interpreter whose sets and dicts hash differently.
+    """Return the digest of the run in a new interpreter with a different hash seed.
 
-    Raises SwarmsimError if the file cannot be run any more, and RuntimeError if the other process gives no digest.
+    Raise `SwarmsimError` if the file can no longer be run, and `RuntimeError` if the subprocess prints no digest.
     """
     return _elsewhere(_RUN_ONE, spec, seed)
 
 
 def _first_difference(spec: RunSpec, seed: int) -> list[str]:
-    """What `swarmsim diff` shows. Both runs are repeated for it, because no trace is kept while digests agree."""
+    """Return the first difference as `swarmsim diff` shows it. Traces are not kept, so both runs are repeated."""
     from ..files import output_kind
     from ..history import History
     from ..report.diff import first_exact
@@ -68,21 +68,23 @@ def _first_difference(spec: RunSpec, seed: int) -> list[str]:
     from ..trace.reader import read_trace
 
     try:
-        printed = _elsewhere(_TRACE_ONE, spec, seed).splitlines()
-        lines = [line for line in printed if output_kind(line) == "trace"]  # a component may print, too
-        found = list(first_exact(run(spec.load(), seed, gossip=False).history, History(read_trace(lines, spec.file))))
+        output = _elsewhere(_TRACE_ONE, spec, seed).splitlines()
+        lines = [line for line in output if output_kind(line) == "trace"]  # a component may print, too
+        difference = list(
+            first_exact(run(spec.load(), seed, gossip=False).history, History(read_trace(lines, spec.file)))
+        )
     except (SwarmsimError, RuntimeError) as error:
         return [f"repeating the two runs to compare them failed: {error}"]
-    return found or ["when they were repeated to compare them, they did not differ"]
+    return difference or ["when they were repeated to compare them, they did not differ"]
 
 
 def _elsewhere(program: str, spec: RunSpec, seed: int | None) -> str:
     environment = {**os.environ, "PYTHONHASHSEED": "4711"}
-    command, asked = [sys.executable, "-c", program], pickle.dumps((spec, seed))
-    done = subprocess.run(command, env=environment, input=asked, capture_output=True, check=False)
-    if done.returncode == 0:
-        return done.stdout.decode().strip()
-    message = (done.stderr.decode(errors="replace").strip() or "it printed nothing").splitlines()[-1]
-    if done.returncode == MISTAKE:
+    command, arguments = [sys.executable, "-c", program], pickle.dumps((spec, seed))
+    process = subprocess.run(command, env=environment, input=arguments, capture_output=True, check=False)
+    if process.returncode == 0:
+        return process.stdout.decode().strip()
+    message = (process.stderr.decode(errors="replace").strip() or "it printed nothing").splitlines()[-1]
+    if process.returncode == MISTAKE:
         raise SwarmsimError(message)
-    raise RuntimeError(f"exit code {done.returncode}: {message}")
+    raise RuntimeError(f"exit code {process.returncode}: {message}")
