@@ -1,13 +1,14 @@
-"""The session behind `swarmsim learn` and the static site. It adds these operations to `session.Session`:
+"""Implements the session of `swarmsim learn` and the static site. It adds these operations to `session.Session`:
 
-    lesson      name, step    open a step; the number after the last step is the challenge
-    check                     let the challenge's `wait` pass; returns `goals`, a boolean for each, `passed`,
-                              what was `seen` for each goal that is not met, and the `limitations` that the run ended in
-    solve                     start the challenge again and take the actions of its solution
-    playground  text          leave the lessons and play this scenario file, which may contain data only;
+    lesson      name, step    open a step; the number after the last step opens the challenge
+    check                     advance by the challenge's `wait`; returns `goals` (a boolean for each), `passed`,
+                              `seen` (why each goal is not met) and the SwarmKit `limitations` that the run ended in
+    solve                     restart the challenge and play its solution
+    playground  text          leave the lessons and play this scenario file, which may contain only data;
                               `example: raft` or `swarm` instead of `text` plays a default, and returns its `text`
 
-`setup` has `place`: the `lesson` and its `scene` (-1 for the challenge), or None in the playground.
+`setup` gains `place`: the `lesson` and its `scene`, or None in the playground. The scene numbers the scenarios within a
+lesson, and is -1 for the challenge.
 """
 
 from __future__ import annotations
@@ -34,13 +35,13 @@ MODULES = ("typed.js", "progress.js", "playground.js", "lessons.js")
 LOCAL_START = 'openClassroom(LESSONS, httpTransport("api"));'
 
 
-def _verbs(words: Mapping[str, Any]) -> list[str]:
-    """In an `update`, `deploy` is a key of Compose."""
-    return [key for key in words if key in VERBS and not (key == "deploy" and "update" in words)]
+def _verbs(action: Mapping[str, Any]) -> list[str]:
+    """Return the verbs in an action. Inside an `update`, `deploy` is a Compose key and not a verb."""
+    return [key for key in action if key in VERBS and not (key == "deploy" and "update" in action)]
 
 
 class Classroom(Session):
-    """`lessons` has the file of each lesson by name. A file is read when its lesson is first opened."""
+    """A session that plays lessons. `lessons` maps names to files, which are read when first opened."""
 
     guarded = (*Session.guarded, "check")
 
@@ -61,7 +62,7 @@ class Classroom(Session):
         return self._lessons[name]
 
     def open(self, name: str, step: int) -> None:
-        """A step continues the current simulation if it can. A challenge always starts over."""
+        """Open a step, continuing the current simulation if possible. A challenge always starts over."""
         lesson = self.read(name)
         if not 0 <= step < len(lesson.steps) + bool(lesson.challenge):
             raise SwarmsimError(f"the lesson {said(name)} has no step {step + 1}")
@@ -97,9 +98,9 @@ class Classroom(Session):
         if at < keys.start:
             raise SwarmsimError(f"the challenge begins at {format_duration(keys.start)}; go to a later time")
 
-    def act(self, at: Micros, words: Mapping[str, Any]) -> None:
-        self._permit(_verbs(words), at)
-        super().act(at, words)
+    def act(self, at: Micros, action: Mapping[str, Any]) -> None:
+        self._permit(_verbs(action), at)
+        super().act(at, action)
 
     def end(self, index: int, at: Micros) -> None:
         self._permit(["end"], at)
@@ -111,8 +112,8 @@ class Classroom(Session):
 
     def resume(self, branch: Branch) -> None:
         self._permit([], branch.now)
-        for one in branch.done:
-            self._permit(_verbs(one.words) + ["end"] * (one.ended is not None), one.at)
+        for taken in branch.done:
+            self._permit(_verbs(taken.words) + ["end"] * (taken.ended is not None), taken.at)
         for at, _ in branch.lifted:
             self._permit(["end"], at)
         super().resume(branch)
@@ -132,21 +133,21 @@ class Classroom(Session):
         challenge = self.challenge
         self.load(challenge.scenario)
         self.simulation.advance_to(challenge.keys.start)
-        for at, words in actions:
+        for at, action in actions:
             self.simulation.advance_to(max(at, self.simulation.now))
-            if "end" in words:
-                self.op_end({"entry": words["end"]})
+            if "end" in action:
+                self.op_end({"entry": action["end"]})
             else:
-                self.act(self.simulation.now, words)
+                self.act(self.simulation.now, action)
 
     def unmet(self) -> list[str]:
-        """For each goal, "" if it is met and otherwise what was seen. Lets `wait` pass after the last action."""
+        """Advance to `wait` after the last action, then return why each goal is not met, or "" if it is."""
         challenge = self.challenge
-        times = [*(one.ended or one.at for one in self.done), *(at for at, _ in self._lifted)]
+        times = [*(taken.ended or taken.at for taken in self.done), *(at for at, _ in self._lifted)]
         until = max(times, default=challenge.keys.start) + challenge.keys.wait
         self.simulation.advance_to(max(until, self.simulation.now))
-        seen = self.evidence(challenge.keys.start)
-        return ["; ".join(filter(None, (condition(seen) for condition in goal))) for goal in challenge.goals]
+        evidence = self.evidence(challenge.keys.start)
+        return ["; ".join(filter(None, (condition(evidence) for condition in goal))) for goal in challenge.goals]
 
     def evidence(self, since: Micros) -> Evidence:
         result = self.simulation.result()
@@ -160,11 +161,11 @@ class Classroom(Session):
         self.open(required(request, "name", str), required(request, "step", int))
 
     def op_check(self, request: Request) -> Answer:
-        seen = self.unmet()
-        findings = self.simulation.result().judgement.findings if any(seen) else ()
-        limitations = {one.name: one.reason for one in findings if one.outcome is Outcome.LIMITATION}
-        goals = [not text for text in seen]
-        return {"goals": goals, "passed": all(goals), "seen": seen, "limitations": list(limitations.items())}
+        failures = self.unmet()
+        findings = self.simulation.result().judgement.findings if any(failures) else ()
+        limitations = {finding.name: finding.reason for finding in findings if finding.outcome is Outcome.LIMITATION}
+        goals = [not text for text in failures]
+        return {"goals": goals, "passed": all(goals), "seen": failures, "limitations": list(limitations.items())}
 
     def op_solve(self, request: Request) -> None:
         self.attempt(self.challenge.solution)
@@ -184,7 +185,10 @@ def static(name: str) -> str:
 
 
 def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str = "connect-src 'self'") -> Extension:
-    """The lessons' part of the page. `start` is code that calls `openClassroom` with `LESSONS` and a transport."""
+    """Return the page extension for lessons.
+
+    `start` is code that calls `openClassroom` with `LESSONS` and a transport.
+    """
     texts = embedded([lesson.for_page() for lesson in lessons])
     code = "\n".join([*map(static, MODULES), f"const LESSONS = {texts};", start])
     return Extension(code, static("lessons.css"), policy)
@@ -192,31 +196,37 @@ def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str =
 
 def verify(name: str, file: str) -> list[Problem]:
     """Play a lesson: its facts must hold, its solution must pass, and its mistakes and doing nothing must fail."""
-    room = Classroom({name: file})
-    lesson, found = room.read(name), []
+    classroom = Classroom({name: file})
+    lesson, problems = classroom.read(name), []
     for index, step in enumerate(lesson.steps):
-        room.open(name, index)
-        room.simulation.advance_to(step.keys.until)
-        seen = room.evidence(step.start)
-        wrong = filter(None, (fact(seen) for fact in step.facts))
-        failed = [one.seen for one in seen.result.verdicts if one.name == Timeline.name and one.state is FAIL]
-        found += [Problem(file, step.line, f"the story fails by step {step.number}: {text}") for text in failed]
-        found += [Problem(file, step.line, f"a fact of step {step.number} does not hold: {text}") for text in wrong]
+        classroom.open(name, index)
+        classroom.simulation.advance_to(step.keys.until)
+        evidence = classroom.evidence(step.start)
+        false_facts = filter(None, (fact(evidence) for fact in step.facts))
+        failed = [
+            verdict.seen
+            for verdict in evidence.result.verdicts
+            if verdict.name == Timeline.name and verdict.state is FAIL
+        ]
+        problems += [Problem(file, step.line, f"the story fails by step {step.number}: {text}") for text in failed]
+        problems += [
+            Problem(file, step.line, f"a fact of step {step.number} does not hold: {text}") for text in false_facts
+        ]
     challenge = lesson.challenge
     if challenge is None:
-        return found
-    room.open(name, len(lesson.steps))
+        return problems
+    classroom.open(name, len(lesson.steps))
     attempts = {"the solution": challenge.solution, "doing nothing": []}
-    attempts |= {f"mistake {number}": one for number, one in enumerate(challenge.mistakes, 1)}
+    attempts |= {f"mistake {number}": mistake for number, mistake in enumerate(challenge.mistakes, 1)}
     for label, actions in attempts.items():
         try:
-            room.attempt(actions)
-            unmet = "; ".join(filter(None, room.unmet()))
+            classroom.attempt(actions)
+            unmet = "; ".join(filter(None, classroom.unmet()))
         except SwarmsimError as error:
-            found.append(Problem(file, challenge.line, f"{label} cannot be played: {error_text(error)}"))
+            problems.append(Problem(file, challenge.line, f"{label} cannot be played: {error_text(error)}"))
             continue
         if actions is challenge.solution and unmet:
-            found.append(Problem(file, challenge.line, f"the solution does not pass: {unmet}"))
+            problems.append(Problem(file, challenge.line, f"the solution does not pass: {unmet}"))
         elif actions is not challenge.solution and not unmet:
-            found.append(Problem(file, challenge.line, f"{label} passes the challenge"))
-    return found
+            problems.append(Problem(file, challenge.line, f"{label} passes the challenge"))
+    return problems

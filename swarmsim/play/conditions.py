@@ -1,13 +1,13 @@
-"""The conditions with which a lesson states its facts and goals (docs/lessons.md#conditions).
+"""Parses and evaluates the conditions in a lesson's facts and goals (docs/lessons.md#conditions).
 
     {service: web, running: 6}                    any expectation of a scenario
-    {event: BecameLeader, node: m3, count: 1..}   how many such events happened since the step or challenge began
-    {entry: x=1, stored: 3.., committed: 0}       on how many Raft servers a proposed value is
-    {message: IndirectPing, count: 1..}           the same for the messages that the picture shows
-    {members: 3, of: 3}                           how many of the leader's voters are running, and how many it has
-    {image: "api:2", running: 1..}                how many containers of that image are running
+    {event: BecameLeader, node: m3, count: 1..}   the number of such events since the step or challenge started
+    {message: IndirectPing, count: 1..}           the number of such messages, among those that the viewer shows
+    {entry: x=1, stored: 3.., committed: 0}       the number of Raft servers that have a proposed value
+    {members: 3, of: 3}                           the number of the leader's voters that are running, and their total
+    {image: "api:2", running: 1..}                the number of running containers with this image
 
-All are decided from the trace and from the recorded state of the Raft servers.
+All conditions are evaluated from the trace and the recorded state of the Raft servers.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from ..scenario.words import listed
 from ..trace.recorder import plain
 from ..web.recording import Recording, Server
 
-#: What can be counted about a proposed value, and how a failure names it.
+#: The keys of an `entry` condition, and their wording in a failure message.
 ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
 #: The Raft and gossip messages that are recorded. A count of any other type would always be 0.
 MESSAGES = (
@@ -43,11 +43,12 @@ MESSAGES = (
 
 
 class Evidence:
-    """What conditions look at. Events count from `since` on."""
+    """The state of a run that conditions are evaluated on. Events and messages before `since` do not count."""
 
     def __init__(self, result: Result, recording: Recording, since: Micros) -> None:
         self.result, self.since = result, since
         self.logs: dict[str, dict[int, str]] = {}  # a server that is off keeps its last log and commit index
+        # All values that each server has ever stored.
         self.ever: dict[str, set[str]] = {}
         self.commits: dict[str, int] = {}
         self.running: dict[str, Server] = {}
@@ -68,66 +69,70 @@ class Evidence:
                 self.logs[node] = {i: text for i, text in self.logs.get(node, {}).items() if i <= server.last}
 
 
-#: Returns "" if it holds, and otherwise what was seen.
+#: Returns "" if the condition holds, and otherwise a description of the actual state.
 Condition = Callable[[Evidence], str]
 
 
 def _value(text: str) -> str:
-    """A student who types `x = 1` means `x=1`."""
+    """Remove whitespace, because a student who types `x = 1` means `x=1`."""
     return "".join(text.split())
 
 
-def _entry(text: str, wanted: Mapping[str, Counts], seen: Evidence) -> str:
+def _entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str:
     value = _value(text)
-    places = {node: [i for i, held in log.items() if _value(held) == value] for node, log in seen.logs.items()}
-    found = {
-        "stored": sum(map(bool, places.values())),
-        "committed": sum(bool(at) and min(at) <= seen.commits.get(node, 0) for node, at in places.items()),
-        "ever_stored": sum(value in values for values in seen.ever.values()),
+    indexes = {node: [i for i, stored in log.items() if _value(stored) == value] for node, log in evidence.logs.items()}
+    actual = {
+        "stored": sum(map(bool, indexes.values())),
+        "committed": sum(
+            bool(positions) and min(positions) <= evidence.commits.get(node, 0) for node, positions in indexes.items()
+        ),
+        "ever_stored": sum(value in values for values in evidence.ever.values()),
     }
     return "; ".join(
-        f"{text} {ENTRY_COUNTS[key]} {found[key]} of the servers, expected {counts_said(counts)}"
-        for key, counts in wanted.items()
-        if not in_counts(found[key], counts)
+        f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, expected {counts_said(counts)}"
+        for key, counts in expected.items()
+        if not in_counts(actual[key], counts)
     )
 
 
-def _members(counts: Counts, total: Counts, seen: Evidence) -> str:
-    leaders = [server for server in seen.running.values() if server.role == "leader"]
+def _members(counts: Counts, total: Counts, evidence: Evidence) -> str:
+    leaders = [server for server in evidence.running.values() if server.role == "leader"]
     voters = max(leaders, key=lambda server: server.term).voters if leaders else []
-    found = sum(name in seen.running for name in voters)
+    actual = sum(name in evidence.running for name in voters)
     if not in_counts(len(voters), total):
         return f"{len(voters)} members in all, expected {counts_said(total)}"
-    return "" if in_counts(found, counts) else f"{found} running members, expected {counts_said(counts)}"
+    return "" if in_counts(actual, counts) else f"{actual} running members, expected {counts_said(counts)}"
 
 
-def _image(image: str, counts: Counts, seen: Evidence) -> str:
-    history = seen.result.history
+def _image(image: str, counts: Counts, evidence: Evidence) -> str:
+    history = evidence.result.history
     running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
-    found = sum(image in (one, one.partition("@")[0]) for one in running)
-    return "" if in_counts(found, counts) else f"running containers of {image}: {found}, expected {counts_said(counts)}"
-
-
-def _messages(kind: str, counts: Counts, seen: Evidence) -> str:
-    found = seen.messages[kind]
-    return "" if in_counts(found, counts) else f"{found} × {kind}, expected {counts_said(counts)}"
-
-
-def _events(wanted: EventAwaited, counts: Counts, seen: Evidence) -> str:
-    found = sum(
-        type(one.event).__name__ == wanted.event
-        and one.at >= seen.since
-        and all(str(plain(getattr(one.event, key))) == value for key, value in wanted.fields)
-        for one in seen.result.trace
+    actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
+    return (
+        "" if in_counts(actual, counts) else f"running containers of {image}: {actual}, expected {counts_said(counts)}"
     )
-    fields = "".join(f", {key}: {value}" for key, value in wanted.fields)
-    return "" if in_counts(found, counts) else f"{found} × {wanted.event}{fields}, expected {counts_said(counts)}"
 
 
-def _expected(expectation: Expectation, seen: Evidence) -> str:
-    scenario = copy(seen.result.scenario)
+def _messages(kind: str, counts: Counts, evidence: Evidence) -> str:
+    actual = evidence.messages[kind]
+    return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {counts_said(counts)}"
+
+
+def _events(expected: EventAwaited, counts: Counts, evidence: Evidence) -> str:
+    actual = sum(
+        type(recorded.event).__name__ == expected.event
+        and recorded.at >= evidence.since
+        and all(str(plain(getattr(recorded.event, key))) == value for key, value in expected.fields)
+        for recorded in evidence.result.trace
+    )
+    fields = "".join(f", {key}: {value}" for key, value in expected.fields)
+    return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {counts_said(counts)}"
+
+
+def _expected(expectation: Expectation, evidence: Evidence) -> str:
+    scenario = copy(evidence.result.scenario)
     scenario.expect = [expectation]
-    verdict = judge(scenario, seen.result.trace, seen.result.history)[0]
+    verdict = judge(scenario, evidence.result.trace, evidence.result.history)[0]
     return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
 
 
@@ -136,40 +141,40 @@ def check_message(kind: Any, path: Path, problems: Problems) -> None:
         problems.add(path, f"unknown message {said(kind)}; there are {listed(MESSAGES, len(MESSAGES))}")
 
 
-def read_condition(words: Mapping[str, Any], scenario: Scenario, path: Path, problems: Problems) -> Condition | None:
-    """None, with the problems noted, if the condition is not valid."""
+def read_condition(data: Mapping[str, Any], scenario: Scenario, path: Path, problems: Problems) -> Condition | None:
+    """Parse a condition. If it is invalid, add the errors to `problems` and return None."""
 
     def counts(key: str, default: Any = None) -> Any:
-        return problems.check((*path, key), lambda: keyed(key, lambda: parse_counts(words.get(key, default))))
+        return problems.check((*path, key), lambda: keyed(key, lambda: parse_counts(data.get(key, default))))
 
     def allow(*keys: str) -> None:
-        for key in words:
+        for key in data:
             if key not in keys:
-                problems.add((*path, key), unknown_key(key, words, keys, "this condition"))
+                problems.add((*path, key), unknown_key(key, data, keys, "this condition"))
 
-    if "event" in words:
-        rest = {key: value for key, value in words.items() if key != "count"} | {"event": str(words["event"])}
+    if "event" in data:
+        rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
         awaited = expectations.condition(rest, scenario.known, path, problems)
         return partial(_events, awaited, counts("count", "1..")) if isinstance(awaited, EventAwaited) else None
-    if "entry" in words:
+    if "entry" in data:
         allow("entry", *ENTRY_COUNTS)
-        if len(words) == 1:
+        if len(data) == 1:
             problems.add(path, "say how many servers have the entry, such as `stored: 3..` or `committed: 0`")
-        return partial(_entry, str(words["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in words})
-    if "message" in words:
+        return partial(_entry, str(data["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in data})
+    if "message" in data:
         allow("message", "count")
-        check_message(words["message"], (*path, "message"), problems)
-        return partial(_messages, words["message"], counts("count", "1.."))
-    if "image" in words:
+        check_message(data["message"], (*path, "message"), problems)
+        return partial(_messages, data["message"], counts("count", "1.."))
+    if "image" in data:
         allow("image", "running")
-        return partial(_image, str(words["image"]), counts("running", "1.."))
-    if "members" in words:
+        return partial(_image, str(data["image"]), counts("running", "1.."))
+    if "members" in data:
         allow("members", "of")
         return partial(_members, counts("members"), counts("of", "0.."))
-    if "convergence" in words:
+    if "convergence" in data:
         problems.add(path, "`convergence` cannot be a condition of a lesson; use `service` or `node`")
         return None
-    own = Problems(problems.file, lambda _: problems.line(path))
-    found = expectations.expectations([words], scenario.known, own, anchors=True)
-    problems.found += own.found
-    return partial(_expected, found[0]) if found else None
+    nested_problems = Problems(problems.file, lambda _: problems.line(path))
+    parsed = expectations.expectations([data], scenario.known, nested_problems, anchors=True)
+    problems.found += nested_problems.found
+    return partial(_expected, parsed[0]) if parsed else None

@@ -1,4 +1,4 @@
-"""Forms for actions: which verbs a cluster offers, a field for each of their settings, and reading what was typed."""
+"""Describes the form for each action that a cluster offers, and parses the values typed into the forms."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from ..faults import FAULTS, Fault
 from ..workload import STEPS, RaftStep, Step
 from ..workload.base import DirectStep
 
-#: Settings that are taken as typed, so that `x: 1` or `1.10` stay what they are.
+#: Settings that are not parsed as YAML, so that `x: 1` or `1.10` remain strings.
 _TEXTS = ("value", "image", "token")
-#: Compose keys that the forms of `create` and `update` have fields for, and where they go.
+#: The Compose settings in the forms of `create` and `update`, each with its path in a service definition.
 _COMPOSE = {
     "image": ("image",),
     "replicas": ("deploy", "replicas"),
@@ -36,7 +36,7 @@ _EXAMPLES = {
 
 
 def verbs(raft: bool) -> list[dict[str, Any]]:
-    """A description of the form for each verb that makes sense in a Raft-only cluster, or in a swarm."""
+    """Describe the form of each verb that applies to a Raft-only cluster if `raft` is set, or else to a swarm."""
     faults = [fault for fault in FAULTS if fault.in_raft_viewer or not raft]
     steps = [step for step in STEPS if issubclass(step, RaftStep) == raft]
     return [*map(_form, faults), *map(_form, steps)]
@@ -70,12 +70,12 @@ def _choices(annotation: Any) -> list[str]:
     if annotation is bool:
         return ["true", "false"]
     if get_origin(annotation) is Literal:
-        return [str(one) for one in get_args(annotation)]
+        return [str(value) for value in get_args(annotation)]
     return [choice for part in get_args(annotation) for choice in _choices(part)]
 
 
 def read_form(verb: str, texts: Mapping[str, str]) -> dict[str, Any]:
-    """The action for a filled-in form, whose field for the target is named after the verb."""
+    """Convert a submitted form to an action. The field for the target is named after the verb."""
     action: dict[str, Any] = {verb: None}
     for name, text in texts.items():
         text = text.strip()
@@ -86,15 +86,15 @@ def read_form(verb: str, texts: Mapping[str, str]) -> dict[str, Any]:
             action[name] = value
             continue
         *path, key = ("service", *_COMPOSE[name]) if verb == "create" else _COMPOSE[name]
-        place = action
+        parent = action
         for part in path:
-            place = place.setdefault(part, {})
-        place[key] = [part.strip() for part in text.split(",")] if name in _LISTS else value
+            parent = parent.setdefault(part, {})
+        parent[key] = [part.strip() for part in text.split(",")] if name in _LISTS else value
     return action
 
 
 def read_value(name: str, text: str) -> Any:
-    """One YAML value. Several with commas between them are a list."""
+    """Parse one YAML value, or a comma-separated list of values."""
     try:
         values = _load(f"[{text}]")
     except YAMLError:
@@ -103,19 +103,19 @@ def read_value(name: str, text: str) -> Any:
 
 
 def read_settings(text: str) -> dict[str, Any]:
-    """`for: 30s, how: process`, as it stands between the braces of a timeline entry."""
+    """Parse settings such as `for: 30s, how: process`, written as inside the braces of a timeline entry."""
     try:
-        found = _load("{" + text + "}")
+        settings = _load("{" + text + "}")
     except YAMLError:
-        found = None
-    if not isinstance(found, dict):
+        settings = None
+    if not isinstance(settings, dict):
         raise SwarmsimError(f"settings: {said(text)} is no YAML; write for: 30s, how: process")
-    return found
+    return settings
 
 
 def _load(text: str) -> Any:
     yaml = YAML(typ="safe", pure=True)
-    yaml.constructor.yaml_constructors = {  # a date would have no form in JSON or in a saved scenario
+    yaml.constructor.yaml_constructors = {  # keep dates as strings, for JSON and for saved scenarios
         **yaml.constructor.yaml_constructors,
         "tag:yaml.org,2002:timestamp": lambda constructor, node: constructor.construct_scalar(node),
     }

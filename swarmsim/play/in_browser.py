@@ -1,4 +1,4 @@
-"""What the static site's web worker calls (static/worker.js). Every function returns JSON text."""
+"""Provides the functions that the static site's web worker calls by name (static/worker.js). All return JSON text."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .classroom import Classroom
 if TYPE_CHECKING:
     from ..survive.report import Report
 
-#: Where the worker unpacks the lessons.
+#: The directory into which the worker unpacks the lessons.
 LESSONS = Path("/site/lessons")
 #: The name of a pasted stack file in the report.
 STACK = "stack.yml"
@@ -36,9 +36,9 @@ def handle(request: str) -> str:
 
 
 def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
-    """`swarmsim survive stack.yml --stand-in --seeds 1` as `summary`, `lines` and `html`, or an `error`.
+    """Run `swarmsim survive stack.yml --stand-in --seeds 1`. Return `summary`, `lines` and `html`, or an `error`.
 
-    `run` is the viewer page of the worst run, if anything went wrong.
+    `run` holds the viewer page of the worst run, if there were findings.
     """
     from ..scenario.failure_cases import failures
     from ..survive.findings import Surveyor
@@ -50,7 +50,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
     from ..survive.text import lines
     from ..survive.trial import Policy
 
-    began = time.perf_counter()
+    started = time.perf_counter()
     with TemporaryDirectory() as folder, chdir(folder):
         Path(STACK).write_text(text, encoding="utf-8", errors="replace")
         try:
@@ -60,7 +60,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
             surveyor = Surveyor([1], Policy(), failures, progress, jobs=1)
             survey = surveyor.survey(spec.load, lambda name: spec.adding(failure=name or None))
-            # An assumed cluster gets the labels that an override needs by itself.
+            # An assumed cluster automatically gets the labels that an override needs.
             repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)
             report = Report(survey, [1], Policy(), repaired, alternatives=alternatives(survey))
             run = None
@@ -69,23 +69,23 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
                 run = {"failure": trial.failure or "the first deployment", "html": result.html()}
         except SwarmsimError as error:
             return json.dumps({"error": str(error)})
-        printed = lines(report, time.perf_counter() - began)
+        printed = lines(report, time.perf_counter() - started)
         return json.dumps({"summary": _summary(report), "run": run, "lines": printed, "html": html(report, {})})
 
 
 def _summary(report: Report) -> dict[str, Any]:
-    """The verdict, remarks on it, and tables whose first row is their head."""
+    """Return the verdict, remarks and tables. The first row of each table is its header."""
     from ..survive.report import change, trade_off
 
     findings = [["result", "cause", "worst case", "what to change"]]
     for finding in report.survey.findings:
-        for hit in finding.hits:
+        for symptom in finding.hits:
             remedies = [
                 change(remedy) + (f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else "")
-                for remedy in report.remedies(hit)[:1]
+                for remedy in report.remedies(symptom)[:1]
             ]
-            state = "FAIL" if hit.fails else "warning"
-            findings.append([state, finding.cause.summary, report.what(hit), "".join(remedies)])
+            state = "FAIL" if symptom.fails else "warning"
+            findings.append([state, finding.cause.summary, report.what(symptom), "".join(remedies)])
     tables = [findings, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
     remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] * bool(report.not_judged)
@@ -100,11 +100,11 @@ def _size(text: str) -> int | None:
 
 
 def _variables(text: str) -> dict[str, str]:
-    found = {}
+    variables = {}
     for number, line in enumerate(map(str.strip, text.splitlines()), 1):
         name, equals, value = line.partition("=")
         if line and not line.startswith("#"):
             if not (name and equals):
                 raise SwarmsimError(f"variables, line {number}: {said(line)} is not NAME=value")
-            found[name.strip()] = value.strip()
-    return found
+            variables[name.strip()] = value.strip()
+    return variables

@@ -1,7 +1,7 @@
 """Reads lessons. A lesson is a scenario file with the key `x-lesson` (docs/lessons.md).
 
-The scenario's timeline is the story. Each step plays it up to a time, and the challenge hands a cluster to the student.
-`classroom` runs lessons, and `conditions` decides their facts and goals.
+Each step plays the scenario's timeline up to a given time. In the final challenge, the student controls a cluster.
+`classroom` runs lessons, and `conditions` evaluates their facts and goals.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from .conditions import Condition, check_message, read_condition
 
 KEY = "x-lesson"
 SHIPPED = FOLDER / "scenarios" / "lessons"
-#: No time in a lesson may be later, because every heartbeat up to it is recorded.
+#: The latest time allowed in a lesson. There is a limit because every heartbeat is recorded.
 LATEST: Micros = 3_600_000_000
 
 
@@ -42,7 +42,7 @@ Time = Annotated[int, BeforeValidator(_time)]
 Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
 Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
 View = Literal["raft", "cluster", "pipeline", "gossip"]
-#: What a lesson can leave out of the picture.
+#: The parts of the picture that a lesson can hide.
 Part = Literal["lanes", "terms", "logs", "indexes", "violations", "probes", "detectors"]
 Words = dict[str, Any]
 
@@ -108,17 +108,18 @@ class LessonKeys(_Keys):
     challenge: ChallengeKeys | None = None
 
 
-#: A time, and an action or `{"end": NAME}`.
+#: A student's actions. Each is a time with a timeline entry or `{"end": NAME}`.
 Attempt = list[tuple[Micros, Words]]
 
 
 @dataclass(frozen=True)
 class Step:
-    """`scene` counts the scenarios of the lesson: steps with the same one continue each other."""
+    """One step of a lesson."""
 
     keys: StepKeys
-    number: int  # in addresses and messages; an introduction is step 0
+    number: int  # shown in URLs and messages; an introduction is step 0
     scenario: Scenario
+    #: Numbers the lesson's scenarios. Steps with the same scene continue the same simulation.
     scene: int
     start: Micros
     facts: list[Condition]
@@ -144,7 +145,7 @@ class Lesson:
     challenge: Challenge | None
 
     def for_page(self) -> Words:
-        """The texts and times that the browser needs."""
+        """Return the texts and times that the browser needs."""
         lesson = self.keys
 
         def picture(keys: StepKeys | ChallengeKeys) -> Words:
@@ -155,17 +156,17 @@ class Lesson:
             | {"number": step.number, "start": step.start, "scene": step.scene, **picture(step.keys)}
             for step in self.steps
         ]
-        shown = None
+        challenge_data = None
         if challenge := lesson.challenge:
-            shown = challenge.model_dump(include={"title", "text", "allow", "hint", "explanation", "start"})
-            shown |= {"goals": [goal.text for goal in challenge.goals], **picture(challenge)}
+            challenge_data = challenge.model_dump(include={"title", "text", "allow", "hint", "explanation", "start"})
+            challenge_data |= {"goals": [goal.text for goal in challenge.goals], **picture(challenge)}
         head = {"name": self.name, "title": lesson.title, "summary": lesson.summary}
-        return head | {"terms": list(lesson.terms.items()), "steps": steps, "challenge": shown}
+        return head | {"terms": list(lesson.terms.items()), "steps": steps, "challenge": challenge_data}
 
 
 def lesson_files(paths: Sequence[str] = ()) -> dict[str, str]:
-    """The lessons in these files and folders, by name. The default is those that come with swarmsim."""
-    found: dict[str, str] = {}
+    """Map lesson names to files, searching these files and folders. The default is the shipped lessons."""
+    by_name: dict[str, str] = {}
     for path in paths or [str(SHIPPED)]:
         files = [Path(path)]
         if os.path.isdir(path):
@@ -173,35 +174,35 @@ def lesson_files(paths: Sequence[str] = ()) -> dict[str, str]:
             if not files:
                 raise SwarmsimError(f"{path}: this folder has no YAML file with the key `{KEY}`")
         for file in files:
-            if found.setdefault(file.stem, str(file)) != str(file):
-                raise SwarmsimError(f"{file} and {found[file.stem]} have the same name; rename one of them")
-    return found
+            if by_name.setdefault(file.stem, str(file)) != str(file):
+                raise SwarmsimError(f"{file} and {by_name[file.stem]} have the same name; rename one of them")
+    return by_name
 
 
 def load_lesson(file: str) -> Lesson:
-    """Raises `ScenarioError` with the file and line of each problem."""
+    """Load a lesson file. Raise `ScenarioError` with the file and line of each problem."""
     scenario = loader.load(file)
-    found = problems.Problems(file, line_in(parse_yaml(read_text(file), file=file, version="1.2")[1]))
+    errors = problems.Problems(file, line_in(parse_yaml(read_text(file), file=file, version="1.2")[1]))
     if KEY not in scenario.words:
-        found.add((), f"this scenario has no `{KEY}`; `swarmsim docs lessons` explains how to write one")
-        found.stop()
-    keys = found.model(LessonKeys, scenario.words[KEY], (KEY,), f"`{KEY}`")
-    found.stop()
-    reader = _Reader(scenario, found)
+        errors.add((), f"this scenario has no `{KEY}`; `swarmsim docs lessons` explains how to write one")
+        errors.stop()
+    keys = errors.model(LessonKeys, scenario.words[KEY], (KEY,), f"`{KEY}`")
+    errors.stop()
+    reader = _Reader(scenario, errors)
     steps = reader.steps(keys.steps)
     lesson = Lesson(Path(file).stem, file, keys, steps, keys.challenge and reader.challenge(keys.challenge))
-    found.stop()
+    errors.stop()
     return lesson
 
 
 class _Reader:
-    def __init__(self, scenario: Scenario, found: problems.Problems) -> None:
-        self.story, self.problems = scenario, found
+    def __init__(self, scenario: Scenario, errors: problems.Problems) -> None:
+        self.story, self.problems = scenario, errors
 
-    def _scenario(self, words: Words | None, path: problems.Path) -> Scenario:
-        """The lesson's cluster and services without its story, and with these keys merged in."""
+    def _scenario(self, overrides: Words | None, path: problems.Path) -> Scenario:
+        """Return the lesson's scenario without its timeline and expectations, and with `overrides` merged in."""
         try:
-            return self.story.but(timeline=None, expect=None, duration=None, stop_at=None).but(**words or {})
+            return self.story.but(timeline=None, expect=None, duration=None, stop_at=None).but(**overrides or {})
         except ScenarioError as error:
             for problem in error.problems:
                 self.problems.add((*path, "scenario"), f"in `scenario`: {problem.text}")
@@ -209,8 +210,8 @@ class _Reader:
             raise
 
     def _conditions(self, items: list[Words], scenario: Scenario, path: problems.Path) -> list[Condition]:
-        found = [read_condition(words, scenario, (*path, i), self.problems) for i, words in enumerate(items)]
-        return [one for one in found if one is not None]
+        conditions = [read_condition(item, scenario, (*path, i), self.problems) for i, item in enumerate(items)]
+        return [condition for condition in conditions if condition is not None]
 
     def steps(self, items: list[StepKeys]) -> list[Step]:
         steps, scenario, scene, now = [], self.story, 0, 0
@@ -271,7 +272,9 @@ class _Reader:
             self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)
         ]
         solution = self._attempt(keys.solution, keys.start, (*path, "solution"))
-        mistakes = [self._attempt(one, keys.start, (*path, "mistakes", i)) for i, one in enumerate(keys.mistakes)]
+        mistakes = [
+            self._attempt(mistake, keys.start, (*path, "mistakes", i)) for i, mistake in enumerate(keys.mistakes)
+        ]
         return Challenge(keys, scenario, goals, solution, mistakes, self.problems.line(path))
 
     def _attempt(self, entries: Sequence[Mapping[str, Any]], now: Micros, path: problems.Path) -> Attempt:

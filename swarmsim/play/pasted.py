@@ -16,7 +16,7 @@ MAX_CHARACTERS, MAX_NODES = 100_000, 200
 
 
 def scenario_of_text(text: str) -> Scenario:
-    """Raises `SwarmsimError`; its message has the line of each problem."""
+    """Parse a scenario from text. Raise `SwarmsimError` with the line of each problem."""
     if len(text) > MAX_CHARACTERS:
         raise SwarmsimError(f"the scenario is longer than {MAX_CHARACTERS:,} characters")
     try:
@@ -29,8 +29,10 @@ def scenario_of_text(text: str) -> Scenario:
             raise ScenarioError(problems.found)
         scenario = Scenario._of(data, NAME, problems.line, text)
     except ScenarioError as error:
-        found = (f"line {one.line}: {one.text}" if one.line else one.text for one in error.problems)
-        raise SwarmsimError("\n".join(found)) from None
+        messages = (
+            f"line {problem.line}: {problem.text}" if problem.line else problem.text for problem in error.problems
+        )
+        raise SwarmsimError("\n".join(messages)) from None
     if len(scenario.hosts) > MAX_NODES:
         raise SwarmsimError(f"the playground shows at most {MAX_NODES} nodes; use `swarmsim run` for larger clusters")
     return scenario
@@ -43,7 +45,7 @@ def _items(value: Any) -> list[tuple[Any, Any]]:
 
 
 def outside(data: Any) -> Iterator[Path]:
-    """The paths of all keys that refer to something outside the text."""
+    """Yield the path of each key that refers to code or to another file."""
     for section, content in _items(data):
         if section in ("components", "stack", "stacks"):
             yield (section,)

@@ -1,7 +1,7 @@
-"""The local transport of the live page: it serves the page and passes its JSON requests to a session.
+"""Serves the live page over local HTTP, and passes its JSON requests to a session.
 
-It listens on the loopback address only, its address has a secret part, and it refuses requests that another site's
-page sent (`Host` and `Origin` must be its own).
+The server listens only on the loopback address, and its URL contains a secret. It rejects requests from other sites'
+pages by checking the `Host` and `Origin` headers.
 """
 
 from __future__ import annotations
@@ -28,20 +28,23 @@ from .viewer import Viewer, error_text
 MAX_FORM, MAX_REQUEST = 10_000, 1_000_000  # bytes
 _HEADERS = {"Cache-Control": "no-store", "Referrer-Policy": "same-origin"}
 
-#: Runs a function where it may touch the simulation, and returns its result.
+#: Runs a function in a context where it may safely use the simulation, and returns its result.
 Call = Callable[[Callable[[], Any]], Awaitable[Any]]
 Endpoint = Callable[[bytes], Response]
 
 
 def app(session: Viewer, port: int, secret: str, extension: Extension = LOCAL) -> Starlette:
-    """`port` is where it listens."""
+    """Create the app for a server that listens on `port`."""
     return Starlette(routes=routes(session, f"/{secret}", port, extension=extension))
 
 
 def routes(
     viewer: Viewer, prefix: str, port: int, call: Call | None = None, extension: Extension = LOCAL
 ) -> list[Route]:
-    """The page at `prefix/` and its requests at `prefix/api`. By default they run in a thread, one at a time."""
+    """Return the routes for the page, `prefix/`, and its requests, `prefix/api`.
+
+    Requests are run through `call`. By default, they run in a thread, one at a time.
+    """
     lock = asyncio.Lock()
     forms = Forms(viewer) if isinstance(viewer, Session) else None
 
@@ -64,14 +67,14 @@ def routes(
 
         return Route(f"{prefix}/{name}", answer, methods=[method])
 
-    found = [
+    all_routes = [
         route("GET", "", lambda _: HTMLResponse(live_page(extension, *(forms.outcome() if forms else ())))),
         route("POST", "api", lambda body: Response(viewer.handle_json(body), 200, {}, "application/json"), MAX_REQUEST),
     ]
     if forms is not None:
-        found.append(route("GET", SAVED_AS, forms.save))
-        found += [route("POST", name, forms.endpoint(name)) for name in ("act", "end", "undo", "go-on")]
-    return found
+        all_routes.append(route("GET", SAVED_AS, forms.save))
+        all_routes += [route("POST", name, forms.endpoint(name)) for name in ("act", "end", "undo", "go-on")]
+    return all_routes
 
 
 class Forms:
@@ -83,7 +86,7 @@ class Forms:
 
     def outcome(self) -> tuple[str, list[str]]:
         error, self._error = self._error, ""
-        return error, [as_flow(one.entry) for one in self.session.done]
+        return error, [as_flow(taken.entry) for taken in self.session.done]
 
     def save(self, body: bytes) -> Response:
         return PlainTextResponse(self.session.as_file(), media_type="application/yaml")
@@ -117,21 +120,21 @@ def _number(text: str, default: int) -> int:
     return int(text) if text.isdecimal() and len(text) < 20 else default
 
 
-def serve(session: Viewer, port: int, told: Callable[[str], None], extension: Extension = LOCAL) -> None:
-    """Serve until Ctrl-C. `told` gets the address once the page can be opened."""
+def serve(session: Viewer, port: int, on_ready: Callable[[str], None], extension: Extension = LOCAL) -> None:
+    """Serve until Ctrl-C. Call `on_ready` with the URL once the page can be opened."""
     import uvicorn
 
     try:
-        listening = bind(port)
+        listener = bind(port)
     except OSError as error:
         reason = (error.strerror or str(error)).lower()
         raise SwarmsimError(
             f"cannot listen on port {port}: {reason}; name another with --port, or leave --port out for a free one"
         ) from None
-    with listening:
-        listening.listen()
-        port = listening.getsockname()[1]
+    with listener:
+        listener.listen()
+        port = listener.getsockname()[1]
         secret = secrets.token_urlsafe(16)
-        told(f"http://{HOST}:{port}/{secret}/")
+        on_ready(f"http://{HOST}:{port}/{secret}/")
         config = uvicorn.Config(app(session, port, secret, extension), log_level="error", lifespan="off")
-        uvicorn.Server(config).run(sockets=[listening])
+        uvicorn.Server(config).run(sockets=[listener])

@@ -1,20 +1,20 @@
-"""A simulation that the page drives: it can be advanced, rewound, branched and saved.
+"""Implements a simulation that the page controls: it can be advanced, rewound, branched and saved.
 
 `viewer` describes requests and answers. A `Session` has these operations:
 
-    open                              what is new
-    advance    to                     simulate up to that time, or less if a lot happens
+    open                              return the changes since the last answer
+    advance    to                     simulate up to that time, or stop earlier if a lot happens
     step                              simulate up to the next event or message
-    act        at, action             a time in the past starts a new branch; see also `viewer.action_of`
+    act        at, action             take an action (see `viewer.action_of`); a past time starts a new branch
     end        at, entry              end the fault with that label
     undo       index                  remove an action
     restore    index                  switch to one of the `branches`
-    resume     done, lifted, now      repeat a run from the `journal` of an earlier answer, after a reload
+    resume     done, lifted, now      repeat a run from the `journal` of an earlier answer, after a page reload
     configure  without, heartbeats    simulate again with these rules disabled, and with or without every heartbeat;
-                                      `rules` instead of `without` lists all that are to be in force
+                                      `rules` instead of `without` lists the rules to enable
     reset                             start over
-    details                           the data of the whole run
-    save                              `file`, its `name`, the `command` that runs it, and the `digest` of that run
+    details                           return the data of the whole run
+    save                              return `file`, its `name`, the `command` that runs it, and that run's `digest`
 """
 
 from __future__ import annotations
@@ -41,21 +41,20 @@ from ..web.recording import Recording
 from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required
 
 MINUTE: Micros = 60_000_000
-#: `result` covers at least this much of a scenario that has no duration.
+#: The minimum length of `result` if the scenario has no duration.
 AT_LEAST: Micros = 2 * MINUTE
-#: One request advances in this many parts, and stops after the part in which it has produced this many rows and events.
+#: `advance` works in this many slices, and stops early once it has produced more than this many rows and events.
 PARTS, ENOUGH = 50, 3_000
 ANSWER_WAIT: Micros = 50_000
 #: Sending every heartbeat and probe is too slow in larger clusters.
 MAX_NODES_WITH_HEARTBEATS = 30
 
-#: Rules that are in force only with this key of `cluster.raft`.
+#: Rules that apply only if this setting of `cluster.raft` is enabled.
 RULE_SETTINGS = {"pre-vote": "pre_vote", "check-quorum": "check_quorum", "lease": "check_quorum"}
 
-#: The name of the download.
 SAVED_AS = "scenario.yaml"
 
-#: What is played if no file is named. The published port gives the allocator and gossip something to do.
+#: The scenario to play if no file is given. The published port gives the allocator and gossip something to do.
 EXAMPLE = {
     "cluster": {"managers": 3, "workers": 3},
     "services": {"web": {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}},
@@ -90,10 +89,12 @@ _JOURNAL = TypeAdapter(
 
 
 class Done(NamedTuple):
-    """An action. `ended`: the time at which this fault was ended by hand."""
+    """An action that the user has taken."""
 
     at: Micros
+    #: A timeline entry without `at`.
     words: Mapping[str, Any]
+    #: The time at which the user ended this fault.
     ended: Micros | None = None
     label: str = ""
 
@@ -107,23 +108,27 @@ class Done(NamedTuple):
 
 
 class Branch(NamedTuple):
-    """All that is needed to simulate a run again. `lifted`: when faults of the scenario itself were ended by hand."""
+    """Everything needed to simulate a run again."""
 
     scenario: Scenario
     done: tuple[Done, ...] = ()
+    #: The time and label of each of the scenario's own faults that the user ended.
     lifted: tuple[tuple[Micros, str], ...] = ()
     now: Micros = 0
 
     def until(self, at: Micros) -> Branch:
-        """Without what was done after that time."""
-        done = [one._replace(ended=None) if (one.ended or 0) > at else one for one in self.done if one.at <= at]
-        return Branch(self.scenario, tuple(done), tuple(one for one in self.lifted if one[0] <= at), at)
+        """Return this branch without the actions after `at`."""
+        kept = [
+            taken._replace(ended=None) if (taken.ended or 0) > at else taken for taken in self.done if taken.at <= at
+        ]
+        return Branch(self.scenario, tuple(kept), tuple(fault for fault in self.lifted if fault[0] <= at), at)
 
 
 def with_heartbeats(scenario: Scenario) -> Scenario:
-    """The scenario with every heartbeat and probe really sent, so that the picture can show them.
+    """Return the scenario with every heartbeat and probe actually sent, so that the viewer can show them.
 
-    That changes the random timing of a run. So a scenario with a timeline of its own is left as `swarmsim run` runs it.
+    This changes the random timing of a run. A scenario with its own timeline is therefore left unchanged, so that it
+    matches `swarmsim run`.
     """
     is_stated = "probes" in scenario.cluster.model_fields_set
     if is_stated or scenario.timeline or len(scenario.hosts) > MAX_NODES_WITH_HEARTBEATS:
@@ -131,14 +136,14 @@ def with_heartbeats(scenario: Scenario) -> Scenario:
     return _changed(scenario, cluster={"probes": "exact"})
 
 
-def _changed(scenario: Scenario, **words: Any) -> Scenario:
-    changed = scenario.but(**words)
+def _changed(scenario: Scenario, **changes: Any) -> Scenario:
+    changed = scenario.but(**changes)
     changed.name = scenario.name
     return changed
 
 
 class Session(Viewer):
-    """`done` lists the actions of the current run, and `branches` the runs that it has replaced."""
+    """An interactive run. `user_actions` lists its actions, and `branches` the earlier runs that it replaced."""
 
     guarded = (*Viewer.guarded, "undo", "restore", "resume", "configure", "reset", "save")
 
@@ -161,66 +166,66 @@ class Session(Viewer):
         return Branch(self.scenario, tuple(self.done), self._lifted, self.simulation.now)
 
     def _simulate(self, branch: Branch) -> None:
-        """Make it the current run. If one of its actions is not possible, this raises and nothing changes."""
+        """Make `branch` the current run. If one of its actions is impossible, raise and change nothing."""
         scenario = branch.scenario
-        if any(verb in one.words for one in branch.done for verb in USE_DIGESTS):
+        if any(verb in taken.words for taken in branch.done for verb in USE_DIGESTS):
             scenario = _changed(scenario, cluster={"digests": True})
         simulation = Simulation(scenario, self.seed)
         recording = Recording(simulation.cluster, MAX_ROWS)
-        done = []
-        todo: list[tuple[Micros, str | Done]] = [*branch.lifted, *((one.at, one) for one in branch.done)]
-        for at, what in sorted(todo, key=lambda one: one[0]):
+        replayed = []
+        todo: list[tuple[Micros, str | Done]] = [*branch.lifted, *((taken.at, taken) for taken in branch.done)]
+        for at, change in sorted(todo, key=lambda item: item[0]):
             simulation.advance_to(max(at, simulation.now))
-            if isinstance(what, str):
-                simulation.wait(simulation.end([active_fault(simulation, what)]))
+            if isinstance(change, str):
+                simulation.wait(simulation.end([active_fault(simulation, change)]))
             else:
-                done.append(what._replace(label=simulation.act(what.action).entry.label))
+                replayed.append(change._replace(label=simulation.act(change.action).entry.label))
         simulation.advance_to(max(branch.now, simulation.now))
-        self.scenario, self.done, self._lifted = scenario, done, branch.lifted
+        self.scenario, self.done, self._lifted = scenario, replayed, branch.lifted
         self._show(simulation, recording)
 
     def _switch(self, branch: Branch, keep: bool = True) -> None:
-        """Simulate another branch. With `keep`, the current one can be restored if anything was done in it."""
-        left = self._branch
+        """Simulate another branch. If `keep` is set and the current branch has actions, save it in `branches`."""
+        previous = self._branch
         self._simulate(branch)
-        if keep and (left.done or left.lifted):
-            self.branches.append(left)
+        if keep and (previous.done or previous.lifted):
+            self.branches.append(previous)
 
     def _rewound(self, at: Micros) -> tuple[Branch, bool]:
-        """The current branch up to that time, and whether that drops anything."""
+        """Return the current branch up to `at`, and whether any actions were dropped."""
         whole = self._branch
         kept = whole.until(at)
         return kept, kept[:3] != whole[:3]
 
     # -- actions --
-    def act(self, at: Micros, words: Mapping[str, Any]) -> None:
+    def act(self, at: Micros, action: Mapping[str, Any]) -> None:
         """Take an action at that time. Later actions move to a branch that can be restored."""
-        needs_digests = any(verb in words for verb in USE_DIGESTS) and not self.simulation.cluster.spec.digests
+        needs_digests = any(verb in action for verb in USE_DIGESTS) and not self.simulation.cluster.spec.digests
         if at < self.simulation.now or needs_digests:
             kept, drops = self._rewound(at)
-            self._switch(kept._replace(done=(*kept.done, Done(at, words))), drops)
+            self._switch(kept._replace(done=(*kept.done, Done(at, action))), drops)
             return
         self.simulation.advance_to(at)
-        label = self.simulation.act(words).entry.label
-        self.done.append(Done(self.simulation.now, words, None, label))
+        label = self.simulation.act(action).entry.label
+        self.done.append(Done(self.simulation.now, action, None, label))
         self.revision += 1
 
     def end(self, index: int, at: Micros) -> None:
-        """End the fault that an action began. Later actions stay."""
-        one = self._one(index)
-        if at <= one.at:
+        """End the fault that an action started. Later actions are kept."""
+        taken = self._one(index)
+        if at <= taken.at:
             raise SwarmsimError("a fault cannot end before it begins; go to a later moment")
-        if at < self.simulation.now or "for" in one.action:
-            done = (*self.done[:index], one._replace(ended=at), *self.done[index + 1 :])
+        if at < self.simulation.now or "for" in taken.action:
+            done = (*self.done[:index], taken._replace(ended=at), *self.done[index + 1 :])
             self._switch(self._branch._replace(done=done, now=max(at, self.simulation.now)), keep=False)
         else:
-            self.done[index] = one._replace(ended=self._lift(one.label, at))
+            self.done[index] = taken._replace(ended=self._lift(taken.label, at))
 
     def _lift(self, label: str, at: Micros) -> Micros:
-        """End an active fault without simulating again; returns the exact time."""
+        """End an active fault without simulating again. Return the exact time at which it ended."""
         self.simulation.advance_to(at)
-        fate = active_fault(self.simulation, label)
-        self.simulation.wait(self.simulation.end([fate]))
+        entry_state = active_fault(self.simulation, label)
+        self.simulation.wait(self.simulation.end([entry_state]))
         self.revision += 1
         return self.simulation.now
 
@@ -247,7 +252,7 @@ class Session(Viewer):
 
     @property
     def _unset_rules(self) -> list[str]:
-        """Those that the cluster's settings leave off."""
+        """The rules that are off because of the cluster's settings."""
         return [name for name, key in RULE_SETTINGS.items() if not getattr(self.scenario.cluster.raft, key)]
 
     def setup(self) -> Answer:
@@ -255,13 +260,13 @@ class Session(Viewer):
         return super().setup() | {"driven": False, "rules": rules, "unset": self._unset_rules}
 
     def actions(self) -> Answer:
-        def described(branch: Branch) -> Answer:
+        def describe(branch: Branch) -> Answer:
             last = as_flow(branch.done[-1].action)[1:-1] if branch.done else ""
             return {"count": len(branch.done), "now": branch.now, "last": last}
 
-        actions = [{"at": one.at, "text": as_flow(one.action)[1:-1], "entry": one.label} for one in self.done]
-        journal = {"done": [[one.at, one.words, one.ended] for one in self.done], "lifted": self._lifted}
-        return {"actions": actions, "branches": list(map(described, self.branches)), "journal": journal}
+        actions = [{"at": taken.at, "text": as_flow(taken.action)[1:-1], "entry": taken.label} for taken in self.done]
+        journal = {"done": [[taken.at, taken.words, taken.ended] for taken in self.done], "lifted": self._lifted}
+        return {"actions": actions, "branches": list(map(describe, self.branches)), "journal": journal}
 
     def _size(self) -> int:
         return len(self.simulation.trace) + len(self.recording.rows)
@@ -269,9 +274,9 @@ class Session(Viewer):
     def op_advance(self, request: Request) -> None:
         simulation, size = self.simulation, self._size()
         start = simulation.now
-        by = min(required(request, "to", int) - start, 10 * MINUTE)
-        for part in range(1, PARTS + 1 if by > 0 else 0):
-            simulation.advance_to(max(start + by * part // PARTS, simulation.now))
+        duration = min(required(request, "to", int) - start, 10 * MINUTE)
+        for part in range(1, PARTS + 1 if duration > 0 else 0):
+            simulation.advance_to(max(start + duration * part // PARTS, simulation.now))
             if self._size() - size > ENOUGH:
                 break
 
@@ -282,36 +287,41 @@ class Session(Viewer):
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_act(self, request: Request) -> None:
-        """A command's answer is awaited briefly, so that a paused page shows its effect."""
+        """Take an action, and wait briefly for a command's answer so that a paused page shows its effect."""
         self.act(self._time(request), action_of(request))
         simulation = self.simulation
-        fate, latest = simulation.timeline.lives[self.done[-1].label], simulation.now + ANSWER_WAIT
-        while not fate.entry.is_fault and not fate.over and simulation.now < latest and not simulation.stopped:
+        entry_state, latest = simulation.timeline.lives[self.done[-1].label], simulation.now + ANSWER_WAIT
+        while (
+            not entry_state.entry.is_fault
+            and not entry_state.over
+            and simulation.now < latest
+            and not simulation.stopped
+        ):
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_end(self, request: Request) -> None:
         label, at = required(request, "entry", str), self._time(request)
-        index = next((i for i, one in enumerate(self.done) if one.label == label and one.at < at), None)
+        index = next((i for i, taken in enumerate(self.done) if taken.label == label and taken.at < at), None)
         if at >= self.simulation.now and index is not None:
             self.end(index, at)
         elif at >= self.simulation.now:
             self._end_now(label)
         else:
             kept, drops = self._rewound(at)
-            done = tuple(one._replace(ended=at) if i == index else one for i, one in enumerate(kept.done))
+            done = tuple(taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.done))
             lifted = (*kept.lifted, (at, label)) if index is None else kept.lifted
             self._switch(kept._replace(done=done, lifted=lifted), drops)
 
     def _end_now(self, label: str) -> None:
-        """For a fault of the scenario itself, or one that began in this very microsecond."""
+        """End a fault from the scenario's own timeline, or one that started in the current microsecond."""
         ended = self._lift(label, self.simulation.now)
-        if any(one.label == label for one in self.done):
-            self.done = [one._replace(ended=ended) if one.label == label else one for one in self.done]
+        if any(taken.label == label for taken in self.done):
+            self.done = [taken._replace(ended=ended) if taken.label == label else taken for taken in self.done]
         else:
             self._lifted = (*self._lifted, (ended, label))
 
     def _time(self, request: Request) -> Micros:
-        """The page can act at any time that has been simulated. The default is the latest."""
+        """Return the request's `at`, limited to the time simulated so far. The default is now."""
         now = self.simulation.now
         return max(0, min(required(request, "at", int), now)) if "at" in request else now
 
@@ -330,26 +340,26 @@ class Session(Viewer):
             done, lifted, now = _JOURNAL.validate_python([request.get(key) for key in ("done", "lifted", "now")])
         except ValidationError:
             raise SwarmsimError("`done`, `lifted` and `now` are not the journal of a run") from None
-        self.resume(Branch(self.scenario, tuple(Done(*one) for one in done), tuple(lifted), now))
+        self.resume(Branch(self.scenario, tuple(Done(*taken) for taken in done), tuple(lifted), now))
 
     def op_configure(self, request: Request) -> None:
-        words: dict[str, Any] = {}
+        changes: dict[str, Any] = {}
         if "rules" in request:
-            wanted, unset = required(request, "rules", list), self._unset_rules
-            settings = {RULE_SETTINGS[name]: True for name in unset if name in wanted}
+            enabled, unset = required(request, "rules", list), self._unset_rules
+            settings = {RULE_SETTINGS[name]: True for name in unset if name in enabled}
             stay_off = [name for name in unset if RULE_SETTINGS[name] not in settings]
-            words["without"] = [name for name in self._rules if name not in (*wanted, *stay_off)] or None
-            words |= {"cluster": {"raft": settings}} if settings else {}
+            changes["without"] = [name for name in self._rules if name not in (*enabled, *stay_off)] or None
+            changes |= {"cluster": {"raft": settings}} if settings else {}
         if "without" in request:
-            words["without"] = required(request, "without", list) or None
+            changes["without"] = required(request, "without", list) or None
         if "heartbeats" in request:
             probes = "exact" if required(request, "heartbeats", bool) else "lazy"
-            words.setdefault("cluster", {})["probes"] = probes
-        branch = self._branch._replace(scenario=_changed(self.scenario, **words))
+            changes.setdefault("cluster", {})["probes"] = probes
+        branch = self._branch._replace(scenario=_changed(self.scenario, **changes))
         with suppress(SwarmsimError):
             self._switch(branch, keep=False)
             return
-        self._switch(Branch(branch.scenario))  # an action does not fit the changed run, so it starts over
+        self._switch(Branch(branch.scenario))  # an action is impossible in the changed run, so start over
 
     def op_reset(self, request: Request) -> None:
         self._switch(Branch(self.scenario))
@@ -367,10 +377,10 @@ class Session(Viewer):
         return result
 
     def _as_file(self, result: Result) -> str:
-        """Its paths are absolute, because the browser decides where it is saved."""
-        words = moved(result.scenario.words, self.scenario.file, None, same_digest=True)
+        """Format the scenario file with absolute paths, because the browser decides where it is saved."""
+        data = moved(result.scenario.words, self.scenario.file, None, same_digest=True)
         comments = [f"Question: {self.scenario.question or 'what happens?'}", "Played by hand."]
-        return as_file(words, comments, result.stamp)
+        return as_file(data, comments, result.stamp)
 
     @cached_property
     def _own_length(self) -> Micros:
@@ -378,7 +388,7 @@ class Session(Viewer):
 
     @property
     def until(self) -> Micros:
-        """The end of `result`: that of the scenario, but at least a minute after the last action."""
+        """The end time of `result`: the scenario's end, but at least a minute after the last action."""
         after_actions = self.done[-1].at + MINUTE if self.done else 0
         return max(self._own_length, after_actions, self._extended, self.simulation.now)
 
@@ -388,14 +398,14 @@ class Session(Viewer):
 
     @property
     def result(self) -> Result:
-        """The whole run. Asking for it simulates up to `until`."""
+        """The result of the whole run. Reading it advances the simulation to `until`."""
         self.simulation.advance_to(self.until)
         return self._result()
 
     def words(self) -> dict[str, Any]:
-        """The scenario of `result`."""
+        """Return the scenario of `result` as plain data."""
         return self.result.scenario.words
 
     def as_file(self) -> str:
-        """A scenario file with which `swarmsim run` repeats `result`."""
+        """Return a scenario file with which `swarmsim run` reproduces `result`."""
         return self._as_file(self.result)

@@ -4,7 +4,7 @@ index.html, survive.html   the two pages, each with its code and style
 opening-N.json             the first answer of each lesson, so that it appears before Python has started
 worker.js, pyodide/        the Python interpreter, from npm
 modules.zip                swarmsim and its pure-Python dependencies, as bytecode
-files.zip                  what must be real files: the compiled `pydantic_core`, and the lessons
+files.zip                  files that must be unpacked: the compiled `pydantic_core`, and the lessons
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ PACKAGES = (
     "typing-inspection==0.4.5",
     "typing_extensions==4.16.0",
 )
-#: Lists the files of a site. Only a folder that has it is built into again.
+#: Lists the files of a site. A folder that is not empty is overwritten only if it has this file.
 MANIFEST = "swarmsim-site.json"
 POLICY = "connect-src 'self'; worker-src 'self'"
 
@@ -84,7 +84,7 @@ def _previous_files(folder: Path) -> list[str]:
 
 
 def _portable(file: str) -> Lesson:
-    """The site has only the lesson's own file."""
+    """Load a lesson, and reject it if it needs other files, which the site would not have."""
     lesson = load_lesson(file)
     scenarios = [step.scenario for step in lesson.steps] + ([lesson.challenge.scenario] if lesson.challenge else [])
     for scenario in scenarios:
@@ -94,7 +94,7 @@ def _portable(file: str) -> Lesson:
 
 
 def pages(lessons: Sequence[Lesson]) -> Files:
-    """The files that need no download."""
+    """Return the site's files that can be built without downloading anything."""
     start = "\n".join([static("python.js"), static("site.js"), "openSite(LESSONS);"])
     texts = {"index.html": live_page(extension(lessons, start, POLICY)), "survive.html": _survive_page()}
     for number, lesson in enumerate(lessons, 1):
@@ -132,11 +132,17 @@ def _runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], Non
     _run("pip", [sys.executable, "-m", "pip", "install", *options, *PACKAGES], work)
 
     report("compiling them to bytecode")
-    found = dict(_files_in(packages))
-    own = dict(_files_in(Path(__file__).parents[1], "swarmsim/"))
-    native = {name: found.pop(name) for name in list(found) if name.startswith("pydantic_core/")}
-    modules = {name: data for name, data in (found | own).items() if name.endswith(".py") and _is_needed(name)}
-    modules |= {name: data for name, data in own.items() if name.startswith("swarmsim/web/static/")}  # for reports
+    package_files = dict(_files_in(packages))
+    swarmsim_files = dict(_files_in(Path(__file__).parents[1], "swarmsim/"))
+    native = {name: package_files.pop(name) for name in list(package_files) if name.startswith("pydantic_core/")}
+    modules = {
+        name: data
+        for name, data in (package_files | swarmsim_files).items()
+        if name.endswith(".py") and _is_needed(name)
+    }
+    modules |= {
+        name: data for name, data in swarmsim_files.items() if name.startswith("swarmsim/web/static/")
+    }  # for reports
     native |= {f"lessons/{name}.yaml": read_text(file).encode() for name, file in lessons.items()}
     _zip(work / "sources.zip", modules)
     _zip(work / "files.zip", native)
@@ -147,7 +153,7 @@ def _runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], Non
 
     files = {f"pyodide/{name}": (pyodide / name).read_bytes() for name in PYODIDE_FILES}
     files |= {name: (work / name).read_bytes() for name in ("modules.zip", "files.zip")}
-    return files | {"licenses.txt": _licenses(found)}
+    return files | {"licenses.txt": _licenses(package_files)}
 
 
 def _is_needed(name: str) -> bool:
@@ -169,9 +175,9 @@ def _fetch_pyodide(npm: str, work: Path) -> Path:
 
 
 def _run(name: str, command: list[str], work: Path) -> None:
-    done = subprocess.run(command, cwd=work, capture_output=True, text=True, errors="replace", check=False)
-    if done.returncode:
-        output = "\n".join(f"  {line}" for line in (done.stderr or done.stdout).strip().splitlines()[-12:])
+    process = subprocess.run(command, cwd=work, capture_output=True, text=True, errors="replace", check=False)
+    if process.returncode:
+        output = "\n".join(f"  {line}" for line in (process.stderr or process.stdout).strip().splitlines()[-12:])
         raise SwarmsimError(f"{name} failed, so no site was written:\n{output}")
 
 

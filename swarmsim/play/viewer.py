@@ -1,17 +1,17 @@
-"""The live page's view of a simulation: JSON requests in, JSON answers out, with no I/O and no threads.
+"""Answers the live page's JSON requests about a simulation, without I/O or threads.
 
-A `Viewer` never advances the clock, so it can show a simulation that something else drives. `session.Session` adds
-the operations of `swarmsim play`.
+A `Viewer` never advances the clock, so it can show a simulation that other code drives. `session.Session` adds the
+operations of `swarmsim play`.
 
     viewer = Viewer(simulation)
     answer = viewer.handle({"op": "open"})
     answer = viewer.handle({"op": "act", "action": {"crash": "m1"}, "since": answer["position"]})
 
-A request names an operation in `op`; the method `op_NAME` serves it, so a subclass can add its own. Times are in
-microseconds. Two more keys belong to every request:
+A request names an operation in `op`. The method `op_NAME` handles it, so a subclass can add operations. Times are in
+microseconds. Every request may have two more keys:
 
-    since      the `position` of the last answer; the answer then has only what is new
-    revision   that of the last answer; if the actions have changed since, a request that would change them is refused
+    since      the `position` of the last answer; the new answer then contains only later data
+    revision   the `revision` of the last answer; if it is outdated, requests that change the run are rejected
 
 An answer has `ok` (otherwise `error`, and `stale` for an outdated revision), `now`, `revision`, `position`, and the new
 `data` (`web.updates`) and `recording` (`web.recording`). `setup` is present when the page has to start over, and
@@ -38,7 +38,7 @@ T = TypeVar("T")
 Request = Mapping[str, Any]
 Answer = dict[str, Any]
 
-#: Rows after which messages are no longer recorded: about 100 MB, or a few hours of a small swarm.
+#: Messages are no longer recorded after this many rows: about 100 MB, or a few hours of a small swarm.
 MAX_ROWS = 300_000
 
 
@@ -47,7 +47,7 @@ class Stale(SwarmsimError):
 
 
 class Viewer:
-    """Create it before time passes: messages are recorded from then on."""
+    """A view of one simulation. Create it before advancing, because earlier messages are not recorded."""
 
     #: Operations that a read-only viewer, or a page with an outdated revision, may not use.
     guarded: tuple[str, ...] = ("act", "end")
@@ -59,7 +59,7 @@ class Viewer:
         self._show(simulation, Recording(simulation.cluster, MAX_ROWS))
 
     def _show(self, simulation: Simulation, recording: Recording) -> None:
-        """From now on, pages see this simulation."""
+        """Switch all pages to this simulation."""
         self.simulation, self.recording = simulation, recording
         self._updates = Updates(simulation.trace)
         self._epoch += 1
@@ -74,7 +74,7 @@ class Viewer:
         return json.dumps(self.handle(request), separators=(",", ":"), check_circular=False)
 
     def handle(self, request: Any) -> Answer:
-        """A mistake in the request changes nothing, and is reported in the answer."""
+        """Answer a request. An invalid request changes nothing, and its error is reported in the answer."""
         if not isinstance(request, Mapping):
             return {"ok": False, "error": 'a request must be a JSON object such as {"op": "open"}'}
         try:
@@ -114,7 +114,7 @@ class Viewer:
         }
 
     def setup(self) -> Answer:
-        """What does not change while one simulation is shown."""
+        """Return the settings that stay constant while one simulation is shown."""
         scenario = self.simulation.scenario
         return {
             "title": scenario.question[:1].upper() + scenario.question[1:] or scenario.name,
@@ -127,15 +127,15 @@ class Viewer:
         }
 
     def actions(self) -> Answer:
-        """What can be undone or restored: nothing here."""
+        """Return the actions that can be undone and the branches that can be restored. A plain viewer has none."""
         return {"actions": [], "branches": []}
 
     # -- operations --
     def op_open(self, request: Request) -> None:
-        """Only asks what is new."""
+        """Do nothing. Every answer already includes the latest changes."""
 
     def op_details(self, request: Request) -> Answer:
-        """The data of the whole run, with what the pieces lack: the timeline, verdicts and Docker's tables."""
+        """Return the whole run's data, including what updates omit: the timeline, verdicts and Docker's tables."""
         simulation = self.simulation
         violated = [verdict for verdict in simulation.result().verdicts if verdict.broken]
         return {"details": run_data(History(simulation.trace), violated, simulation.scenario), "data": None}
@@ -158,7 +158,7 @@ def required(request: Request, key: str, kind: type[T]) -> T:
 
 
 def action_of(request: Request) -> dict[str, Any]:
-    """`action` is a timeline entry without `at`. A form sends its `verb` and the `texts` of its fields instead."""
+    """Return the request's `action`, a timeline entry without `at`, or build it from a form's `verb` and `texts`."""
     if "texts" not in request:
         return required(request, "action", dict)
     texts = required(request, "texts", dict)
@@ -166,16 +166,21 @@ def action_of(request: Request) -> dict[str, Any]:
 
 
 def active_fault(simulation: Simulation, label: str) -> Fate:
-    fate = simulation.timeline.lives.get(label)
-    if fate is None or not fate.entry.is_fault or fate.begun_at is None or fate.ended_at is not None:
+    entry_state = simulation.timeline.lives.get(label)
+    if (
+        entry_state is None
+        or not entry_state.entry.is_fault
+        or entry_state.begun_at is None
+        or entry_state.ended_at is not None
+    ):
         raise SwarmsimError(f"the fault {said(label)} is not active at this time")
-    if fate.entry.lasts is not None:
+    if entry_state.entry.lasts is not None:
         raise SwarmsimError(f"`{label}` has a duration and ends by itself")
-    return fate
+    return entry_state
 
 
 def error_text(error: SwarmsimError) -> str:
-    """An action is in no file, so its problems are shown without a file name or line."""
+    """Format an error without file names or lines, because an action does not come from a file."""
     if isinstance(error, ScenarioError):
         return "\n".join(problem.text for problem in error.problems)
     return str(error)
