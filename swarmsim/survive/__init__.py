@@ -1,20 +1,19 @@
-"""`swarmsim survive`: what can take each service of a stack down, for how long, and what fixes it (docs/survive.md).
+"""Implements `swarmsim survive`: finds what can take each service down, for how long, and how to fix it.
 
-The failure cases are in `scenario/failure_cases.py`. From there:
+The command deploys a stack, simulates each failure case of `scenario/failure_cases.py`, traces each outage to a cause,
+and tests fixes by running the failures again (docs/survive.md). Read `trial.py` first, then `findings.py`.
 
-    roles.py      what each service is: stateless, singleton, stateful, member of a cluster, or job
-    trial.py      one failure under one seed, and one failure under all seeds
-    impact.py     what a run did to each service, read from `History.downtime`
-    diagnose.py   from an impact to its cause; the causes are listed in `compose/findings.py`
-    runs.py       runs the trials in parallel; `patience.py` stops a run whose outcome is certain
-    branch.py     simulates the deployment only once per seed
-    findings.py   groups the problems of all trials by cause, worst first
-    fixes.py      the changes that are proposed for each cause; `facts.py` has what they depend on
-    experiment.py the fixes that an override cannot express
-    repair.py     applies the fixes, runs the failures again, and withdraws fixes that do harm
-    override.py   writes the fixes as a Compose file
-    entry_points.py  what each port and route depends on; `dependencies.py` infers that, `assumptions.py` says so
-    sensitivity.py   what an update does if containers stop or start more slowly than assumed
-    groups.py     judges the members of a cluster as a whole; `baseline.py` compares findings with earlier ones
-    report.py     all that is reported; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
+    roles.py          classifies each service: stateless, singleton, stateful, cluster member or job
+    trial.py          the result of one failure with one seed (a trial), and with all seeds
+    runs.py           runs the trials in parallel; `early_stop.py` stops a run whose outcome is certain
+    deployment.py     simulates the deployment once per seed, and forks for each failure
+    impact.py         measures a run's effect on each service; `quorums.py` does so for clustered applications
+    diagnose.py       finds the cause of each impact; the causes are listed in `compose/findings.py`
+    findings.py       groups the problems of all trials by cause; `baseline.py` compares them with earlier ones
+    fixes.py          proposes changes for each cause, based on the service's properties in `facts.py`
+    repair.py         applies the fixes, runs the failures again, and withdraws harmful fixes
+    override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
+    entry_points.py   finds the services behind each port and route, using `dependencies.py`
+    assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
+    report.py         the report's content; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
 """

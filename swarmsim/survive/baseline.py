@@ -1,4 +1,4 @@
-"""`--baseline`: only findings that are new, or worse than in an earlier JSON report, can fail."""
+"""Implements `survive --baseline`: only findings that are new, or worse than in an earlier JSON report, can fail."""
 
 from __future__ import annotations
 
@@ -15,30 +15,30 @@ from .findings import Survey, grouped
 from .json_report import report_as_json
 from .report import Report
 
-#: A time is worse if it is longer by more than this share plus one second.
+#: A time is worse if it has grown by more than this fraction plus one second.
 TOLERANCE = 0.2
 
 
 class Damage(NamedTuple):
-    """Of one service's part in a finding. Times are in seconds, and infinite if it does not recover."""
+    """The severity of a finding for one service. Times are in seconds, and infinite if it never recovers."""
 
     severe: bool
-    in_updates: bool  # it needs no failure at all
+    in_updates: bool  # a normal update causes it, without any failure
     down: float
     longest: float
 
     def is_worse_than(self, old: Damage) -> bool:
         times = (self.down, old.down), (self.longest, old.longest)
-        is_longer = any(new > was * (1 + TOLERANCE) + 1 for new, was in times)
+        is_longer = any(new > previous * (1 + TOLERANCE) + 1 for new, previous in times)
         return is_longer or self.severe > old.severe or self.in_updates > old.in_updates
 
 
-#: By cause and service, as the report names them.
+#: Keyed by the cause and the service's short name, as in the JSON report.
 Baseline = Mapping[tuple[str, str], Damage]
 
 
 def read_baseline(path: str) -> Baseline | None:
-    """None if the file does not exist or is empty."""
+    """Read a baseline, or return None if the file is missing or empty."""
     try:
         data = Path(path).read_bytes()
         text = data.decode(encoding_of(data)).lstrip("\ufeff")
@@ -56,37 +56,39 @@ def read_baseline(path: str) -> Baseline | None:
 
 def _damages(report: Mapping[str, Any]) -> Baseline:
     rows = {row["name"]: row["services"] for row in report["failures"]}
-    found = {}
+    damages = {}
     for finding in report["findings"]:
-        for hit in finding["services"]:
+        for symptom in finding["services"]:
             is_timed = finding["category"] in ("outage", "release")
-            impact = rows.get(hit["failure"], {}).get(hit["service"], {}) if is_timed else {}
+            impact = rows.get(symptom["failure"], {}).get(symptom["service"], {}) if is_timed else {}
             times = (impact.get(key, 0) for key in ("down", "back_after"))
-            found[finding["cause"], hit["service"]] = Damage(
-                bool(hit.get("severe", hit["fails"])),
-                any(kind_of(name).group is Group.UPDATE for name in hit["failures"]),
+            damages[finding["cause"], symptom["service"]] = Damage(
+                bool(symptom.get("severe", symptom["fails"])),
+                any(kind_of(name).group is Group.UPDATE for name in symptom["failures"]),
                 *(math.inf if time is None else float(time) for time in times),
             )
-    return found
+    return damages
 
 
 def compare(report: Report, baseline: Baseline) -> None:
     """Mark each finding as new, worse or unchanged. A stack that does not come up still fails."""
-    now, survey = _damages(report_as_json(report)), report.survey
+    current, survey = _damages(report_as_json(report)), report.survey
     if survey.ready_after is None:
         return
-    for (cause, service), hit in survey.hits.items():
+    for (cause, service), symptom in survey.hits.items():
         key = cause, report.short_name(service)
-        was = baseline.get(key)
-        hit.baseline = "new" if was is None else "worse" if now[key].is_worse_than(was) else "unchanged"
-        hit.fails = hit.fails and hit.baseline != "unchanged"
+        previous = baseline.get(key)
+        symptom.baseline = (
+            "new" if previous is None else "worse" if current[key].is_worse_than(previous) else "unchanged"
+        )
+        symptom.fails = symptom.fails and symptom.baseline != "unchanged"
     _pass_known_failures(survey)
 
 
 def _pass_known_failures(survey: Survey) -> None:
     for trial in survey.trials:
         if trial.failing:
-            trial.failing = [one for one in trial.failing if survey.hits[one.cause, one.service].fails]
+            trial.failing = [problem for problem in trial.failing if survey.hits[problem.cause, problem.service].fails]
             if not trial.failing:
                 trial.state, trial.lines = "PASS", []
     survey.findings[:] = grouped(survey.hits.values())

@@ -1,7 +1,7 @@
-"""Simulates the deployment once per seed, and each failure in a forked copy of the process from there on.
+"""Simulates a stack's deployment once per seed, then runs each failure in a forked copy of the process.
 
-The deployment is most of the work of a run on a large cluster. A copy produces the same trace as a run from the start.
-Where the process cannot be forked safely, every run starts from the beginning.
+On a large cluster, the deployment is most of the work of a run. A forked run produces the same trace as a run from the
+start. If the process cannot be forked safely, every run starts from the beginning.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ T = TypeVar("T")
 
 
 class Deployment:
-    """A stack, and its simulation up to `steady` under the seed that was used last.
+    """A stack, and its simulation up to `steady` with the most recent seed.
 
-    `shared`: is more than one failure tried with a seed? Otherwise a fork would only cost time.
+    Set `shared` only if several failures are tried with each seed. Otherwise forking just costs time.
     """
 
     def __init__(self, scenario: Scenario, shared: bool = True) -> None:
@@ -38,12 +38,12 @@ class Deployment:
         self._simulation: Simulation | None = None
 
     def branch(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
-        """What `judge` returns for a run of `failing`, which is the stack with a failure; None if it cannot branch."""
+        """Run `failing`, the stack plus a failure, in a fork and return `judge(result)`. Return None if that fails."""
         if not (self._shared and _can_fork() and self._begins_alike(failing)):
             return None
         if seed != self._seed:
             self._seed, self._simulation = seed, None
-            gc.collect(1)  # the previous deployment; a full collection would take longer than a small run
+            gc.collect(1)  # free the previous deployment; a full collection takes longer than a small run
             with collecting_seldom():
                 simulation = Simulation(self.scenario, seed, live=False, gossip=False)
                 self._simulation = simulation if simulation.run_until_steady() else None
@@ -58,37 +58,40 @@ class Deployment:
         return _in_a_copy(finish)
 
     def _begins_alike(self, failing: Scenario) -> bool:
-        own = self.scenario
-        if own.timeline or own.duration is not None or needs_gossip(failing):
+        base = self.scenario
+        if base.timeline or base.duration is not None or needs_gossip(failing):
             return False
         return not any(entry.verb in USE_DIGESTS for entry in failing.timeline)
 
 
 def _can_fork() -> bool:
-    """Only on Linux, and in a worker whose only other thread waits for the end of its parent."""
+    """Return whether forking is safe: on Linux, with no extra thread but the one that watches a worker's parent."""
     return sys.platform == "linux" and hasattr(os, "fork") and threading.active_count() <= 2
 
 
 def _in_a_copy(work: Callable[[], T]) -> T | None:
-    """None if the copy has failed in any way: the caller then does the work itself, and sees why."""
-    reading, writing = os.pipe()
-    with open(reading, "rb") as answers, open(writing, "wb") as answer:
+    """Call `work` in a forked child.
+
+    Return None on any failure, so that the caller redoes the work and sees the error.
+    """
+    read_fd, write_fd = os.pipe()
+    with open(read_fd, "rb") as reader, open(write_fd, "wb") as writer:
         try:
-            with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # about that one thread
+            with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # the watcher thread is safe
                 child = os.fork()
         except OSError:
             return None
         if not child:
             code = 1
             try:
-                gc.freeze()  # or the collector would write to, and so copy, all memory
-                answers.close()
-                answer.write(pickle.dumps(work()))
-                answer.flush()
+                gc.freeze()  # otherwise the collector touches every page, which forces a copy
+                reader.close()
+                writer.write(pickle.dumps(work()))
+                writer.flush()
                 code = 0
             finally:
                 os._exit(code)
-        answer.close()
-        data = answers.read()
+        writer.close()
+        data = reader.read()
     result: T | None = pickle.loads(data) if os.waitpid(child, 0)[1] == 0 else None
     return result

@@ -1,6 +1,6 @@
-"""Which services a service probably needs, from the host names in its environment, command and proxy configuration.
+"""Infers which services a service needs, from the host names in its environment, command and proxy configuration.
 
-These are assumptions. They are never simulated and never fail a run; `x-sim: {needs: ...}` replaces them.
+These dependencies are assumptions: they are never simulated and never fail a run. `x-sim: {needs: ...}` replaces them.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from ..scenario.loader import Scenario
 from ..sim.registry import repository
 from .roles import name_stem, roles
 
-#: A setting with such a name holds an address, even if its value is only a name.
+#: A setting with such a name holds an address, even if its value is a bare name.
 _ADDRESS_KEY = re.compile(
     r"(hosts?|hostnames?|servers?|addr|address(es)?|_ip|urls?|uris?|endpoints?|brokers?|nodes|seeds?|connect|"
     r"upstreams?|backends?|contact_?points)(_?\d+)?$|^-h$",
     re.IGNORECASE,
 )
-#: Here `redis` is a kind of backend, not a host.
+#: In these settings, `redis` is a type of backend, not a host.
 _KIND_KEY = re.compile(r"(cache|session|queue|db|database|storage|result)_?(backend|server_type)$", re.IGNORECASE)
-#: Settings for mail, telemetry and the like. An application serves without these.
+#: Settings for mail, telemetry and similar services, which an application can run without.
 _OPTIONAL_KEY = re.compile(
     r"smtp|(?<![a-z])e?mail|(?<![a-z])otel|otlp|jaeger|zipkin|tracing|statsd|sentry|apm|metrics|loki|syslog|logstash|"
     r"fluent|webhook|notify|listener|no_proxy|cors|origin|allowed|trusted|advertise|image$|virtual_host",
@@ -41,39 +41,42 @@ _OBSERVER = re.compile(r"traefik|caddy-docker-proxy|prometheus|grafana|portainer
 
 
 class Dependency(NamedTuple):
-    """`services` has several names if they stand in for each other, as in a list of brokers."""
+    """A dependency on one service, or on several interchangeable ones, such as a list of brokers."""
 
     services: tuple[str, ...]
     evidence: str  # a variable, a config, `command` or `depends_on`; "" if `x-sim` declares it
 
 
 def dependencies(scenario: Scenario) -> dict[str, list[Dependency]]:
-    """By the full name of each service: those that it declares, and the assumed ones."""
+    """Return the declared and assumed dependencies of each service, keyed by its full name."""
     return {name: _of(scenario, spec) for name, spec in scenario.services.items()}
 
 
 def _of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
-    found = [Dependency((name,), "") for name, _ in spec.task.container.behaviour.needs]
+    result = [Dependency((name,), "") for name, _ in spec.task.container.behaviour.needs]
     role = roles(scenario)
     if scenario.stack.declares_needs(spec.name) or role[spec.name].role is Role.JOB:
-        return found
-    for one in (*_named(scenario, spec), *_awaited(scenario, spec)):
-        if spec.name in one.services or not _applies(scenario, spec, one):
+        return result
+    for dependency in (*_named(scenario, spec), *_awaited(scenario, spec)):
+        if spec.name in dependency.services or not _applies(scenario, spec, dependency):
             continue
-        others = tuple(name for name in one.services if role[name].role is not Role.JOB)
-        if others and not any(name in known.services for name in others for known in found):
-            found.append(one._replace(services=others))
-    return found
+        others = tuple(name for name in dependency.services if role[name].role is not Role.JOB)
+        if others and not any(name in known.services for name in others for known in result):
+            result.append(dependency._replace(services=others))
+    return result
 
 
 def _applies(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> bool:
-    """Stacks often give all services the same variables, but a data store or a proxy reads only its own."""
+    """Return whether a dependency is plausible.
+
+    Stacks often pass the same variables to all services, but a data store or a proxy reads only its own.
+    """
     role, image = roles(scenario)[spec.name], _image(scenario, spec.name).rpartition("/")[2]
     if dependency.services[0] in role.group:
         return False
     other = roles(scenario)[dependency.services[0]]
     if role.family and role.family == other.family and {role.role, other.role} <= {Role.STATEFUL, Role.MEMBER}:
-        return False  # a standby serves without its primary, and Redis without its sentinels
+        return False  # a standby works without its primary, and Redis without its sentinels
     if not role.store and not _OBSERVER.fullmatch(image):
         return True
     if image == "grafana":
@@ -87,10 +90,10 @@ def _image(scenario: Scenario, service: str) -> str:
 
 
 def _awaited(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
-    """Between the parts of one application, `depends_on` usually only orders their start."""
+    """Yield dependencies from `depends_on`, except within one image, where it usually only sets the start order."""
     stack = scenario.stack.of(spec.name)
     listed = [other for name, other in stack.ignored_depends_on() if name == stack.short(spec.name)]
-    services = [one.name for one in stack.services if stack.short(one.name) in listed] if listed else []
+    services = [service.name for service in stack.services if stack.short(service.name) in listed] if listed else []
     others = [name for name in services if _image(scenario, name) != _image(scenario, spec.name)]
     yield from _grouped(scenario, others, "depends_on")
 
@@ -103,44 +106,44 @@ def _named(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
 
 
 def _grouped(scenario: Scenario, services: list[str], evidence: str) -> Iterator[Dependency]:
-    """Services stand in for each other if they have one image, and their names differ only in a number or letter."""
-    alike: dict[tuple[str, ...], dict[str, None]] = {}
+    """Group interchangeable services: those with one image and names that differ only by a number or letter."""
+    groups: dict[tuple[str, ...], dict[str, None]] = {}
     for name in services:
         key = roles(scenario)[name].group or (_image(scenario, name), name_stem(name))
-        alike.setdefault(key, {})[name] = None
-    return (Dependency(tuple(names), evidence) for names in alike.values())
+        groups.setdefault(key, {})[name] = None
+    return (Dependency(tuple(names), evidence) for names in groups.values())
 
 
 def _resolvable(scenario: Scenario, spec: ServiceSpec) -> dict[str, str]:
-    """The names that Docker's DNS resolves for its containers, each with the service."""
-    own = {network.target for network in spec.task.networks} - {"host"}
-    found: dict[str, str] = {}
+    """Map each name that Docker's DNS resolves in this service's containers to the service behind it."""
+    own_networks = {network.target for network in spec.task.networks} - {"host"}
+    names: dict[str, str] = {}
     for other in scenario.services.values():
-        for network in (one for one in other.task.networks if one.target in own):
+        for network in (attachment for attachment in other.task.networks if attachment.target in own_networks):
             for name in filter(None, (other.name, *network.aliases, other.task.container.hostname)):
-                found |= dict.fromkeys((name, f"tasks.{name}", f"{name}.{network.target}"), other.name)
-    return {name.lower(): service for name, service in found.items()}
+                names |= dict.fromkeys((name, f"tasks.{name}", f"{name}.{network.target}"), other.name)
+    return {name.lower(): service for name, service in names.items()}
 
 
 def _settings(scenario: Scenario, spec: ServiceSpec) -> Iterator[tuple[str, str, str]]:
-    """Where each value is written, the name of its variable or flag, and the value."""
+    """Yield the source, the variable or flag name, and the value of each setting that may contain a host name."""
     container = spec.task.container
-    for key, _, value in (one.partition("=") for one in container.env):
+    for key, _, value in (variable.partition("=") for variable in container.env):
         yield key, key, _STACK_NAME.sub(f"//{scenario.stack.of(spec.name).name}", value)
-    words = [word.strip("'\";") for text in (*container.command, *container.args) for word in text.split()]
-    for before, word in pairwise(["", *words]):
+    tokens = [token.strip("'\";") for text in (*container.command, *container.args) for token in text.split()]
+    for previous, word in pairwise(["", *tokens]):
         flag, has_value, value = word.partition("=")
         if has_value and "://" not in flag:
             yield "command", flag, value
         else:
-            yield "command", before if before.startswith("-") else "", word
+            yield "command", previous if previous.startswith("-") else "", word
     mounted = {reference.name: reference.target.rpartition("/")[2] for reference in container.configs}
-    for config in (one for one in scenario.stack.configs if one.name in mounted):
+    for config in (candidate for candidate in scenario.stack.configs if candidate.name in mounted):
         yield mounted[config.name], "", " ".join(_FORWARDS.findall(config.data.decode(errors="replace")))
 
 
 def _hosts(key: str, value: str) -> Iterator[str]:
-    """A name counts after `//`, before a port, or in a setting that holds addresses. A user `postgres` does not."""
+    """Yield the host names in a value: after `//`, before a port, or in an address setting. Skip user names."""
     value = _CREDENTIALS.sub("", value)
     is_plain_list = bool(_ADDRESS_KEY.search(key)) and not _KIND_KEY.search(key) and "/" not in value
     for match in _ADDRESS.finditer(value):

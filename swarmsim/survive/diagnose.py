@@ -1,4 +1,8 @@
-"""From what a run did to each service to the cause: decided from the spec, the kind of failure and the trace."""
+"""Finds the cause of each service's outage or data loss in one run, from its spec, the failure and the trace.
+
+An `Impact` is the measured effect on a service, and a `Role` is the inferred kind of service. A "release" failure
+deploys a broken image. A "member" is one instance of a clustered application, such as etcd.
+"""
 
 from __future__ import annotations
 
@@ -29,9 +33,9 @@ from .impact import LONG_DELAY, Impact, rejection, wanted_tasks
 from .roles import roles
 from .trial import ServiceProblem
 
-#: Failures of several nodes that have nothing in common. Replicas cannot be expected to avoid all of them.
+#: Failures of several unrelated nodes. No placement of replicas can be expected to survive them.
 _UNAVOIDABLE = ("majority", "power")
-#: What is expected of a single member of a cluster. Only the loss of the quorum is a finding.
+#: Causes that are normal for a single cluster member. Only the loss of the cluster's quorum is reported.
 _NORMAL_FOR_A_MEMBER = (
     Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
     Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
@@ -41,16 +45,27 @@ _NORMAL_FOR_A_MEMBER = (
 def diagnose(
     result: Result, failure: str, impacts: Mapping[str, Impact], within: Micros | None
 ) -> list[ServiceProblem]:
-    """All problems of a run with the failure of this name; "" is the deployment by itself."""
-    doctor = _Diagnosis(result, failure, impacts, within)
-    found = [*doctor.services(), *doctor.clusters(), *doctor.zone_risks(), *doctor.data(), *doctor.killed()]
-    found += [*doctor.second_instances(), *doctor.moved_ports(), *doctor.quorum()]
+    """Return all problems of a run with the named failure, or of the plain deployment if `failure` is "".
+
+    `within` is the longest acceptable recovery time, from `--within`.
+    """
+    diagnosis = _Diagnosis(result, failure, impacts, within)
+    problems = [
+        *diagnosis.services(),
+        *diagnosis.clusters(),
+        *diagnosis.zone_risks(),
+        *diagnosis.data(),
+        *diagnosis.killed(),
+    ]
+    problems += [*diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
     stack = result.scenario.stack
     return [
-        one._replace(
-            accepted=not {one.cause, one.cause.category}.isdisjoint(accepted(stack.of(one.service), one.service))
+        problem._replace(
+            accepted=not {problem.cause, problem.cause.category}.isdisjoint(
+                accepted(stack.of(problem.service), problem.service)
+            )
         )
-        for one in found
+        for problem in problems
     ]
 
 
@@ -70,28 +85,28 @@ class _Diagnosis:
         for name, impact in self.impacts.items():
             facts = Facts(self.scenario, name)
             if self.failure and self.roles[name].role is Role.JOB and facts.container.behaviour.run is None:
-                continue  # it was simulated as running, but has ended long before a real failure
+                continue  # simulated as running, but it would have finished long before a real failure
             too_long = self._is_too_long(impact)
-            lasting = not impact.recovered or impact.crashing or bool(impact.stuck)
+            is_permanent = not impact.recovered or impact.crashing or bool(impact.stuck)
             is_late = self._waits_for_delay(facts, impact) and self.kind.group is not Group.RELEASE
             matters = too_long or (self.within is None and (impact.down > 0 or is_late))
             causes: list[Cause | None] = []
-            if lasting or impact.paused:
+            if is_permanent or impact.paused:
                 causes = [self._lasting(facts, impact)]
             elif matters and self._missed_service(name) and self.kind.group is not Group.RELEASE:
                 causes = [Cause.DEPENDENCY] * (too_long or self.kind.word not in _UNAVOIDABLE)
                 causes += [self._temporary(facts, impact, too_long)] * self._lost_its_only_task(facts)
             elif matters:
                 causes = [self._temporary(facts, impact, too_long)]
-            effect = "update paused" if impact.paused and not lasting else str(impact)
-            if too_long and not lasting and self.within is not None and impact.down <= self.within:
+            effect = "update paused" if impact.paused and not is_permanent else str(impact)
+            if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
                 effect = impact.in_full if impact.down else f"degraded {seconds(impact.degraded)}"
             keeps_serving = self.failure and not impact.recovered and not impact.ends_down and not impact.stuck
-            severe = too_long or (lasting and not keeps_serving)
+            severe = too_long or (is_permanent and not keeps_serving)
             if self.failure and (group := self.roles[name].group):
                 causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
-                whole = self._of_cluster(group)
-                severe = whole.ends_down or self._is_too_long(whole) or bool(impact.stuck)
+                cluster_impact = self._of_cluster(group)
+                severe = cluster_impact.ends_down or self._is_too_long(cluster_impact) or bool(impact.stuck)
                 severe = severe or (impact.crashing and impact.recovered)
             for cause in filter(None, causes):
                 subject = self._subject(cause, name)
@@ -108,16 +123,19 @@ class _Diagnosis:
         return without_quorum(self.history, group, size, self.impacts)
 
     def clusters(self) -> Iterator[ServiceProblem]:
-        """What a bad release does to the members is reported for each, because each needs the fix."""
+        """Yield a problem for each member of a cluster that lost its quorum.
+
+        Releases are skipped. `services` reports them for each member, because each member needs the fix.
+        """
         if not self.failure or self.kind.group is Group.RELEASE:
             return
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             impact = self._of_cluster(group)
             severe = impact.ends_down or self._is_too_long(impact)
-            hangs = (
+            affects_all = (
                 self.kind.word in ("unhealthy", "oom", "clean-exit") and len(group) > 1
-            )  # these hit every service at once
-            if impact and not hangs and (severe or (self.within is None and self.kind.word not in _UNAVOIDABLE)):
+            )  # these failures affect all services together
+            if impact and not affects_all and (severe or (self.within is None and self.kind.word not in _UNAVOIDABLE)):
                 names = both([self.scenario.stack.short(name) for name in group])
                 by_update = self.kind.group is Group.UPDATE
                 detail = f"{'a deploy stops' if by_update else 'it takes down'} most members of {names} at once"
@@ -132,30 +150,30 @@ class _Diagnosis:
 
     @cached_property
     def _failing(self) -> dict[str, list[str]]:
-        """For each service, what its containers were failing for: another service, or "" if they hung."""
-        found: dict[str, list[str]] = {}
-        began = self.history.entries.acts[0].at if self.history.entries.acts else 0
+        """The dependencies that made each service's containers fail, with "" for a container that hung."""
+        reasons: dict[str, list[str]] = {}
+        first_action_at = self.history.entries.acts[0].at if self.history.entries.acts else 0
         for recorded in self.history.trace.of(ContainerFailing):
-            if recorded.at >= began:
-                found.setdefault(recorded.event.service, []).append(recorded.event.needs)
-        return found
+            if recorded.at >= first_action_at:
+                reasons.setdefault(recorded.event.service, []).append(recorded.event.needs)
+        return reasons
 
     def _missed_service(self, name: str) -> str:
-        """The service that this one needs and that was down; "" if there is none."""
-        missed = (needed for needed in self._failing.get(name, ()) if self.impacts.get(needed, Impact()).down)
-        return next(missed, "")
+        """Return a service that this one needs and that was down, or "" if there is none."""
+        unavailable = (needed for needed in self._failing.get(name, ()) if self.impacts.get(needed, Impact()).down)
+        return next(unavailable, "")
 
     def _lost_its_only_task(self, facts: Facts) -> bool:
-        """Would the failure have taken the service down even if all that it needs had kept serving?"""
-        hit = {node for nodes in self.history.entries.hit.values() for node in nodes}
+        """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
+        failed_nodes = {node for nodes in self.history.entries.hit.values() for node in nodes}
         tasks = self.history.services.by_name[facts.name].tasks
         nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
         if self.kind.group is Group.UPDATE:
             return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
-        return facts.replicas == 1 and not hit.isdisjoint(nodes)
+        return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
 
     def _lasting(self, facts: Facts, impact: Impact) -> Cause:
-        """Why the service, or its update, does not get back to normal by itself."""
+        """Return the reason why the service or its update never returns to normal."""
         history, service = self.history, self.history.services.by_name[facts.name]
         tasks = wanted_tasks(history, service)
         if not history.nodes.leader.now:
@@ -197,13 +215,13 @@ class _Diagnosis:
         return Cause.NO_RECOVERY if self.failure else Cause.NO_START
 
     def _temporary(self, facts: Facts, impact: Impact, too_long: bool) -> Cause | None:
-        """Why the service was down for a while, or degraded for too long; None if nothing could have avoided it."""
+        """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
         if self.kind.group is Group.RELEASE:
             return Cause.SLOW_ROLLBACK
         if self.kind.word == "storage":
             return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
         if self.kind.word == "clean-exit" and not too_long:
-            return None  # the same as after any other exit
+            return None  # no different from any other exit
         if self._waits_for_delay(facts, impact):
             return Cause.RESTART_DELAY
         if self.kind.word in _UNAVOIDABLE and not too_long:
@@ -245,7 +263,7 @@ class _Diagnosis:
         return ""
 
     def zone_risks(self) -> Iterator[ServiceProblem]:
-        """Services that were not all in the failed zone in this run, although nothing keeps them from it."""
+        """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
         for name in self.scenario.services if self.kind.word == "zone" and self.within is None else ():
             facts = Facts(self.scenario, name)
             if (facts.replicas or 0) < 2 or self.impacts.get(name, Impact()).down:
@@ -256,14 +274,14 @@ class _Diagnosis:
                 yield ServiceProblem(Cause.NOT_SPREAD, name, effect, (), subject=self.zone_label)
 
     def moved_ports(self) -> Iterator[ServiceProblem]:
-        """A service ends up on a new node, and no longer on one whose address its clients may use."""
+        """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
         acts = self.history.entries.acts
         for name, spec in self.scenario.services.items() if acts and self.kind.group is not Group.RELEASE else ():
             facts, service = Facts(self.scenario, name), self.history.services.by_name.get(name)
             if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
                 continue
-            served = [one for task in service.tasks for one in self.history.services.served.get(task, ())]
-            before = {one.node for one in served if one.since <= acts[0].at <= (one.until or FOREVER)}
+            served = [period for task in service.tasks for period in self.history.services.served.get(task, ())]
+            before = {period.node for period in served if period.since <= acts[0].at <= (period.until or FOREVER)}
             after = {e.node for e in wanted_tasks(self.history, service) if e.now is TaskState.RUNNING}
             if before - after and after - before:
                 port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
@@ -272,7 +290,7 @@ class _Diagnosis:
                 yield ServiceProblem(Cause.PORT_MOVES, name, effect, (self.kind.group is Group.UPDATE,), detail=detail)
 
     def killed(self) -> Iterator[ServiceProblem]:
-        """Containers that need longer to stop than their grace period allows."""
+        """Yield the services whose containers were killed because they stop more slowly than their grace period."""
         exits = (recorded.event for recorded in self.history.trace.of(ContainerExited))
         for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == KILLED):
             container = self.scenario.services[name].task.container if name in self.scenario.services else None
@@ -285,10 +303,10 @@ class _Diagnosis:
 
     # -- data --
     def data(self) -> Iterator[ServiceProblem]:
-        for left in self.history.data.left:
-            if (name := service_of(left.name)) in self.scenario.services and self.roles[name].role is not Role.JOB:
-                detail = f"{left.name} moves from {left.old} to {left.node}, without {both(left.sources)}"
-                yield self._left_behind(Facts(self.scenario, name), left.sources, detail)
+        for move in self.history.data.left:
+            if (name := service_of(move.name)) in self.scenario.services and self.roles[name].role is not Role.JOB:
+                detail = f"{move.name} moves from {move.old} to {move.node}, without {both(move.sources)}"
+                yield self._left_behind(Facts(self.scenario, name), move.sources, detail)
         for name in self.scenario.services:
             facts = Facts(self.scenario, name)
             yield from self._without_a_volume(facts)
@@ -298,7 +316,7 @@ class _Diagnosis:
             if overlap.service not in self.scenario.services or self.roles[overlap.service].role is Role.JOB:
                 continue
             if self.roles[overlap.service].role is Role.STATELESS and not self.roles[overlap.service].probable:
-                continue  # declared so, or what it writes is not data
+                continue  # declared stateless, or its files are not data
             by_update = self.kind.group in (Group.UPDATE, Group.RELEASE)
             starts_first = by_update and Facts(self.scenario, overlap.service).starts_first
             replicas = len(set(overlap.names)) > 1
@@ -312,11 +330,11 @@ class _Diagnosis:
             yield ServiceProblem(cause, overlap.service, effect, weight, severe, writers_said(overlap), subject)
 
     def _loses_data(self, name: str) -> bool:
-        """Does an empty volume in this run mean that data is lost? One member gets it back from the others."""
+        """Return whether an empty volume means lost data. A single cluster member can recover it from the others."""
         role = self.roles[name]
         if role.group:
-            left = {one.name for one in self.history.data.left if service_of(one.name) in role.group}
-            return len(left) > 1 or self.kind.group is Group.UPDATE
+            moved_tasks = {move.name for move in self.history.data.left if service_of(move.name) in role.group}
+            return len(moved_tasks) > 1 or self.kind.group is Group.UPDATE
         return role.role is not Role.STATELESS
 
     def _left_behind(self, facts: Facts, sources: Sequence[str], detail: str, moved: bool = True) -> ServiceProblem:
@@ -331,18 +349,20 @@ class _Diagnosis:
         return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
 
     def _may_move(self, facts: Facts) -> Iterator[ServiceProblem]:
-        """The scheduler ignores volumes, so it is luck if an update leaves a task with its data."""
+        """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
         if self.kind.word != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
             return
         lacks = facts.container.behaviour.lacks
-        sources = [one for one in facts.data_sources if sum(not lacks(host.name, one) for host in facts.eligible) > 1]
-        has_moved = any(service_of(left.name) == facts.name for left in self.history.data.left)
+        sources = [
+            source for source in facts.data_sources if sum(not lacks(host.name, source) for host in facts.eligible) > 1
+        ]
+        has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left)
         if sources and not has_moved and self.roles[facts.name].role is not Role.JOB:
             detail = f"it stayed with {both(sources)} in this run, but nothing keeps it on that node"
             yield self._left_behind(facts, sources, detail, moved=False)
 
     def _without_a_volume(self, facts: Facts) -> Iterator[ServiceProblem]:
-        """A cache without a volume is meant to start empty."""
+        """Report a restarted service that keeps data but has no named volume. A cache is meant to start empty."""
         service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
         role = self.roles[facts.name]
         if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is Role.JOB:
@@ -355,7 +375,7 @@ class _Diagnosis:
         else:
             return
         weight = True, keeps_data, True, self.kind.group is Group.UPDATE
-        # An application without any volume may be set up from its configuration at every start.
+        # An application without any volume may rebuild its state from its configuration at every start.
         severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
         effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
         yield ServiceProblem(
@@ -370,28 +390,30 @@ class _Diagnosis:
                 yield ServiceProblem(Cause.TWO_INSTANCES, name, "runs twice in an update", (), role.declared, detail)
 
     def _apart_from_its_data(self, facts: Facts) -> Iterator[ServiceProblem]:
-        """At the end, a task is on another node than the local data that another service writes for it."""
+        """Report a task that ends up on a different node from the local data that another service writes for it."""
         service = self.history.services.by_name.get(facts.name)
         if service is None or not facts.neighbours or facts.is_confined:
             return
-        own = {e.node for e in wanted_tasks(self.history, service) if e.node}
+        task_nodes = {e.node for e in wanted_tasks(self.history, service) if e.node}
         places = self.history.data.places.items()
         for other in facts.neighbours:
             for source in (source for source in other.data_sources if source in facts.local_storage):
-                has = {node for (task, what), node in places if what == source and service_of(task) == other.name}
-                if has and own - has:
+                data_nodes = {
+                    node for (task, stored), node in places if stored == source and service_of(task) == other.name
+                }
+                if data_nodes and task_nodes - data_nodes:
                     effect = f"does not see the data of {self.scenario.stack.short(other.name)}"
                     effect += f" unless {source} is shared" * (source not in facts.local_volumes)
-                    detail = f"it runs on {min(own - has)}, and {source} is on {both(sorted(has))}"
+                    detail = f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {both(sorted(data_nodes))}"
                     yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
 
     # -- managers --
     def quorum(self) -> Iterator[ServiceProblem]:
         managers = [host for host in self.scenario.hosts if host.role == "manager"]
         needed = len(managers) // 2 + 1
-        on = sum(self.history.nodes.by_name[host.name].on.now for host in managers)
-        if on < needed:
-            detail = f"{on} of {len(managers)} managers remain; running containers keep serving"
+        running = sum(self.history.nodes.by_name[host.name].on.now for host in managers)
+        if running < needed:
+            detail = f"{running} of {len(managers)} managers remain; running containers keep serving"
             yield ServiceProblem(Cause.QUORUM_LOST, "", "nothing is replaced or deployed any more", (), detail=detail)
         elif self.kind.word == "zone" and len(managers) > 2:
             inside = sum(host.labels.get(self.zone_label) == self.zone for host in managers)

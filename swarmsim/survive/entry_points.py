@@ -1,4 +1,7 @@
-"""Can users reach the site? Each published port and proxy route, and how long any service on its path was down."""
+"""Measures downtime as users see it, for each published port and proxy route.
+
+An entry point's *path* lists the services that a request needs. The entry point is down while any of them is down.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ from .dependencies import dependencies
 from .impact import Impact
 from .roles import roles
 
-#: For each proxy that is configured by the services behind it: its image, and the label or variable with a route.
+#: Proxies that are configured by their backends: the proxy's image, and the label or variable that defines a route.
 _ROUTES = (
     ("traefik", r"traefik\.((http|tcp)\.routers\.[^.]+|([^.]+\.)?frontend)\.rule|traefik\.port"),
     ("caddy", r"caddy(_\d+)?"),
@@ -26,7 +29,7 @@ _ROUTES = (
 
 
 class Step(NamedTuple):
-    """One service on a path, or several of which `needed` must serve."""
+    """One service on a path, or several services of which `needed` must be up."""
 
     services: tuple[str, ...]
     needed: int = 1
@@ -35,46 +38,55 @@ class Step(NamedTuple):
 class EntryPoint(NamedTuple):
     name: str  # `shop.example.com/api` or `port 8080`
     path: tuple[Step, ...]
-    has_outside_proxy: bool = False  # its proxy is not among the services, and is assumed to serve
+    has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
 
 
 class Paths:
-    """Of one scenario. A path has the declared and the assumed dependencies."""
+    """The entry points of one scenario. Their paths include both declared and assumed dependencies."""
 
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
         self.dependencies = dependencies(scenario)
-        self._needs = {name: [s for one in found for s in one.services] for name, found in self.dependencies.items()}
+        self._needs = {
+            name: [s for dependency in direct for s in dependency.services]
+            for name, direct in self.dependencies.items()
+        }
         self.entry_points = list(self._entry_points())
 
     def behind(self, service: str) -> tuple[Step, ...]:
-        """What the service needs, directly or through others."""
-        found = (one for name in (service, *reachable(self._needs, service)) for one in self.dependencies[name])
-        return tuple(dict.fromkeys(self._step(one.services) for one in found if service not in one.services))
+        """Return the service's direct and indirect dependencies."""
+        needed = (
+            dependency for name in (service, *reachable(self._needs, service)) for dependency in self.dependencies[name]
+        )
+        return tuple(
+            dict.fromkeys(
+                self._step(dependency.services) for dependency in needed if service not in dependency.services
+            )
+        )
 
     def _step(self, services: tuple[str, ...]) -> Step:
-        """A client that lists several members of a cluster needs the cluster's quorum."""
+        """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
         group = roles(self.scenario)[services[0]].group
         return Step(group, len(group) // 2 + 1) if len(services) > 1 and len(group) > 1 else Step(services)
 
     def _entry_points(self) -> Iterator[EntryPoint]:
         specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]
-        fronts: set[str] = set()
+        all_proxies: set[str] = set()
         for spec in specs:
             for image, name in _routes(spec):
-                proxies = tuple(one.name for one in specs if _is_proxy_for(one, image, spec))
-                fronts.update(proxies)
+                proxies = tuple(proxy.name for proxy in specs if _is_proxy_for(proxy, image, spec))
+                all_proxies.update(proxies)
                 path = (*[Step(proxies)] * bool(proxies), Step((spec.name,)), *self.behind(spec.name))
                 yield EntryPoint(name or self.scenario.stack.short(spec.name), tuple(dict.fromkeys(path)), not proxies)
         for spec in specs:
-            if spec.endpoint and spec.endpoint.ports and spec.name not in fronts:
+            if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
                 ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)
                 name = f"port {','.join(list(ports)[:2])}{'…' * (len(ports) > 2)}"
                 yield EntryPoint(name, (Step((spec.name,)), *self.behind(spec.name)))
 
 
 def _routes(spec: ServiceSpec) -> Iterator[tuple[str, str]]:
-    """For each kind of proxy that routes to the service: its image, and the first route's host and path."""
+    """Yield the image of each kind of proxy that routes to the service, with the first route's host and path."""
     container = spec.task.container
     settings = {**dict(text.partition("=")[::2] for text in container.env), **container.labels, **spec.labels}
     for image, pattern in _ROUTES:
@@ -84,11 +96,14 @@ def _routes(spec: ServiceSpec) -> Iterator[tuple[str, str]]:
                 r"(?:Host\w*(?:\(\s*[`\"]|:)|^(?:https?://)?(?=[\w*.-]+(?:[,: ]|$)))([a-z*][\w*.-]*)", rules[0]
             )
             path = re.search(r"(?:Path\w*(?:\(\s*[`\"]|:)|^)(/[\w/.-]+)", rules[0])
-            yield image, "".join(found[1] for found in (host, path) if found)
+            yield image, "".join(match[1] for match in (host, path) if match)
 
 
 def _is_proxy_for(proxy: ServiceSpec, image: str, service: ServiceSpec) -> bool:
-    """Of two such services, the one without ports only prepares the other's configuration."""
+    """Return whether `proxy` routes to `service`.
+
+    A helper without ports only prepares another proxy's configuration.
+    """
     networks = {network.target for network in proxy.task.networks}
     name = repository(proxy.task.container.image).rpartition("/")[2]
     listens = bool(proxy.endpoint and proxy.endpoint.ports) or "host" in networks
@@ -97,15 +112,17 @@ def _is_proxy_for(proxy: ServiceSpec, image: str, service: ServiceSpec) -> bool:
 
 
 def path_impact(path: Sequence[Step], impacts: Mapping[str, Impact]) -> Impact:
-    """The longest uninterrupted time in which some step of the path was down."""
+    """Return the longest continuous time during which any step of the path was down."""
     periods: list[tuple[Micros, Micros]] = []
     longest, crashing = 0, False
     for step in path:
-        own = [impacts.get(name, Impact()) for name in step.services]
-        too_many = len(own) - step.needed + 1
-        periods += _overlaps([period for impact in own for period in _down_periods(impact)], too_many)
-        crashing = crashing or sum(impact.crashing for impact in own) >= too_many
-        longest = max(longest, own[0].down * (len(own) == 1))  # includes a restart delay that outlasted the run
+        step_impacts = [impacts.get(name, Impact()) for name in step.services]
+        fatal_count = len(step_impacts) - step.needed + 1
+        periods += _overlaps([period for impact in step_impacts for period in _down_periods(impact)], fatal_count)
+        crashing = crashing or sum(impact.crashing for impact in step_impacts) >= fatal_count
+        longest = max(
+            longest, step_impacts[0].down * (len(step_impacts) == 1)
+        )  # includes a restart delay that outlasted the run
     merged = _overlaps(periods, 1)
     if merged and merged[-1][1] == FOREVER:
         return Impact(down=longest, recovered=False, ends_down=True)
@@ -118,13 +135,13 @@ def _down_periods(impact: Impact) -> list[tuple[Micros, Micros]]:
 
 
 def _overlaps(periods: Sequence[tuple[Micros, Micros]], count: int) -> list[tuple[Micros, Micros]]:
-    """When at least `count` of the periods overlap."""
+    """Return the intervals in which at least `count` of the periods overlap."""
     edges = sorted((at, is_end) for period in periods for is_end, at in enumerate(period))
-    found, open_now, since = [], 0, 0
+    intervals, open_now, since = [], 0, 0
     for at, is_end in edges:
         open_now += -1 if is_end else 1
         if not is_end and open_now == count:
             since = at
         elif is_end and open_now == count - 1 and at > since:
-            found.append((since, at))
-    return found
+            intervals.append((since, at))
+    return intervals

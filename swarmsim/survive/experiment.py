@@ -1,4 +1,4 @@
-"""Changes that a Compose override cannot express, applied to a scenario in order to measure their effect."""
+"""Applies changes that a Compose override file cannot express, so that `survive` can measure their effect."""
 
 from __future__ import annotations
 
@@ -16,27 +16,32 @@ from .override import Setting, as_mapping
 
 @dataclass(frozen=True)
 class Experiment:
-    settings: tuple[Setting, ...] = ()  # Compose keys, of any file version
-    elsewhere: tuple[tuple[str, Setting], ...] = ()  # the same for the other stacks, each with the stack's name
+    """A set of changes to a scenario's services and cluster."""
+
+    settings: tuple[Setting, ...] = ()  # Compose settings, even if the file's version does not allow them
+    elsewhere: tuple[tuple[str, Setting], ...] = ()  # settings for other stacks, each with the stack's name
     unconstrained: tuple[str, ...] = ()  # services that lose their constraints
     shared: tuple[str, ...] = ()  # services whose local data moves to shared storage
-    more_nodes: tuple[tuple[str, str], ...] = ()  # the node that a new one is like, and its role
+    more_nodes: tuple[tuple[str, str], ...] = ()  # for each new node: the node to copy, and the role
     labels: tuple[tuple[str, str, str], ...] = ()  # node, key, value
+    #: A new dispatcher heartbeat period.
     heartbeat: str = ""
 
     @classmethod
     def of_all(cls, experiments: Iterable[Experiment]) -> Experiment:
-        """All of them at once; equal ones count once."""
+        """Merge experiments into one, ignoring duplicates."""
         distinct: list[Experiment] = []
-        for one in experiments:
-            if one not in distinct:
-                distinct.append(one)
+        for experiment in experiments:
+            if experiment not in distinct:
+                distinct.append(experiment)
         lists: dict[str, Any] = {
-            field.name: tuple(item for one in distinct for item in getattr(one, field.name))
+            field.name: tuple(item for experiment in distinct for item in getattr(experiment, field.name))
             for field in fields(cls)
             if field.name != "heartbeat"
         }
-        return cls(**lists, heartbeat=next((one.heartbeat for one in distinct if one.heartbeat), ""))
+        return cls(
+            **lists, heartbeat=next((experiment.heartbeat for experiment in distinct if experiment.heartbeat), "")
+        )
 
     def apply(self, scenario: Scenario) -> Scenario:
         stacks = {"stacks": list(self._other_stacks(scenario))} if self.elsewhere else {}
@@ -56,7 +61,8 @@ class Experiment:
         task = spec.task
         if spec.name in self.unconstrained and task.placement is not None:
             task = replace(task, placement=replace(task.placement, constraints=()))
-            everywhere = replace(task.container.behaviour, paths=(), missing=())  # the fix asks for that
+            # The fix requires its paths on every node.
+            everywhere = replace(task.container.behaviour, paths=(), missing=())
             task = replace(task, container=replace(task.container, behaviour=everywhere))
         if spec.name in self.shared:
             mounts = tuple(
@@ -70,10 +76,10 @@ class Experiment:
         names = {"manager": scenario.managers, "worker": scenario.workers}
         hosts = {host.name: host for host in scenario.hosts}
         nodes: dict[str, Any] = {}
-        for like, role in self.more_nodes:
+        for template, role in self.more_nodes:
             name = next(name for i in count(1) if (name := f"{role[0]}{i}") not in hosts and name not in nodes)
             names[role].append(name)
-            nodes[name] = _keys_of(hosts[like])
+            nodes[name] = _keys_of(hosts[template])
         for name, key, value in self.labels:
             nodes.setdefault(name, {}).setdefault("labels", {})[key] = value
         swarm = {"swarm": {"dispatcher_heartbeat": self.heartbeat}} if self.heartbeat else {}
@@ -81,14 +87,16 @@ class Experiment:
 
 
 def _keys_of(host: HostWords) -> dict[str, Any]:
-    """A node as `cluster: {nodes: ...}` describes it."""
+    """Return a node's settings in the format of `cluster: {nodes: ...}`."""
     keys = {
         "cpus": host.cpus,
         "memory": f"{host.memory}B",
         "labels": dict(host.labels),
         "engine_labels": dict(host.engine_labels),
         "platform": str(host.platform),
-        "generic_resources": [f"{one.kind}={one.count or len(one.names)}" for one in host.generic_resources],
+        "generic_resources": [
+            f"{resource.kind}={resource.count or len(resource.names)}" for resource in host.generic_resources
+        ],
         "plugins": [f"{kind.lower()}:{name}" for kind, name in host.plugins],
     }
     return {key: value for key, value in keys.items() if value}

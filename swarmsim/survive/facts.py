@@ -1,4 +1,7 @@
-"""What the spec of a service and the cluster say about it, as far as diagnoses and fixes depend on that."""
+"""Derives the properties of a service that diagnoses and fixes depend on, from its spec and the cluster.
+
+*Local data* means volumes and host paths that a service writes to and that exist only on its own node.
+"""
 
 from __future__ import annotations
 
@@ -26,12 +29,12 @@ from ..scenario.placeable import constraints_of, eligible, has_host_port, satisf
 from ..scenario.schema import HostWords
 from ..sim.registry import repository
 
-#: Files that a container only reads, although they are often mounted without `:ro`. JSON is also used for data.
+#: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
 _CONFIG_FILES = (
     ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
     ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
 )  # fmt: skip
-#: Folders in a container whose content is deployed with the stack, or can be lost.
+#: Container directories whose content is deployed with the stack or is safe to lose.
 _NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
 _DOCUMENT_ROOT = re.compile(r"/(var/www(/html)?|usr/share/nginx/html|usr/local/apache2/htdocs)/?")
 _DEPLOYED = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
@@ -52,7 +55,7 @@ def _holds_data(mount: Mount, image: str) -> bool:
 
 
 class Facts:
-    """About one service, given by its full name. Missing parts of the spec have Docker's defaults."""
+    """The properties of one service, identified by its full name. Missing parts of the spec get Docker's defaults."""
 
     def __init__(self, scenario: Scenario, name: str) -> None:
         self.scenario = scenario
@@ -64,20 +67,21 @@ class Facts:
         self.update = self.spec.update or UpdateConfig()
         self.rollback = self.spec.rollback or UpdateConfig()
         self.restart = self.spec.task.restart or RestartPolicy()
-        self.replicas = self.spec.mode.replicas if isinstance(self.spec.mode, Replicated) else None  # None: global
+        # None if global or a job.
+        self.replicas = self.spec.mode.replicas if isinstance(self.spec.mode, Replicated) else None
         self.is_job = isinstance(self.spec.mode, ReplicatedJob | GlobalJob)
         self.local_data = local_data(self.container)
         self.has_healthcheck = health_check(self.container) is not None
 
     @property
     def is_single_writer(self) -> bool:
-        """Would a second container of a slot endanger its data? Then it gets no more replicas and no start-first."""
-        on_its_node = bool(self.local_data or self.anonymous_volumes)
-        return on_its_node or (self.replicas == 1 and bool(shared_data(self.container)))
+        """True if a second container could corrupt the data, which rules out more replicas and start-first."""
+        has_local_data = bool(self.local_data or self.anonymous_volumes)
+        return has_local_data or (self.replicas == 1 and bool(shared_data(self.container)))
 
     @cached_property
     def data_sources(self) -> list[str]:
-        """Its local data without configuration files, certificates, logs and caches."""
+        """The local data, excluding configuration files, certificates, logs and caches."""
         mounts = (m for m in self.container.mounts if m.local_data in self.local_data)
         return [m.local_data for m in mounts if _holds_data(m, self.image)]
 
@@ -87,7 +91,7 @@ class Facts:
 
     @property
     def has_volume(self) -> bool:
-        """Has it any place for data? A tmpfs counts, because it says that the data is meant to be lost."""
+        """True if the service has any place for data. A tmpfs counts, because it marks the data as disposable."""
         return bool(self.data_sources or shared_data(self.container)) or any(
             m.is_in_memory and not _NOT_DATA.search(m.target) and not m.target.startswith(("/dev", "/run"))
             for m in self.container.mounts
@@ -95,39 +99,42 @@ class Facts:
 
     @cached_property
     def local_volumes(self) -> list[str]:
-        """The volumes that it mounts and that are known to be local. Any host path could be a network mount."""
+        """The mounted volumes that are known to be local.
+
+        Host paths are excluded, because they could be network mounts.
+        """
         external = external_volumes(self.scenario.stack.of(self.name))
         mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
         plain = (f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device"))
         return [source for source in plain if source in self.local_storage or source in self.local_data]
 
     def may_be_on_the_network(self, source: str) -> bool:
-        """Does the path or name of this local data suggest a network mount?"""
+        """Return whether the path or name of this local data suggests a network mount."""
         mounts = (m for m in self.container.mounts if m.local_data == source and source not in self.local_volumes)
         return any(_NETWORK_PATH.search(f"{m.source} {m.options.get('driver_opts', '')}") for m in mounts)
 
     @property
     def has_only_config_files(self) -> bool:
-        """Is all of its local data configuration files on the host? They belong in `configs`, not on a pinned node."""
-        is_config = (not one.startswith("volume ") and one.endswith(_CONFIG_FILES) for one in self.local_data)
+        """True if all local data is configuration files on the host. These need `configs`, not a pinned node."""
+        is_config = (not source.startswith("volume ") and source.endswith(_CONFIG_FILES) for source in self.local_data)
         return bool(self.local_data) and all(is_config) and not self.anonymous_volumes
 
     @property
     def anonymous_volumes(self) -> list[str]:
-        """Where it mounts volumes without a name. Every task gets new ones."""
+        """The mount points of volumes without a name. Every task gets new, empty ones."""
         return [m.target for m in self.container.mounts if m.type == "volume" and not m.source and not m.read_only]
 
     @cached_property
     def local_storage(self) -> set[str]:
-        """The local volumes and host paths that it mounts, also those that it only reads."""
+        """All mounted local volumes and host paths, including read-only ones."""
         mounts = tuple(replace(m, read_only=False) for m in self.container.mounts if "{{" not in m.source)
         return set(local_data(replace(self.container, mounts=mounts)))
 
     @cached_property
     def neighbours(self) -> list[Facts]:
-        """The other services that must run on its node, because one of the two writes local data that both mount.
+        """The other services that must run on the same node, because both mount local data that one of them writes.
 
-        Services whose constraints keep them apart are meant to have separate copies, and so are global ones.
+        Global services, and services that constraints keep apart, are meant to have separate copies.
         """
         if not self.replicas or not self.local_storage:
             return []
@@ -142,35 +149,35 @@ class Facts:
 
     @property
     def data_group(self) -> list[Facts]:
-        """The service, its neighbours and theirs, sorted by name."""
+        """The service and all its direct and indirect `neighbours`, sorted by name."""
         group = [self]
         for member in group:
-            group += [other for other in member.neighbours if all(other.name != one.name for one in group)]
+            group += [other for other in member.neighbours if all(other.name != known.name for known in group)]
         return sorted(group, key=lambda member: member.name)
 
     @property
     def depends_on_its_node(self) -> bool:
-        """Does it write or read data that other nodes do not have?"""
+        """True if the service reads or writes data that other nodes do not have."""
         return bool(self.data_sources or self.neighbours)
 
     @property
     def starts_first(self) -> bool:
-        """Does an update or a rollback start the new container before it stops the old one?"""
+        """True if an update or a rollback starts the new container before it stops the old one."""
         return UpdateOrder.START_FIRST in (self.update.order, self.rollback.order)
 
     def watches_for(self, time: Micros) -> bool:
-        """Does an update notice a task that fails so long after its start?"""
+        """Return whether an update's `monitor` period notices a task that fails `time` after its start."""
         return (self.update.monitor or DEFAULT_MONITOR) > time
 
     @property
     def startup(self) -> Micros:
-        """How long after its start a container may fail its health probes."""
+        """The time after its start during which a container may fail its health probes."""
         behaviour = self.container.behaviour
         return (behaviour.health or behaviour.listen)[1]
 
     @property
     def is_unhealthy_at_first(self) -> bool:
-        """Can its health check give up before the program has started?"""
+        """True if the health check can mark a container unhealthy before the program has started."""
         check = health_check(self.container)
         return check is not None and first_verdict(check, self.startup).health is Health.UNHEALTHY
 
@@ -184,27 +191,27 @@ class Facts:
 
     @property
     def uses_host_network(self) -> bool:
-        """Then two of its containers on one node compete for a port, which the scheduler does not know."""
+        """True for host networking. Two containers on one node then compete for a port, unknown to the scheduler."""
         return any(network.target == "host" for network in self.spec.task.networks)
 
     @cached_property
     def matching(self) -> list[HostWords]:
-        """The nodes that satisfy its constraints."""
+        """The nodes that satisfy the service's constraints."""
         constraints = constraints_of(self.spec)
         return [] if constraints is None else [host for host in self.scenario.hosts if satisfies(host, constraints)]
 
     @cached_property
     def eligible(self) -> list[HostWords]:
-        """Those of them that are active."""
+        """The matching nodes whose availability is active."""
         return eligible(self.matching, ())
 
     @property
     def is_confined(self) -> bool:
-        """Do its constraints leave it a single node?"""
+        """True if the constraints allow only one node."""
         return len(self.eligible) == 1 and bool(self.placement.constraints)
 
     @property
     def capacity(self) -> int | None:
-        """How many of its tasks fit on the eligible nodes at once, if host ports or a limit per node restrict that."""
+        """The number of tasks that fit on the eligible nodes, or None without a host port or per-node limit."""
         per_node = tasks_per_node(self.spec)
         return per_node * len(self.eligible) if per_node else None

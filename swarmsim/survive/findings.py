@@ -1,4 +1,7 @@
-"""One stack under all its failures, and the problems of all trials grouped by cause, worst first."""
+"""Runs one stack under all its failures (a *survey*), and groups the problems by cause, worst first.
+
+A *trial* is one run with one failure and one seed. A *finding* is a cause, with a *symptom* for each affected service.
+"""
 
 from __future__ import annotations
 
@@ -19,13 +22,13 @@ from .roles import roles
 from .runs import judge, run_patiently, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, Trial
 
-#: Identifies one service's part in a finding.
+#: Identifies a symptom by its cause and service.
 Key = tuple[Cause, str]
 
 
 @dataclass
 class Hit:
-    """One service's part in a finding: its worst problem with that cause, and all failures that showed the cause."""
+    """The effect of one cause on one service: its worst problem, and the names of all failures that showed it."""
 
     problem: ServiceProblem
     trial: Trial
@@ -39,12 +42,12 @@ class Hit:
 
     @property
     def kind(self) -> str:
-        """Of the worst failure."""
+        """The kind of the worst failure."""
         return kind_of(self.trial.failure).word
 
     @property
     def rank(self) -> tuple[bool, bool, tuple[Micros, ...]]:
-        """Greater is worse. The basic failures come before the compound ones, which only make an outage longer."""
+        """A sort key; greater is worse. Basic failures outrank compound ones, which only make an outage longer."""
         return self.problem in self.trial.failing, kind_of(self.trial.failure).decides, self.problem.weight
 
 
@@ -57,16 +60,16 @@ class SurveyFinding:
 
     @property
     def fails(self) -> bool:
-        return any(hit.fails for hit in self.hits)
+        return any(symptom.fails for symptom in self.hits)
 
     @property
     def is_generic(self) -> bool:
-        """Is it about a default of Docker, which most services of most stacks have?"""
+        """True if the cause is a Docker default, which applies to most services in most stacks."""
         return self.cause in (Cause.NO_HEALTHCHECK, Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT)
 
     @property
     def order(self) -> tuple[bool, int, int]:
-        """Failures come before warnings. Within each: data, lasting outages, quorum, outages that end, releases."""
+        """A sort key: failures before warnings, then data, permanent outages, quorum, temporary outages, releases."""
         worst = self.hits[0]
         lasting = worst.problem.severe and kind_of(worst.trial.failure).decides
         tiers = {Category.DATA: 0, Category.OUTAGE: 1 if lasting else 3, Category.QUORUM: 2, Category.RELEASE: 4}
@@ -74,59 +77,64 @@ class SurveyFinding:
 
 
 def hits_of(trials: Iterable[Trial]) -> dict[Key, Hit]:
-    hits: dict[Key, Hit] = {}
+    symptoms: dict[Key, Hit] = {}
     for trial in trials:
         for problem in trial.problems:
             new = Hit(problem, trial)
-            hit = hits.setdefault(new.key, new)
-            if new.rank > hit.rank:
-                hit.problem, hit.trial = problem, trial
-            hit.failures[trial.failure] = None
-            hit.fails = hit.fails or problem in trial.failing
-    return hits
+            symptom = symptoms.setdefault(new.key, new)
+            if new.rank > symptom.rank:
+                symptom.problem, symptom.trial = problem, trial
+            symptom.failures[trial.failure] = None
+            symptom.fails = symptom.fails or problem in trial.failing
+    return symptoms
 
 
-def grouped(hits: Iterable[Hit]) -> list[SurveyFinding]:
+def grouped(symptoms: Iterable[Hit]) -> list[SurveyFinding]:
     by_cause: dict[Cause, list[Hit]] = {}
-    for hit in sorted(hits, key=lambda hit: (hit.fails, hit.baseline != "unchanged", hit.rank), reverse=True):
-        by_cause.setdefault(hit.problem.cause, []).append(hit)
-    return sorted((SurveyFinding(cause, found) for cause, found in by_cause.items()), key=lambda finding: finding.order)
+    for symptom in sorted(
+        symptoms, key=lambda symptom: (symptom.fails, symptom.baseline != "unchanged", symptom.rank), reverse=True
+    ):
+        by_cause.setdefault(symptom.problem.cause, []).append(symptom)
+    return sorted((SurveyFinding(cause, group) for cause, group in by_cause.items()), key=lambda finding: finding.order)
 
 
 @dataclass
 class Survey:
-    """A stack's deployment, and the failures that were tried on it. None is tried unless the stack comes up."""
+    """The results of deploying a stack and trying failures on it. No failure is tried unless the stack comes up."""
 
     scenario: Scenario
+    #: The deployment without any failure.
     start: Trial
-    ready_after: Micros | None  # None: the stack does not come up
+    ready_after: Micros | None  # None if the stack does not come up
     rows: list[FailureTrials] = field(default_factory=list)
 
     @property
     def trials(self) -> list[Trial]:
-        """The deployment counts as a trial only if it fails."""
+        """All trials with a failure, or just the deployment if the stack does not come up."""
         return [trial for row in self.rows for trial in row.trials] if self.ready_after is not None else [self.start]
 
     @cached_property
     def hits(self) -> dict[Key, Hit]:
-        """Without the accepted ones, and without those that say nothing beyond the table of services."""
-        found = hits_of(self.trials)
-        kept = (hit for hit in found.values() if not hit.problem.accepted)
-        return {hit.key: hit for hit in kept if hit.fails or not self._is_noise(hit.key, found)}
+        """The symptoms to report, without accepted ones and those that add nothing to the table of services."""
+        unfiltered = hits_of(self.trials)
+        kept = (symptom for symptom in unfiltered.values() if not symptom.problem.accepted)
+        return {
+            symptom.key: symptom for symptom in kept if symptom.fails or not self._is_noise(symptom.key, unfiltered)
+        }
 
-    def _is_noise(self, key: Key, hits: Mapping[Key, Hit]) -> bool:
-        """A warning that is part of a worse finding, or about a short outage that the service's role implies."""
+    def _is_noise(self, key: Key, symptoms: Mapping[Key, Hit]) -> bool:
+        """Return whether a warning is part of a worse finding, or is a short outage that the service's role implies."""
         cause, name = key
         if cause is Cause.SHORT_MONITOR:
-            return (Cause.NO_ROLLBACK, name) in hits
+            return (Cause.NO_ROLLBACK, name) in symptoms
         if cause in (Cause.ONE_REPLICA, Cause.STOP_FIRST):
             role = roles(self.scenario)[name]
             return role.role is Role.SINGLETON and role.runs_alone
         if cause is not Cause.ONE_WRITER:
             return False
-        facts, loss = Facts(self.scenario, name), hits.get((Cause.EMPTY_VOLUME, name))
+        facts, loss = Facts(self.scenario, name), symptoms.get((Cause.EMPTY_VOLUME, name))
         is_cache = roles(self.scenario)[name].store == "cache" and not facts.has_volume
-        cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in hits)
+        cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in symptoms)
         return cannot_be_shortened or (loss is not None and loss.problem.severe and not loss.problem.accepted)
 
     @cached_property
@@ -135,23 +143,23 @@ class Survey:
 
     @cached_property
     def accepted(self) -> list[SurveyFinding]:
-        return grouped(hit for hit in hits_of(self.trials).values() if hit.problem.accepted)
+        return grouped(symptom for symptom in hits_of(self.trials).values() if symptom.problem.accepted)
 
     @property
     def counts(self) -> dict[Category, int]:
-        return {category: sum(one.cause.category is category for one in self.findings) for category in Category}
+        return {category: sum(finding.cause.category is category for finding in self.findings) for category in Category}
 
 
 @dataclass(frozen=True)
 class Surveyor:
-    """How stacks are surveyed. `choose` picks the failures for a stack whose tasks have been placed."""
+    """Runs surveys with fixed settings. `choose` picks the failures once the stack's tasks have been placed."""
 
     seeds: Sequence[int]
     policy: Policy
     choose: Callable[[Scenario, Placement], list[Failure]]
     progress: Callable[[int, int], None] = lambda done, total: None
     jobs: int | None = None
-    all_seeds: bool = True  # False: the kinds that only warn are tried with the first seed only
+    all_seeds: bool = True  # if False, failures that can only cause warnings get just the first seed
 
     def survey(
         self,
@@ -159,9 +167,10 @@ class Surveyor:
         spec_of: Callable[[str], RunSpec] | None = None,
         scenario: Scenario | None = None,
     ) -> Survey:
-        """`load` must be picklable; `scenario` is what it returns, if the caller has that already.
+        """Deploy the stack, then try the chosen failures.
 
-        `spec_of` gives the spec of the stack with a failure. Without it, the trials have no command that repeats them.
+        `load` must be picklable. Pass `scenario` if it is already loaded. `spec_of` returns the `RunSpec` for a
+        failure; without it, the trials have no command that repeats them.
         """
         scenario = scenario or load()
         spec_of = spec_of or (
@@ -174,10 +183,12 @@ class Surveyor:
             start.state = "FAIL"
             start.lines = _why_not_up(start, first)
             return Survey(scenario, start, None)
-        tried = self.choose(scenario, _placement(first))
-        once = () if self.all_seeds else {one.name for one in tried if not kind_of(one.name).decides}
-        runs = try_all(load, tried, self.seeds, spec_of, self.policy, self.progress, self.jobs, once)
-        rows = list(runs) if tried else []
+        failures = self.choose(scenario, _placement(first))
+        single_seed = (
+            () if self.all_seeds else {failure.name for failure in failures if not kind_of(failure.name).decides}
+        )
+        runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, single_seed)
+        rows = list(runs) if failures else []
         serving = (times[0].since for times in first.history.services.served.values())
         return Survey(scenario, start, max(first.history.entries.steady_at, *serving, 0), rows)
 

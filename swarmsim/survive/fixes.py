@@ -1,7 +1,8 @@
-"""The changes that are proposed for each cause, in the order in which they are tried.
+"""Proposes fixes for each cause of an outage, in the order in which they should be tried.
 
-A fix is *written* if a Compose override can express it and it is safe for the service's role. Other fixes are
-tested with an `Experiment` and left to the user. A fix with neither is advice.
+There are three kinds of fix. A *written* fix goes into the Compose override file, because it can be expressed there and
+is safe for the service's role. A *manual* fix is tested with a `FixExperiment`, but left to the user. *Advice* is
+neither written nor tested.
 """
 
 from __future__ import annotations
@@ -30,12 +31,12 @@ from .roles import roles
 from .trial import ServiceProblem
 
 S: Micros = 1_000_000
-#: What can come to light once a service no longer stays down for another reason.
+#: Causes that can appear once a service no longer stays down for another reason.
 _UNCOVERED = (
     Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD, Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM,
     Cause.EMPTY_VOLUME, Cause.STALE_WRITER, Cause.SLOW_RECOVERY, Cause.SLOW_ROLLBACK, Cause.DEPENDENCY,
 )  # fmt: skip
-#: What stopping the old container first can cause.
+#: Causes that can result from stopping the old container first.
 _GAPS = (Cause.STOP_FIRST, Cause.ONE_WRITER, Cause.PINNED, Cause.SLOW_ROLLBACK, Cause.SLOW_RECOVERY)
 _COPY = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|[-_.\d]")
 KEEPS_NEW_DATA = "a rollback does not undo changes to the data, and the old version may not start on them"
@@ -43,15 +44,17 @@ KEEPS_NEW_DATA = "a rollback does not undo changes to the data, and the old vers
 
 @dataclass(frozen=True)
 class Fix:
-    """One change. `introduces`: the findings that the service may have afterwards; `trade_off` says so in words."""
+    """One proposed change."""
 
     change: str
     where: origin.Location | None = None
     settings: tuple[Setting, ...] = ()
     experiment: Experiment | None = None
+    #: Explains `introduces` to the user.
     trade_off: str = ""
+    #: The findings that the service may have afterwards.
     introduces: tuple[Cause, ...] = ()
-    label: tuple[str, str] | None = None  # the node and the label that it needs, in a cluster that the user has given
+    label: tuple[str, str] | None = None  # a node and the label that it needs, if the user supplied the cluster
     owner: str = ""  # the services whose node must get that label
     confirm: str = ""  # what the user must check before applying a manual fix
     cause: Cause = Cause.NO_RECOVERY
@@ -70,38 +73,38 @@ class Fix:
 
 
 def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) -> Iterator[Fix]:
-    """The fixes for a problem of `current`, which is the `original` stack with the fixes that were applied so far."""
+    """Yield the fixes for a problem of `current`, which is the `original` stack plus the fixes applied so far."""
     if problem.cause in _OF_THE_CLUSTER:
-        found = _OF_THE_CLUSTER[problem.cause](problem, current)
+        fixes = _OF_THE_CLUSTER[problem.cause](problem, current)
     else:
-        found = _OF_A_SERVICE[problem.cause](_Service(problem, original, current))
-    for fix in found:
+        fixes = _OF_A_SERVICE[problem.cause](_Service(problem, original, current))
+    for fix in fixes:
         stack = original.stack.of(problem.service)
-        needed = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written or fix.confirm else ""
-        if needed:
-            fix = _manual(replace(fix, change=f'{fix.change}, which needs version: "{needed}"'))
+        min_version = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written or fix.confirm else ""
+        if min_version:
+            fix = _manual(replace(fix, change=f'{fix.change}, which needs version: "{min_version}"'))
         if stack.name != original.stack.name:
             fix = _in_another_stack(fix, stack.name)
         yield replace(fix, cause=problem.cause, service=problem.service)
 
 
 def _manual(fix: Fix, confirm: str = "") -> Fix:
-    """The same change, tested but left to the user."""
+    """Turn a fix into a manual one, which is tested but not written to the override."""
     labels = () if fix.label is None else ((*fix.label, "true"),)
     return replace(fix, experiment=Experiment(settings=fix.settings, labels=labels), confirm=confirm or fix.confirm)
 
 
 def _in_another_stack(fix: Fix, stack: str) -> Fix:
-    """The override is for the first stack only. In the others, only the keys of services can be tested."""
+    """Adapt a fix for a secondary stack. The override covers only the first, and only service keys can be tested."""
     experiment = _manual(fix).experiment if fix.is_written else fix.experiment
     if experiment is None or any(path[0] != "services" for path, _ in experiment.settings):
         return replace(fix, settings=(), experiment=None)
-    elsewhere = tuple((stack, setting) for setting in experiment.settings)
-    return replace(fix, experiment=replace(experiment, settings=(), elsewhere=elsewhere))
+    other_settings = tuple((stack, setting) for setting in experiment.settings)
+    return replace(fix, experiment=replace(experiment, settings=(), elsewhere=other_settings))
 
 
 class _Service:
-    """Proposes fixes for one service. Each method yields the fixes that apply to the service as it is `now`."""
+    """Proposes fixes for one service. Each public method yields the applicable fixes for one `Cause`."""
 
     def __init__(self, problem: ServiceProblem, original: Scenario, current: Scenario) -> None:
         self.problem = problem
@@ -126,9 +129,11 @@ class _Service:
 
     @property
     def _may_be_one_off(self) -> bool:
-        """A task that ends by itself, or is never restarted, must not be run twice."""
-        rarely = self.written.restart.condition is RestartCondition.NONE or (self.now.restart.delay or 0) >= LONG_DELAY
-        return rarely or self.behaviour.run is not None or self.role.role is Role.JOB
+        """True if the task may run only once: it exits on its own or is rarely restarted. It must not run twice."""
+        rarely_restarted = (
+            self.written.restart.condition is RestartCondition.NONE or (self.now.restart.delay or 0) >= LONG_DELAY
+        )
+        return rarely_restarted or self.behaviour.run is not None or self.role.role is Role.JOB
 
     @property
     def _is_server(self) -> bool:
@@ -140,7 +145,7 @@ class _Service:
 
     # -- steps that several causes share --
     def _second_container(self, fix: Fix) -> Iterator[Fix]:
-        """Written for a stateless service, manual where that is not certain, and otherwise not proposed."""
+        """Yield a fix that adds a container: written if the service is stateless, manual if unsure, otherwise not."""
         role = self.role
         if self._may_be_one_off:
             return
@@ -154,23 +159,23 @@ class _Service:
             yield _manual(replace(fix, trade_off=""), "it takes a lock, or two instances do all its work twice")
 
     def _replicas(self, count: int) -> Iterator[Fix]:
-        now = self.now
-        fits = len(now.eligible) > 1 and (now.capacity is None or now.capacity >= count)
-        if now.replicas is None or now.replicas >= count or not fits or now.depends_on_its_node:
+        current = self.now
+        fits = len(current.eligible) > 1 and (current.capacity is None or current.capacity >= count)
+        if current.replicas is None or current.replicas >= count or not fits or current.depends_on_its_node:
             return
         trade_off = "the application must work with several instances"
         introduces: tuple[Cause, ...] = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
-        if now.capacity is not None and len(now.eligible) <= count:
+        if current.capacity is not None and len(current.eligible) <= count:
             trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
         yield from self._second_container(self._set("deploy.replicas", count, trade_off, introduces))
 
     def _start_first(self) -> Iterator[Fix]:
-        now = self.now
-        has_room = now.capacity is None or (now.replicas is not None and now.capacity > now.replicas)
-        unchanged = now.update.order is self.written.update.order is UpdateOrder.STOP_FIRST
-        if unchanged and has_room and not now.uses_host_network:
+        current = self.now
+        has_room = current.capacity is None or (current.replicas is not None and current.capacity > current.replicas)
+        unchanged = current.update.order is self.written.update.order is UpdateOrder.STOP_FIRST
+        if unchanged and has_room and not current.uses_host_network:
             trade_off = "the old and the new version run side by side"
-            introduces = () if now.has_healthcheck else (Cause.NO_HEALTHCHECK,)
+            introduces = () if current.has_healthcheck else (Cause.NO_HEALTHCHECK,)
             fix = self._set("deploy.update_config.order", "start-first", trade_off, introduces)
             yield from self._second_container(fix)
 
@@ -185,13 +190,17 @@ class _Service:
             yield self._set("deploy.update_config.parallelism", 1, "updates take longer")
 
     def _one_per_node(self, spare: int) -> Iterator[Fix]:
-        now = self.now
-        if now.replicas and now.placement.max_replicas != 1 and len(now.eligible) >= now.replicas + spare:
+        current = self.now
+        if (
+            current.replicas
+            and current.placement.max_replicas != 1
+            and len(current.eligible) >= current.replicas + spare
+        ):
             trade_off = "a replica stays pending when no node is free"
             yield self._set("deploy.placement.max_replicas_per_node", 1, trade_off, () if spare else (Cause.NO_ROOM,))
 
     def _probe_sooner(self) -> Iterator[Fix]:
-        """During `start_period`, the probes come every 5 s instead of once per `interval`."""
+        """Propose a `start_period`, during which probes run every 5 s instead of once per `interval`."""
         check = self.now.container.healthcheck
         if check is not None and self.now.has_healthcheck and not check.start_period:
             if (check.interval or 30 * S) >= 10 * S:
@@ -199,7 +208,7 @@ class _Service:
                 yield self._set("healthcheck.start_period", period, "this needs Docker Engine 25 or later")
 
     def _restart_sooner(self) -> Iterator[Fix]:
-        """Not with `max_attempts`, which would be used up sooner."""
+        """Propose a shorter restart delay, unless that would use up `max_attempts` sooner."""
         policy = self.now.restart
         if (
             (5 * S if policy.delay is None else policy.delay) > S
@@ -210,11 +219,11 @@ class _Service:
 
     @property
     def _start_period(self) -> int:
-        """Half as much again as the start takes, in seconds, rounded up to a multiple of ten."""
+        """1.5 times the startup time, in seconds, rounded up to a multiple of ten."""
         return math.ceil(1.5 * self.now.startup / (10 * S)) * 10
 
     def _pin(self, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Fix]:
-        """Tie the service to one node, together with the services that use the same local data."""
+        """Pin the service to one node, together with the services that use the same local data."""
         group = self.now.data_group
         nodes = [host for host in self.now.eligible if all(host in member.eligible for member in group)]
         if self.now.is_confined or not nodes or any(member.replicas != 1 for member in group):
@@ -227,9 +236,13 @@ class _Service:
             confirm = f"{where} is on a local disk; if all nodes mount it, write {self._shared_setting} instead"
         pinned = next((member for member in self.written.data_group if member.is_confined), None)
         if pinned is not None:
-            constraints = [one for one in pinned.placement.constraints if one not in self.now.placement.constraints]
-            if own := [source for source in self.now.data_sources if source not in pinned.local_storage]:
-                confirm = confirm or f"that node has {both(own)}"
+            constraints = [
+                constraint
+                for constraint in pinned.placement.constraints
+                if constraint not in self.now.placement.constraints
+            ]
+            if extra_data := [source for source in self.now.data_sources if source not in pinned.local_storage]:
+                confirm = confirm or f"that node has {both(extra_data)}"
         else:
             name = next(iter(volumes), group[0].name).removeprefix("volume ")
             node = min(nodes, key=lambda host: (host.role == "manager", len(host.labels))).name
@@ -245,9 +258,12 @@ class _Service:
         yield _manual(fix, confirm) if confirm else fix
 
     def _owner(self, volumes: list[str]) -> str:
-        """Whose node has these volumes. A job only prepares them, and services that run apart each have a copy."""
+        """Name the services whose node has these volumes.
+
+        Jobs only prepare a volume, so they are named last. Services on different nodes each have their own copy.
+        """
         role = roles(self.written.scenario)
-        writers = [one.name for one in self.now.data_group if set(one.data_sources) & set(volumes)]
+        writers = [member.name for member in self.now.data_group if set(member.data_sources) & set(volumes)]
         writers = [name for name in writers if role[name].role is not Role.JOB] or writers
         stores = [name for name in writers if role[name].store]
         names = [self.stack.short(name) for name in stores or writers]
@@ -259,8 +275,8 @@ class _Service:
         return f"x-sim: {{shared: [{', '.join(sources)}]}}"
 
     def healthcheck(self) -> Iterator[Fix]:
-        given = self.now.container.healthcheck
-        if given is not None and given.test[:1] == ("NONE",):  # another file cannot undo that
+        configured = self.now.container.healthcheck
+        if configured is not None and configured.test[:1] == ("NONE",):  # an override file cannot undo this
             yield self._advice("enable the healthcheck", "healthcheck")
         elif not self.now.has_healthcheck:
             start_period = f"{self.behaviour.listen[1] // S + 10}s"
@@ -278,7 +294,7 @@ class _Service:
         yield self._advice("run a second replica if the application allows it", "deploy.replicas")
 
     def one_writer(self) -> Iterator[Fix]:
-        """The stack file can only shorten this outage. That is beside the point while the data can still be lost."""
+        """Propose ways to shorten the outage, which cannot be avoided. Skip them while the data can still be lost."""
         accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(origin.accepted(self.stack, self.name))
         if not self.now.local_data or accepts_loss:
             yield from self._probe_sooner()
@@ -287,7 +303,7 @@ class _Service:
         yield self._advice("let the application replicate to a standby service with its own volume", "volumes")
 
     def cluster_down(self) -> Iterator[Fix]:
-        """Swarm updates all services of a stack at once, and waits for a task only as long as it is told to."""
+        """Propose ways to keep the quorum. Swarm updates all services in parallel, and waits only as configured."""
         if self.problem.subject != "update":
             yield from self._one_per_node(spare=0)
             yield self._advice("give each member a node and a zone of its own", "deploy.placement")
@@ -299,14 +315,14 @@ class _Service:
             yield self._advice("set update_config.delay to the time that a member needs to rejoin", "deploy")
 
     def not_spread(self) -> Iterator[Fix]:
-        now, label = self.now, self.problem.subject
-        if label and now.replicas and f"node.labels.{label}" not in now.placement.preferences:
+        current, label = self.now, self.problem.subject
+        if label and current.replicas and f"node.labels.{label}" not in current.placement.preferences:
             fix = self._set("deploy.placement.preferences", [{"spread": f"node.labels.{label}"}])
             yield replace(fix, change=f"preferences: [spread: node.labels.{label}]")
         if not label:
             yield from self._one_per_node(spare=1)
-            yield from self._replicas(len(now.scenario.managers) // 2 + 2) if len(now.eligible) > 2 else ()
-        if not label and now.replicas and len(now.eligible) <= now.replicas:
+            yield from self._replicas(len(current.scenario.managers) // 2 + 2) if len(current.eligible) > 2 else ()
+        if not label and current.replicas and len(current.eligible) <= current.replicas:
             yield from self.no_room()
         yield self._advice(f"allow nodes with another {label}" if label else "add replicas", "deploy.placement")
 
@@ -320,7 +336,7 @@ class _Service:
         yield self._advice("make room for a second container, then use order: start-first", "deploy.update_config")
 
     def slow_recovery(self) -> Iterator[Fix]:
-        """The subject is the longest part of the outage. Every outage ends with a wait for the first probe."""
+        """Shorten the longest phase of the outage, named by `subject`, and the final wait for the first probe."""
         if self.problem.subject == "update":
             yield from self._start_first()
         yield from self._probe_sooner()
@@ -337,7 +353,7 @@ class _Service:
         yield self._advice("shorten the start of the application, or raise --within")
 
     def _restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Fix:
-        """A `restart_policy` replaces the service's `restart:`, so the condition is always given."""
+        """Set a key of `restart_policy`. This replaces the service's `restart:`, so keep the condition as well."""
         fix = self._set(f"deploy.restart_policy.{key}", value, trade_off, introduces)
         if key == "condition" or self.now.restart.condition is RestartCondition.ANY:
             return fix
@@ -359,7 +375,7 @@ class _Service:
         )
 
     def clean_exit(self) -> Iterator[Fix]:
-        """Several replicas alone are no evidence, because batch workers exit when they are done."""
+        """Propose `condition: any`. Several replicas do not prove that it is safe, because batch workers exit too."""
         fix = self._restart_policy("condition", "any", "it is also restarted after exit code 0", _UNCOVERED)
         listens = self.role.store or self.now.has_healthcheck or self.now.has_ports
         yield fix if listens and not self._may_be_one_off else _manual(fix, "it is not meant to finish")
@@ -376,7 +392,7 @@ class _Service:
         yield self._advice(text, "healthcheck")
 
     def restart_delay(self) -> Iterator[Fix]:
-        """Not written: a long delay is often what schedules a periodic task."""
+        """Propose a shorter delay, but never write it, because a long delay often schedules a periodic task."""
         if self.behaviour.run is not None:
             text = "if this delay is the task's schedule, add x-sim: {accept: restart-delay}; otherwise shorten it"
             yield self._advice(text, "deploy.restart_policy.delay")
@@ -405,44 +421,52 @@ class _Service:
 
     @property
     def _has_a_twin(self) -> bool:
-        """Is the same store pinned to another node, under a name that suggests replication?"""
+        """True if the same data store is also pinned to another node, under a name that suggests replication."""
         scenario = self.written.scenario
         family = [name for name, role in roles(scenario).items() if role.family and role.family == self.role.family]
         stems = {name: _COPY.sub("", self.stack.short(name)) for name in family}
         others = (Facts(scenario, name) for name in family if stems[name] == stems[self.name])
-        return any(one.is_confined and one.data_sources and one.eligible != self.written.eligible for one in others)
+        return any(
+            other.is_confined and other.data_sources and other.eligible != self.written.eligible for other in others
+        )
 
     def one_node(self) -> Iterator[Fix]:
-        now = self.now
-        unavailable = [host.name for host in now.matching if host not in now.eligible]
+        current = self.now
+        unavailable = [host.name for host in current.matching if host not in current.eligible]
         if unavailable:
             yield from (
                 replace(fix, change=f"make {unavailable[0]} available, or {fix.change}") for fix in self.no_room()
             )
-        if all(text.strip().lower().startswith("node.role") for text in now.placement.constraints):
+        if all(text.strip().lower().startswith("node.role") for text in current.placement.constraints):
             yield from self.no_room()
-        change = f"allow a second node instead of only {both(now.placement.constraints)}"
+        change = f"allow a second node instead of only {both(current.placement.constraints)}"
         fix = Fix(change, self._at("deploy.placement.constraints"), (), Experiment(unconstrained=(self.name,)))
-        paths = own_host_paths(now)
+        paths = own_host_paths(current)
         yield replace(fix, confirm=f"the other node has {both(paths, 2)}") if paths else fix
 
     def no_room(self) -> Iterator[Fix]:
-        now = self.now
-        like = min(now.eligible, key=lambda host: host.role == "manager", default=None)
-        if like is None:
+        current = self.now
+        template = min(current.eligible, key=lambda host: host.role == "manager", default=None)
+        if template is None:
             return
         where = self._at("deploy.placement")
-        if like.role == "manager" and now.placement.constraints:
-            fix = next(_more_managers(self.problem, now.scenario, like.name))
+        if template.role == "manager" and current.placement.constraints:
+            fix = next(_more_managers(self.problem, current.scenario, template.name))
             yield replace(fix, where=where)
         else:
-            yield Fix(f"add a worker like {like.name}", where, (), Experiment(more_nodes=((like.name, "worker"),)))
+            yield Fix(
+                f"add a worker like {template.name}", where, (), Experiment(more_nodes=((template.name, "worker"),))
+            )
 
     def no_address(self) -> Iterator[Fix]:
         scenario = self.now.scenario
         targets = {network.target for network in self.now.spec.task.networks}
-        mine = [network for network in scenario.stack.networks if network.name in targets]
-        network = max(mine, key=lambda one: _addresses_needed(scenario, one) / _addresses_in(one), default=None)
+        attached = [network for network in scenario.stack.networks if network.name in targets]
+        network = max(
+            attached,
+            key=lambda candidate: _addresses_needed(scenario, candidate) / _addresses_in(candidate),
+            default=None,
+        )
         keys = origin.network_keys(self.stack, network.name) if network is not None else None
         if network is None or keys is None or 2 * _addresses_needed(scenario, network) <= _addresses_in(network):
             yield self._advice("create the network again with a larger subnet", "networks")
@@ -470,8 +494,8 @@ class _Service:
 
     def _missing_path(self) -> Iterator[Fix]:
         for path in own_host_paths(self.now):
-            if lacking := [host.name for host in self.now.eligible if self.behaviour.lacks(host.name, path)]:
-                text = f"copy {path} to {both(lacking, 3)}, move it to configs, or keep the service off those nodes"
+            if hosts := [host.name for host in self.now.eligible if self.behaviour.lacks(host.name, path)]:
+                text = f"copy {path} to {both(hosts, 3)}, move it to configs, or keep the service off those nodes"
                 yield self._advice(text, "volumes")
 
     def see_the_run(self) -> Iterator[Fix]:
@@ -525,12 +549,12 @@ class _Service:
         yield self._advice("give each replica a volume or a node of its own", "volumes")
 
     def two_instances(self) -> Iterator[Fix]:
-        """The file asks for start-first, so only the user's own word overrides it."""
+        """Propose stop-first. The file asks for start-first, so write this only if the user declared the role."""
         fixes = self._stop_first()
         yield from fixes if self.role.declared else (_manual(fix, "it must not run twice") for fix in fixes)
 
     def stale_writer(self) -> Iterator[Fix]:
-        """Pinning is not written: it gives up the failover that the shared storage is there for."""
+        """Propose pinning as a manual fix only, because it gives up the failover that shared storage provides."""
         if self.problem.subject == "nodes":
             yield from map(_manual, self._pin("its node becomes a single point of failure"))
         yield self._advice("let the application lock its data, then add x-sim: {accept: stale-writer}", "volumes")
@@ -544,7 +568,7 @@ class _Service:
             if self.now.rollback.order is UpdateOrder.START_FIRST and not self.role.may_run_twice:
                 order = self._set("deploy.rollback_config.order", "stop-first")
                 fix = fix.together_with(order)
-            # The update has begun to stop the next slot by then, and the rollback does not wait for that container.
+            # By then the update is already stopping the next slot, and the rollback does not wait for that container.
             overlaps = self.now.replicas not in (0, 1) and not self.role.may_run_twice
             yield _manual(fix, "a replica may start while its old container is still stopping") if overlaps else fix
         if self.now.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
@@ -592,7 +616,7 @@ class _Service:
 
 
 def _addresses_needed(scenario: Scenario, network: NetworkSpec) -> int:
-    """A virtual IP for each service, an address for each task, and one for each node that runs any of them."""
+    """Count a virtual IP for each service, an address for each task, and one for each node that runs a task."""
     attached = [
         name for name, spec in scenario.services.items() if network.name in (n.target for n in spec.task.networks)
     ]
@@ -607,22 +631,22 @@ def _addresses_in(network: NetworkSpec) -> int:
 
 
 def _free_subnet(scenario: Scenario, network: NetworkSpec) -> str:
-    """Four times as large as needed, which leaves room for updates and for tasks on dead nodes."""
+    """Pick a subnet four times as large as needed, which leaves room for updates and for tasks on dead nodes."""
     prefix = max(12, min(22, 32 - (4 * _addresses_needed(scenario, network)).bit_length()))
     networks = list(scenario.stack.networks)
-    used = [ipaddress.ip_network(pool.subnet, strict=False) for one in networks for pool in one.ipam if pool.subnet]
+    used = [ipaddress.ip_network(pool.subnet, strict=False) for spec in networks for pool in spec.ipam if pool.subnet]
     candidates = list(ipaddress.IPv4Network("10.128.0.0/9").subnets(new_prefix=min(prefix, 16)))
-    own = candidates[networks.index(network) % len(candidates) :]  # so that two networks never get the same
+    choices = candidates[networks.index(network) % len(candidates) :]  # start at a different subnet for each network
     taken = [other for other in used if isinstance(other, ipaddress.IPv4Network)]
-    free = next((one for one in own if not any(map(one.overlaps, taken))), own[0])
+    free = next((subnet for subnet in choices if not any(map(subnet.overlaps, taken))), choices[0])
     return f"{free.network_address}/{prefix}"
 
 
-def _more_managers(problem: ServiceProblem, scenario: Scenario, like: str = "") -> Iterator[Fix]:
-    """The next odd number: an even one tolerates no more failures than the odd one below it."""
-    like = like or scenario.managers[-1]
+def _more_managers(problem: ServiceProblem, scenario: Scenario, template: str = "") -> Iterator[Fix]:
+    """Propose the next odd number of managers. An even number tolerates no more failures than one fewer."""
+    template = template or scenario.managers[-1]
     count = max(3, len(scenario.managers) + 1 | 1)
-    experiment = Experiment(more_nodes=((like, "manager"),) * (count - len(scenario.managers)))
+    experiment = Experiment(more_nodes=((template, "manager"),) * (count - len(scenario.managers)))
     yield Fix(f"run {count} managers instead of {len(scenario.managers)}", None, (), experiment)
 
 

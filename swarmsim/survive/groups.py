@@ -1,4 +1,4 @@
-"""Judges the members of a cluster as a whole: it serves while a majority of them does."""
+"""Measures the downtime of a clustered application, such as etcd, which is up while most of its members are up."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .roles import roles
 
 
 def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
-    """The longest time in which at most half of the `size` members served. `group` are their services."""
+    """Return the longest time in which at most half of the `size` members were up. `group` names their services."""
     missing = [period for name in group for period in _missing(history, name, size if len(group) == 1 else 1)]
     edges = sorted({at for period in missing for at in period})
     lost: list[Period] = []
@@ -31,22 +31,22 @@ def without_quorum(history: History, group: Sequence[str], size: int, impacts: M
 
 
 def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
-    """For each affected service whose replicas form a cluster, when it had no quorum."""
+    """Return the time without quorum for each affected service whose replicas form a cluster."""
     members = (Facts(result.scenario, name) for name, role in roles(result.scenario).items() if role.group == (name,))
     return {
-        one.name: without_quorum(result.history, [one.name], one.replicas or len(one.eligible), impacts)
-        for one in members
-        if one.name in impacts
+        facts.name: without_quorum(result.history, [facts.name], facts.replicas or len(facts.eligible), impacts)
+        for facts in members
+        if facts.name in impacts
     }
 
 
 def _missing(history: History, service: str, size: int) -> Iterator[Period]:
-    """A period for each member that does not serve."""
+    """Yield each period of downtime once for every member that was down in it."""
     downtime = history.downtime[service]
     if size == 1:
         yield from downtime.down_periods
         return
     levels = history.services.by_name[service].levels
-    for level, until in zip(levels, [*(one.at for one in levels[1:]), history.end], strict=True):
+    for level, until in zip(levels, [*(later.at for later in levels[1:]), history.end], strict=True):
         if any(outage.since <= level.at < outage.until for outage in downtime.outages):
             yield from [Period(level.at, until)] * (size - level.serving)

@@ -1,6 +1,6 @@
-"""The report of `survive` as one HTML page without scripts: findings, and a matrix of failures and services.
+"""Formats the report of `survive` as one HTML page without scripts: findings, and a failure-by-service matrix.
 
-A cell of the matrix leads to the details of its failure, and from there to the viewer pages of the worst runs.
+Each cell of the matrix links to the details of its failure, which link to the viewer pages of the worst runs.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from .impact import Impact
 from .report import Report, change, counts, effect, requests, trade_off, verb
 from .trial import FailureTrials, Trial
 
-#: How many runs get a viewer page.
+#: The maximum number of runs that get a viewer page.
 MAX_PAGES = 20
 
-#: The relative address of the viewer page of a run, by the failure's name and the seed.
+#: The relative URL of each run's viewer page, keyed by failure name and seed.
 Pages = Mapping[tuple[str, int], str]
 
 _STYLE = """
@@ -46,7 +46,7 @@ td a { display: block; text-decoration: none; } td a:hover, td a.run { text-deco
 
 
 def worst_runs(report: Report) -> list[Trial]:
-    """The runs that deserve a page: the worst of each finding, then the worst for each service."""
+    """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
     trials = [finding.hits[0].trial for finding in report.survey.findings]
     cells = [worst for name in report.services for group in Group if (worst := report.worst(name, group)) and worst[0]]
     trials += [trial for _, trial in sorted(cells, key=lambda cell: cell[0].rank, reverse=True)]
@@ -92,10 +92,10 @@ def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[s
     yield f"<details><summary>{state} {finding.cause.category}: {_text(finding.cause.summary)}{names and ':'}"
     yield f"<b>{names}</b>"
     yield f'<code class="soft">{finding.cause}</code></summary><ul>'
-    for hit in finding.hits:
-        why = f' <span class="soft">{_text(hit.problem.detail)}</span>' * bool(hit.problem.detail)
-        yield f"<li>{_text(report.what(hit))} {_link(hit.trial, pages)}{why}<ul>"
-        for remedy in report.remedies(hit):
+    for symptom in finding.hits:
+        why = f' <span class="soft">{_text(symptom.problem.detail)}</span>' * bool(symptom.problem.detail)
+        yield f"<li>{_text(report.what(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
+        for remedy in report.remedies(symptom):
             cost = f". Trade-off: {_text(trade_off(remedy))}" if trade_off(remedy) else ""
             yield f"<li>{verb(remedy)}: <code>{_text(change(remedy))}</code>: {_text(effect(remedy))}{cost}</li>"
         yield "</ul></li>"
@@ -141,7 +141,7 @@ def _cell(report: Report, i: int, row: FailureTrials, service: str, pages: Pages
     data = row.data_risks(service)
     texts = [str(impact), *data] if impact else data
     if not texts:
-        judged = not report.is_job(service) and all(one.is_judged for one in row.trials)
+        judged = not report.is_job(service) and all(run.is_judged for run in row.trials)
         return f'<td class="soft">{"ok" if judged else "not judged"}</td>'
     page = pages.get((trial.failure, trial.seed))
     target = f'class="run" href="{quote(page)}"' if page else f'href="#case-{i}"'

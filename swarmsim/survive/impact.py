@@ -1,4 +1,4 @@
-"""What one run did to each service. The times are those of `History.downtime`, which `swarmsim run` prints too."""
+"""Measures the effect of one run on each service, using the times of `History.downtime`, as `swarmsim run` does."""
 
 from __future__ import annotations
 
@@ -18,30 +18,34 @@ from ..runner.run import Result
 from ..trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
-#: A restart delay from this length on is what makes a recovery late, whatever else happened.
+#: A restart delay at least this long is treated as the cause of a late recovery, whatever else happened.
 LONG_DELAY: Micros = 60_000_000
 
 
 @dataclass(frozen=True)
 class Impact:
-    """On one service. `down`, `degraded` and `longest` are the longest uninterrupted times, as in `Downtime`."""
+    """The effect of a run on one service. It is false if the service was unaffected.
+
+    `down`, `degraded` and `longest` are the longest continuous times, as in `Downtime`.
+    """
 
     down: Micros = 0
     degraded: Micros = 0
     longest: Micros = 0
+    #: The fewest replicas during an outage.
     lowest: int = 0
     desired: int = 0
-    recovered: bool = True  # False: never; a service that is only waiting for its restart delay is late
+    recovered: bool = True  # also True if the service is only waiting for its restart delay
     ends_down: bool = False
-    crashing: bool = False  # the version that runs at the end keeps crashing
-    paused: bool = False  # its update is paused
-    stuck: str = ""  # what its update waits for without end
-    why: str = ""  # it has not recovered
+    crashing: bool = False  # the final version keeps crashing
+    paused: bool = False  # the update is paused
+    stuck: str = ""  # the condition that the update waits for forever, if any
+    why: str = ""  # the reason why the service has not recovered
     down_periods: tuple[tuple[Micros, Micros], ...] = field(default=(), compare=False)
 
     @property
     def rank(self) -> tuple[bool, bool, bool, bool, Micros, bool, Micros]:
-        """Greater is worse."""
+        """A sort key; greater is worse."""
         never = not self.recovered
         return never and self.ends_down, never, self.crashing, bool(self.stuck), self.down, self.paused, self.degraded
 
@@ -49,7 +53,7 @@ class Impact:
         return any(self.rank)
 
     def __str__(self) -> str:
-        """The worst of it, in a few words."""
+        """Describe the worst effect briefly, such as `down 20.1 s`."""
         if not self.recovered:
             return "down forever" if self.ends_down else "degraded forever"
         if self.crashing:
@@ -64,42 +68,42 @@ class Impact:
 
     @property
     def reason(self) -> str:
-        """Why it has not recovered, or what its update waits for."""
+        """The reason why the service has not recovered, or why its update is stuck."""
         return self.why or (self.stuck and f"the update {self.stuck}")
 
     @property
     def in_full(self) -> str:
-        """All of it."""
+        """A description of all effects, not only the worst."""
         parts = [str(self)]
         if self.recovered and not self.crashing:
             parts += [f"down {seconds(self.down)}"] * bool(self.down)
             parts += [f"degraded {seconds(self.degraded)}"] * bool(self.degraded)
-        parts += ["update paused"] * (self.paused and self.recovered)  # otherwise `why` says so
+        parts += ["update paused"] * (self.paused and self.recovered)  # otherwise `why` mentions it
         if parts[0] == "update paused":
             parts[0] = parts[-1] = "old tasks keep serving, update paused until somebody acts"
         return ", ".join(dict.fromkeys(parts))
 
 
 def impacts(history: History) -> dict[str, Impact]:
-    """By the full name of the service, for those that were affected."""
+    """Return the impact on each affected service, keyed by its full name."""
 
     @cache
     def watch() -> ConvergenceWatch:
         return _replayed(history)
 
     crashing = _crashing(history)
-    found = {}
+    by_service = {}
     for name, service in history.services.by_name.items():
         if service.is_job or service.removed:
             continue
         downtime = history.downtime[name]
         worst = min(downtime.outages, key=lambda outage: outage.lowest, default=None)
-        late = 0 if downtime.recovered or name in crashing else _pending_delay(history, service)
-        recovered = downtime.recovered or bool(late) or (name in crashing and not _is_hopeless(history, service))
+        delay = 0 if downtime.recovered or name in crashing else _pending_delay(history, service)
+        recovered = downtime.recovered or bool(delay) or (name in crashing and not _is_hopeless(history, service))
         impact = Impact(
-            down=max(downtime.down, late if downtime.ends_down else 0),
-            degraded=max(downtime.degraded, 0 if downtime.ends_down else late),
-            longest=max(downtime.longest, late),
+            down=max(downtime.down, delay if downtime.ends_down else 0),
+            degraded=max(downtime.degraded, 0 if downtime.ends_down else delay),
+            longest=max(downtime.longest, delay),
             lowest=worst.lowest if worst else 0,
             desired=worst.wanted if worst else 0,
             recovered=recovered,
@@ -111,31 +115,31 @@ def impacts(history: History) -> dict[str, Impact]:
             down_periods=downtime.down_periods,
         )
         if impact:
-            found[name] = impact
-    return found
+            by_service[name] = impact
+    return by_service
 
 
 def wanted_tasks(history: History, service: Service) -> list[TaskChanged]:
-    """The tasks that the service should have at the end, in the order of their names."""
+    """Return the tasks that should be running at the end, sorted by name."""
     tasks = (history.tasks.by_id[task].last for task in service.tasks)
     return sorted((e for e in tasks if is_wanted(e)), key=lambda e: (e.slot, e.name, e.task))
 
 
 def _crashing(history: History) -> set[str]:
-    """The services of which a container of the final version has exited by itself with an error."""
-    found = set()
+    """Return the services in which a container of the final version exited on its own with an error."""
+    services = set()
     for recorded in history.trace.of(ContainerExited):
         e: ContainerExited = recorded.event
         spec = history.services.by_name[e.service].event
         if e.why == "exited" and e.code and spec is not None and spec.ends_alone:
             task = history.tasks.by_id.get(e.task)
             if task is not None and task.last.template == spec.template:
-                found.add(e.service)
-    return found
+                services.add(e.service)
+    return services
 
 
 def _is_hopeless(history: History, service: Service) -> bool:
-    """Of a crashing service: do its containers serve for less than a second, or is a slot no longer restarted?"""
+    """Return whether a crashing service's containers last less than a second, or a slot is no longer restarted."""
     spec = service.event
     if spec is None or spec.run_time < 1_000_000:
         return True
@@ -144,7 +148,7 @@ def _is_hopeless(history: History, service: Service) -> bool:
 
 
 def _pending_delay(history: History, service: Service) -> Micros:
-    """The restart delay, if the run was stopped while all missing tasks had a node and only waited for that delay."""
+    """Return the restart delay if all missing tasks had a node and were only waiting for it at the end, or else 0."""
     spec, tasks = service.event, wanted_tasks(history, service)
     waiting = [e for e in tasks if e.task not in history.tasks.containers]
     if spec is None or spec.restart_delay < LONG_DELAY or not history.nodes.leader.now:
@@ -154,7 +158,7 @@ def _pending_delay(history: History, service: Service) -> Micros:
 
 
 def why_not_recovered(history: History, service: Service) -> str:
-    """Why a service is still under-replicated at the end."""
+    """Explain why a service is still under-replicated at the end."""
     event = service.event
     if event is not None and service.update.now in PAUSED:
         text = f"{event.message.partition(' due to ')[0]} until somebody acts"
@@ -182,13 +186,13 @@ def _why_failing(history: History, service: Service) -> str:
 
 
 def rejection(history: History, service: Service) -> str:
-    """The error with which the nodes reject its tasks, if none of them has ever started."""
+    """Return the error with which nodes reject the service's tasks, if none of them has ever started."""
     tasks = () if service.started else (history.tasks.by_id[task].last for task in sorted(service.tasks))
     return next((with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED), "")
 
 
 def refusal(result: Result) -> str:
-    """What the client was told when it deployed the stack at 0s, if not all of it could be."""
+    """Return the error from deploying the stack at 0s, or "" if the deployment succeeded."""
     return next((r.event.error for r in result.trace.of(StepAnswered) if not r.event.entry and r.event.error), "")
 
 

@@ -1,4 +1,4 @@
-"""The results of `survive` for other programs (docs/survive.md#reports). Times are in seconds; null means never."""
+"""Formats the results of `survive` as JSON (docs/survive.md#reports). Times are in seconds; null means never."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .trial import FailureTrials
 
 
 def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTrials]) -> dict[str, Any]:
-    """The cluster and the failures."""
+    """Return the part of the report that describes the cluster and the failures."""
     return {
         "file": scenario.file,
         "nodes": scenario.nodes,
@@ -29,7 +29,7 @@ def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTria
 
 
 def report_as_json(report: Report) -> dict[str, Any]:
-    """The same with the findings, and with those that the override leaves."""
+    """Return the whole report, including the findings that remain with the override."""
     survey, after = report.survey, report.repair.after
     data = as_json(survey.scenario, report.seeds, survey.rows)
     data |= {"state": "FAIL" if report.exit_code else "PASS", "comes_up": survey.ready_after is not None}
@@ -39,17 +39,17 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data["dependencies"] = [
         {
             "service": report.short_name(name),
-            "needs": [*map(report.short_name, one.services)],
-            "assumed_from": one.evidence or None,
+            "needs": [*map(report.short_name, dependency.services)],
+            "assumed_from": dependency.evidence or None,
         }
-        for name, found in report.paths.dependencies.items()
-        for one in found
+        for name, dependencies in report.paths.dependencies.items()
+        for dependency in dependencies
     ]
     data["entry_points"] = [_entry_point(report, entry) for entry in report.paths.entry_points]
     data["assumptions"] = assumptions(report.paths, 99)
     data["update_alternatives"] = {
         report.short_name(name): {
-            key: None if one is None else _impact(one)["down"] for key, one in times._asdict().items()
+            key: None if impact is None else _impact(impact)["down"] for key, impact in times._asdict().items()
         }
         for name, times in report.alternatives.items()
     }
@@ -61,8 +61,8 @@ def report_as_json(report: Report) -> dict[str, Any]:
 def _entry_point(report: Report, entry: EntryPoint) -> dict[str, Any]:
     down = {}
     for row in report.survey.rows:
-        found = (path_impact(entry.path, trial.impacts | trial.quorums) for trial in row.trials if trial.is_judged)
-        if (worst := max(found, key=lambda impact: impact.rank, default=None)) is not None:
+        impacts = (path_impact(entry.path, trial.impacts | trial.quorums) for trial in row.trials if trial.is_judged)
+        if (worst := max(impacts, key=lambda impact: impact.rank, default=None)) is not None:
             down[row.failure.name] = _impact(worst)["down"]
     return {"name": entry.name, "through": report.through(entry), "down": down}
 
@@ -81,24 +81,27 @@ def _findings(report: Report, survey: Survey, is_after: bool) -> dict[str, Any]:
 
 
 def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str, Any]:
-    def service(hit: Hit) -> dict[str, Any]:
+    def service(symptom: Hit) -> dict[str, Any]:
         data = {
-            "service": report.short_name(hit.problem.service),
-            "effect": hit.problem.effect,
-            "why": hit.problem.detail,
-            "fails": hit.fails,
-            "severe": hit.problem.severe,
-            **({"baseline": hit.baseline} if hit.baseline else {}),
-            "failure": hit.trial.failure,
-            "seed": hit.trial.seed,
-            "failures": list(hit.failures),
+            "service": report.short_name(symptom.problem.service),
+            "effect": symptom.problem.effect,
+            "why": symptom.problem.detail,
+            "fails": symptom.fails,
+            "severe": symptom.problem.severe,
+            **({"baseline": symptom.baseline} if symptom.baseline else {}),
+            "failure": symptom.trial.failure,
+            "seed": symptom.trial.seed,
+            "failures": list(symptom.failures),
         }
         if is_after:
-            return data | {"status": report.status_after(hit)}
-        return data | {"again": hit.trial.command, "fixes": [_remedy(remedy) for remedy in report.remedies(hit)]}
+            return data | {"status": report.status_after(symptom)}
+        return data | {
+            "again": symptom.trial.command,
+            "fixes": [_remedy(remedy) for remedy in report.remedies(symptom)],
+        }
 
-    about = {"category": str(finding.cause.category), "cause": str(finding.cause), "title": finding.cause.summary}
-    return about | {"fails": finding.fails, "services": [service(hit) for hit in finding.hits]}
+    heading = {"category": str(finding.cause.category), "cause": str(finding.cause), "title": finding.cause.summary}
+    return heading | {"fails": finding.fails, "services": [service(symptom) for symptom in finding.hits]}
 
 
 def _remedy(remedy: Remedy) -> dict[str, Any]:

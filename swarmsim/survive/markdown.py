@@ -1,4 +1,4 @@
-"""The report of `survive` as GitHub-flavored Markdown, for the summary of a CI job."""
+"""Formats the report of `survive` as GitHub-flavored Markdown, for the summary of a CI job."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from ..errors import printable
 from .report import Report, change, counts, effect, trade_off, verb
 
-#: Services that are listed for one finding; CI summaries have a size limit.
+#: The maximum number of services listed for one finding, because CI summaries have a size limit.
 MAX_SERVICES = 10
 
 
@@ -33,9 +33,9 @@ def _lines(report: Report) -> Iterator[str]:
         if finding.is_generic and len(finding.hits) > 1:
             yield from (f"{_text(report.names(finding, MAX_SERVICES))}: {_text(report.common_fix(finding))}", "")
             continue
-        for hit in finding.hits[:MAX_SERVICES]:
-            yield f"- {_text(report.what(hit))}"
-            for remedy in report.remedies(hit):
+        for symptom in finding.hits[:MAX_SERVICES]:
+            yield f"- {_text(report.what(symptom))}"
+            for remedy in report.remedies(symptom):
                 cost = f". Trade-off: {_text(trade_off(remedy))}" if trade_off(remedy) else ""
                 yield f"  - {verb(remedy).capitalize()}: {_code(change(remedy))}: {_text(effect(remedy))}{cost}"
         if len(finding.hits) > MAX_SERVICES:
@@ -57,7 +57,7 @@ def _row(cells: Sequence[str]) -> str:
 
 
 def _text(text: str) -> str:
-    """No character of it is read as markup."""
+    """Escape text so that no character is read as markup."""
     return re.sub(r"([\\`*_\[\]<>|&~$@#!])", r"\\\1", " ".join(printable(text).split()))
 
 

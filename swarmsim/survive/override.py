@@ -13,14 +13,14 @@ from ..compose.source import KeyPath
 from ..errors import printable
 from ..scenario.stamp import Stamp
 
-#: A key of a Compose file, by its path from the top, and its value.
+#: The path of a key in a Compose file, and its value.
 Setting = tuple[KeyPath, Any]
 
 FIRST_LINE = "# Written by `swarmsim survive --fix`."
 
 
 def as_mapping(settings: Iterable[Setting], over: Mapping[str, Any] | None = None) -> dict[str, Any]:
-    """A later setting replaces an earlier one with the same path."""
+    """Merge settings into a nested dict, starting from a copy of `over`. Later settings replace earlier ones."""
     data: dict[Any, Any] = copy.deepcopy(dict(over or {}))
     for path, value in settings:
         part = data
@@ -31,10 +31,10 @@ def as_mapping(settings: Iterable[Setting], over: Mapping[str, Any] | None = Non
 
 
 def as_text(settings: Iterable[Setting], version: str | None, comments: Sequence[str] = ()) -> str:
-    """Docker merges only files of the same `version`."""
+    """Format the override file. Docker merges only files that have the same `version`."""
     data = {**({} if version is None else {"version": version}), "services": {}, **as_mapping(settings)}
     yaml, out = YAML(pure=True), io.StringIO()
-    yaml.version = (1, 1)  # as Docker reads it: a service called `on` is quoted
+    yaml.version = (1, 1)  # Docker reads YAML 1.1, where a service named `on` must be quoted
     yaml.indent(mapping=2, sequence=4, offset=2)
     yaml.representer.ignore_aliases = lambda data: True
     yaml.dump(_plain(data), out)
@@ -44,7 +44,7 @@ def as_text(settings: Iterable[Setting], version: str | None, comments: Sequence
 
 
 def _plain(value: Any) -> Any:
-    """Without the subclasses that the reader uses to remember how a value was written."""
+    """Convert a value to built-in types. The YAML reader uses subclasses to remember how a value was written."""
     if isinstance(value, dict):
         return {str(key): _plain(item) for key, item in value.items()}
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""When a run of `survive` can be stopped before the bound of convergence, because nothing will change any more."""
+"""Decides when a run of `survive` can stop early because its outcome will no longer change."""
 
 from __future__ import annotations
 
@@ -11,18 +11,19 @@ from ..trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswere
 from ..trace.recorder import Recorded
 from .impact import PAUSED
 
-#: Once this long has passed since the last fault or step, a run is stopped after `MAX_LATE_EVENTS` more events. So a
-#: quiet wait for a long restart delay is simulated to its end, and a crash loop beside it is not.
+#: Once this much time has passed since the last fault or step, a run stops after `MAX_LATE_EVENTS` more events. An idle
+#: wait for a long restart delay is therefore simulated to its end, unless a crash loop runs at the same time.
 PATIENCE: Micros = 600_000_000
 MAX_LATE_EVENTS = 2_000
-#: For the agent to notice, and for the load balancers to withdraw a task before it is stopped.
+#: Extra time for the agent to notice an exit, and for the load balancers to withdraw a task before it is stopped.
 MARGIN: Micros = 4_000_000
 
 
 class Patience:
-    """Also stops a run whose updates are all over or paused, once every service has had time to restart.
+    """The stop condition of a run. `is_over` must be called with every event.
 
-    A paused update leaves a crash loop, which is expensive to simulate and never ends.
+    Besides limiting late events, it stops a run once all updates are finished or paused and every service has had time
+    to restart. A paused update leaves a crash loop, which is expensive to simulate and never ends.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -59,7 +60,7 @@ class Patience:
         return recorded.at + max(map(self._one_restart, self._services.values())) + MARGIN
 
     def _one_restart(self, e: ServiceChanged) -> Micros:
-        """From the start of a container that may yet crash until its replacement serves."""
+        """Return the time from the start of a container that may still crash until its replacement serves."""
         behaviour = self._scenario.services[e.service].task.container.behaviour
         crash = e.run_time if e.run_time < PATIENCE else 0
         delay = 0 if e.update in PAUSED else e.restart_delay

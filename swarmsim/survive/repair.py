@@ -1,7 +1,8 @@
-"""Tests the fixes: applies them together, runs the failures again, and tries the next fix where a finding remains.
+"""Tests fixes: applies them together, runs the failures again, and tries the next fix for each remaining symptom.
 
-A fix that gives its service a finding which it does not name as a trade-off is withdrawn. Normally only the kind of
-each finding's worst failure is run again, with the first seed; `thorough` ends with all failures and all seeds.
+A *symptom* is the effect of one cause on one service. A fix that creates a new symptom is withdrawn, unless it declares
+that symptom as a trade-off. Normally only the kind of each symptom's worst failure is run again, with the first seed.
+With `thorough`, the search ends with all failures and all seeds.
 """
 
 from __future__ import annotations
@@ -29,15 +30,15 @@ from .impact import Impact
 from .override import Setting, as_text
 from .sensitivity import if_slow, starting_slowly
 
-#: How often further fixes are tried if `thorough`: on some kinds of failure, and then on all failures.
+#: The rounds of fixes with `thorough`: first on selected kinds of failure, then on all failures.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
-#: How often otherwise; in a stack with more than `MANY_SERVICES`, only once.
+#: The rounds without `thorough`. A stack with more than `MANY_SERVICES` gets only one.
 QUICK_ROUNDS, MANY_SERVICES = 2, 20
 
 #: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
 LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
 
-#: Causes that lie in a service's own settings. A fix can bring them to light by moving tasks, but cannot create them.
+#: Causes in a service's own settings. A fix can reveal them by moving tasks, but cannot create them.
 _LATENT = (
     Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.NO_HEALTHCHECK, Cause.EMPTY_VOLUME,
     Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT, Cause.PORT_MOVES, Cause.SHARED_STORAGE,
@@ -45,7 +46,7 @@ _LATENT = (
 
 _OF_THE_START = (Cause.NO_ADDRESS, Cause.START_PERIOD)
 
-#: What a problem has become when it is gone, unless the downtime of the service says it.
+#: The text for a resolved problem, for causes whose effect is not measured as downtime.
 _GONE = {
     Cause.EMPTY_VOLUME: "it keeps its data",
     Cause.TWO_WRITERS: "it has one writer",
@@ -59,14 +60,16 @@ _GONE = {
 
 
 class Remedy(NamedTuple):
-    """Fixes for one service's part in a finding, and their measured effect. `after` is "" for advice."""
+    """The fixes for one symptom, and their measured effect."""
 
     fixes: tuple[Fix, ...]
     before: str
+    #: Empty for untested advice.
     after: str = ""
+    #: The fixes remove the symptom.
     removes: bool = False
     compares: bool = False  # `before` and `after` are both downtimes
-    assumes: str = ""  # what `after` depends on, with the figure for the other case
+    assumes: str = ""  # an assumption behind `after`, with the result if it is false
 
     @property
     def is_written(self) -> bool:
@@ -75,20 +78,22 @@ class Remedy(NamedTuple):
 
 @dataclass
 class Repair:
-    """`written` are the fixes of the override; `after` is the stack with them, if `thorough` and it comes up."""
+    """The result of the search for fixes."""
 
     remedies: dict[Key, list[Remedy]] = field(default_factory=dict)
+    #: The fixes that go into the override file.
     written: list[Fix] = field(default_factory=list)
+    #: The survey with those fixes; set only if `thorough` and the stack comes up.
     after: Survey | None = None
-    unexpected: list[Hit] = field(default_factory=list)  # findings of `after` that are new and no trade-off
-    uncovered: set[Key] = field(default_factory=set)  # those of them that other findings had only hidden
+    unexpected: list[Hit] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
+    uncovered: set[Key] = field(default_factory=set)  # the new symptoms that other ones had been hiding
     accepted: list[Key] = field(default_factory=list)  # the trade-offs that the override records
     runs: int = 0
     error: str = ""  # why the fixes could not be tested
 
 
 def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
-    """The node labels that the fixes need, each on one node."""
+    """Return the node labels that the fixes need, with each label on only one node."""
     nodes = {fix.label[1]: fix.label[0] for fix in fixes if fix.label is not None}
     return tuple(f"{node}:{label}=true" for label, node in nodes.items())
 
@@ -100,12 +105,12 @@ def repair(before: Survey, surveyor: Surveyor, load: LoadFixed, thorough: bool) 
         except SwarmsimError as error:
             if thorough:
                 raise SwarmsimError(f"--fix: the stack cannot be loaded with the fixes: {error}") from None
-            untested = {key: _untested(hit, before.scenario) for key, hit in before.hits.items()}
+            untested = {key: _untested(symptom, before.scenario) for key, symptom in before.hits.items()}
             return Repair(untested, error=str(error))
 
 
-def _untested(hit: Hit, scenario: Scenario) -> list[Remedy]:
-    return [Remedy((fix,), hit.problem.effect) for fix in islice(proposals(hit.problem, scenario, scenario), 1)]
+def _untested(symptom: Hit, scenario: Scenario) -> list[Remedy]:
+    return [Remedy((fix,), symptom.problem.effect) for fix in islice(proposals(symptom.problem, scenario, scenario), 1)]
 
 
 class _Search:
@@ -115,10 +120,10 @@ class _Search:
         self.surveyor = surveyor
         self.load = load
         self.path = path
-        self.known = dict(before.hits)  # the findings that no fix has caused
-        self.uncovered: set[Key] = set()  # latent findings that showed only with the fixes; they are fixed, too
-        self.unfixed = before  # the survey in which they were found
-        self.latest = before  # for each kind of failure, its last runs
+        self.known = dict(before.hits)  # the symptoms that no fix has caused
+        self.uncovered: set[Key] = set()  # latent symptoms that the fixes revealed; they get fixed too
+        self.unfixed = before  # the survey that `known` comes from
+        self.latest = before  # the most recent runs of each kind of failure
         self.applied: list[Fix] = []
         self.tried: set[tuple[str, str]] = set()
         self.runs = 0
@@ -134,7 +139,7 @@ class _Search:
         if thorough and self.applied:
             self.latest = self._survey(None)
             self._improve(THOROUGH_ROUNDS, everything=True)
-        remedies = {key: self._written(hit) for key, hit in self.before.hits.items()}
+        remedies = {key: self._written(symptom) for key, symptom in self.before.hits.items()}
         self._add_manual(remedies)
         self._note_instant_starts(remedies)
         if not thorough or self.latest.ready_after is None:
@@ -145,17 +150,20 @@ class _Search:
         return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, accepted, self.runs)
 
     def _to_accept(self) -> list[Key]:
-        """The price of the fixes. That of pinning is known even if no node failure was tried. Never lost data."""
+        """Return the trade-offs of the applied fixes, which the override marks as accepted.
+
+        The trade-off of pinning is known even if no node failure was tried. Data loss is never accepted.
+        """
         pinned = [fix.service for fix in self.applied if fix.pins]
         services = self.before.scenario.services
         needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
         keys = [(Cause.PINNED, name) for name in pinned]
         keys += [(Cause.DEPENDENCY, name) for name in needs if set(reachable(needs, name)) & set(pinned)]
-        for key, hit in self.latest.hits.items():
-            was = self.known.get(key)
-            is_price = was is None and key[0] not in _LATENT
-            newly_fails = hit.fails and not (was and was.fails) and key[0] is not Cause.EMPTY_VOLUME
-            if key in self._trade_offs and (is_price or newly_fails):
+        for key, symptom in self.latest.hits.items():
+            previous = self.known.get(key)
+            is_side_effect = previous is None and key[0] not in _LATENT
+            newly_fails = symptom.fails and not (previous and previous.fails) and key[0] is not Cause.EMPTY_VOLUME
+            if key in self._trade_offs and (is_side_effect or newly_fails):
                 keys.append(key)
         return [key for key in dict.fromkeys(keys) if not (key in self.known and self.known[key].fails)]
 
@@ -163,7 +171,7 @@ class _Search:
     def _improve(self, rounds: int, everything: bool) -> None:
         kinds: set[str] = set()
         for remaining in range(rounds, -1, -1):
-            self.uncovered |= {hit.key for hit in self._unexpected() if hit.problem.cause in _LATENT}
+            self.uncovered |= {symptom.key for symptom in self._unexpected() if symptom.problem.cause in _LATENT}
             harmful = self._harmful()
             if harmful:
                 self.applied = [fix for fix in self.applied if fix not in harmful]
@@ -178,15 +186,15 @@ class _Search:
             self.latest = survey
 
     def _apply_next(self) -> set[str]:
-        """Apply the next fix for each finding that remains. Returns the kinds of failure that test them."""
+        """Apply the next fix for each remaining symptom. Return the kinds of failure that test these fixes."""
         kinds, new = set(), set()
         to_fix = {*self.known, *self.uncovered, *self._trade_offs}
         if self.unfixed.ready_after is None and self.latest.ready_after is None:
             to_fix |= set(self.latest.hits)  # one reason for not starting can hide the next
-        for hit in (hit for key, hit in self.latest.hits.items() if key in to_fix):
-            for fix in proposals(hit.problem, self.before.scenario, self.latest.scenario):
+        for symptom in (symptom for key, symptom in self.latest.hits.items() if key in to_fix):
+            for fix in proposals(symptom.problem, self.before.scenario, self.latest.scenario):
                 if not fix.is_written:
-                    if hit.key in self.known:  # the user is offered this one
+                    if symptom.key in self.known:  # the report offers this manual fix instead
                         break
                     continue
                 identity = (fix.service, fix.change)
@@ -195,13 +203,13 @@ class _Search:
                     new.add(identity)
                     self.tried.add(identity)
                 if identity in new:
-                    kinds.add(hit.kind)
+                    kinds.add(symptom.kind)
                     break
         rolls_back = any(fix.cause is Cause.NO_ROLLBACK and (fix.service, fix.change) in new for fix in self.applied)
-        if self.thorough and rolls_back:  # `monitor` matters from now on
+        if self.thorough and rolls_back:  # `monitor` matters once rollbacks are on
             kinds |= {row.failure.name for row in self.unfixed.rows} & {"late-crash"}
         if kinds:  # a fix for one service also helps those that need it
-            kinds |= {hit.kind for (cause, _), hit in self.latest.hits.items() if cause is Cause.DEPENDENCY}
+            kinds |= {symptom.kind for (cause, _), symptom in self.latest.hits.items() if cause is Cause.DEPENDENCY}
         return kinds
 
     @property
@@ -210,38 +218,40 @@ class _Search:
 
     def _unexpected(self) -> list[Hit]:
         expected = {*self.known, *self._trade_offs}
-        new = [hit for key, hit in self.latest.hits.items() if key not in expected]
+        new = [symptom for key, symptom in self.latest.hits.items() if key not in expected]
         if not self.surveyor.policy.all_kinds_decide:
             return new
         named = {"", *(row.failure.name for row in self.unfixed.rows)}
-        return [hit for hit in new if not named.isdisjoint(hit.failures)]
+        return [symptom for symptom in new if not named.isdisjoint(symptom.failures)]
 
     def _harmful(self) -> list[Fix]:
-        """The fixes that may have caused the unexpected findings."""
-        found: list[Fix] = []
-        for hit in self._unexpected() if self.unfixed.ready_after is not None else ():
-            if hit.key in self.uncovered:
+        """Return the fixes that may have caused the unexpected symptoms."""
+        suspects: list[Fix] = []
+        for symptom in self._unexpected() if self.unfixed.ready_after is not None else ():
+            if symptom.key in self.uncovered:
                 continue
-            own = [fix for fix in self.applied if fix.service == hit.problem.service and _changes_placement(fix)]
-            greedy = [fix for fix in self.applied if _adds_containers(fix)]
-            if hit.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
-                found += [fix for fix in greedy if fix in own] or own[-1:] or greedy
+            service_fixes = [
+                fix for fix in self.applied if fix.service == symptom.problem.service and _changes_placement(fix)
+            ]
+            adding_fixes = [fix for fix in self.applied if _adds_containers(fix)]
+            if symptom.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
+                suspects += [fix for fix in adding_fixes if fix in service_fixes] or service_fixes[-1:] or adding_fixes
             else:
-                found += own[-1:]
-        return found
+                suspects += service_fixes[-1:]
+        return suspects
 
     def _survey(self, kinds: Collection[str] | None, experiment: Experiment | None = None) -> Survey:
-        """The stack with the applied fixes, under the failures of these kinds; None: all."""
+        """Survey the stack with the applied fixes, using the failures of these kinds, or all if `kinds` is None."""
 
         def choose(scenario: Scenario, placement: Placement) -> list[Failure]:
             chosen = self.surveyor.choose(scenario, placement)
-            if all(one.name != "clean-exit" for one in chosen):  # the fix for it removes it from the default cases
+            if all(failure.name != "clean-exit" for failure in chosen):  # its fix removes it from the default cases
                 chosen += [row.failure for row in self.unfixed.rows if row.failure.name == "clean-exit"]
             if kinds is None:
                 return chosen
             # Even if the user has named a node, a fix may have moved the service to another.
-            chosen += [one for one in failures(scenario, placement) if one not in chosen]
-            return [one for one in chosen if kind_of(one.name).word in kinds]
+            chosen += [failure for failure in failures(scenario, placement) if failure not in chosen]
+            return [failure for failure in chosen if kind_of(failure.name).word in kinds]
 
         settings = (setting for fix in self.applied for setting in fix.settings)
         Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
@@ -251,71 +261,81 @@ class _Search:
         self.runs += len(survey.trials)
         return survey
 
-    def _written(self, hit: Hit) -> list[Remedy]:
-        fixes = [self._named(fix, hit) for root in self._roots(hit) for fix in self._applied_for(root)]
-        return [_measured(tuple(fixes), hit, self.latest)] if fixes else []
+    def _written(self, symptom: Hit) -> list[Remedy]:
+        fixes = [self._named(fix, symptom) for root in self._roots(symptom) for fix in self._applied_for(root)]
+        return [_measured(tuple(fixes), symptom, self.latest)] if fixes else []
 
-    def _roots(self, hit: Hit, seen: tuple[Key, ...] = ()) -> list[Hit]:
-        """For a dependency, the findings that take the needed service down in the same failure; otherwise itself."""
-        if hit.problem.cause is not Cause.DEPENDENCY:
-            return [hit]
-        needed = (other for (_, service), other in self.before.hits.items() if service == hit.problem.subject)
+    def _roots(self, symptom: Hit, seen: tuple[Key, ...] = ()) -> list[Hit]:
+        """Trace a dependency symptom to those that take the needed service down. Any other symptom is its own root."""
+        if symptom.problem.cause is not Cause.DEPENDENCY:
+            return [symptom]
+        needed = (other for (_, service), other in self.before.hits.items() if service == symptom.problem.subject)
         outages = (other for other in needed if other.problem.cause.category is Category.OUTAGE)
-        causes = (other for other in outages if hit.trial.failure in other.failures and other.key not in seen)
-        return [root for other in causes for root in self._roots(other, (*seen, hit.key))]
+        causes = (other for other in outages if symptom.trial.failure in other.failures and other.key not in seen)
+        return [root for other in causes for root in self._roots(other, (*seen, symptom.key))]
 
-    def _named(self, fix: Fix, hit: Hit) -> Fix:
-        """A fix for another service than that of the finding says so."""
-        if fix.service in ("", hit.problem.service):
+    def _named(self, fix: Fix, symptom: Hit) -> Fix:
+        """Add the service's name to a fix that changes a different service from the symptom's."""
+        if fix.service in ("", symptom.problem.service):
             return fix
         return replace(fix, change=f"{fix.change} for {self.before.scenario.stack.short(fix.service)}")
 
-    def _applied_for(self, hit: Hit) -> list[Fix]:
-        """The fixes for this finding, and for those that they introduced in turn."""
-        cause, service = hit.key
-        own = [fix for fix in self.applied if fix.service == service]
-        proposed = {fix.change for fix in proposals(hit.problem, self.before.scenario, self.before.scenario)}
-        direct = [fix for fix in own if fix.cause is cause] or [fix for fix in own if fix.change in proposed]
-        introduced = {one for fix in direct for one in fix.introduces if (one, service) not in self.known}
-        introduced = {one for one in introduced if one.category is cause.category}
-        if not hit.trial.failure and hit.problem.severe:  # all that it took to start the service
+    def _applied_for(self, symptom: Hit) -> list[Fix]:
+        """Return the applied fixes for this symptom, and for the symptoms that those fixes introduced."""
+        cause, service = symptom.key
+        service_fixes = [fix for fix in self.applied if fix.service == service]
+        proposed = {fix.change for fix in proposals(symptom.problem, self.before.scenario, self.before.scenario)}
+        direct = [fix for fix in service_fixes if fix.cause is cause] or [
+            fix for fix in service_fixes if fix.change in proposed
+        ]
+        introduced = {other for fix in direct for other in fix.introduces if (other, service) not in self.known}
+        introduced = {other for other in introduced if other.category is cause.category}
+        if (
+            not symptom.trial.failure and symptom.problem.severe
+        ):  # include every fix that was needed to start the service
             introduced |= {
-                fix.cause for fix in own if fix.cause in _OF_THE_START and (fix.cause, service) not in self.known
+                fix.cause
+                for fix in service_fixes
+                if fix.cause in _OF_THE_START and (fix.cause, service) not in self.known
             }
-        fixes = direct + [fix for fix in own if fix.cause in introduced and fix not in direct]
+        fixes = direct + [fix for fix in service_fixes if fix.cause in introduced and fix not in direct]
         # `replicas: 3` replaces `replicas: 2`.
         return list({tuple(path for path, _ in fix.settings): fix for fix in fixes}.values())
 
     # -- the fixes that are left to the user --
     def _add_manual(self, remedies: dict[Key, list[Remedy]]) -> None:
         manual: dict[Key, Fix] = {}
-        for key, hit in self.before.hits.items():
+        for key, symptom in self.before.hits.items():
             removed = any(remedy.removes for remedy in remedies[key])
-            rest = self._successor(hit) if removed else hit
-            found = proposals(rest.problem, self.before.scenario, self.latest.scenario) if rest is not None else ()
-            fix = next((fix for fix in found if not fix.is_written), None)
+            remaining = self._successor(symptom) if removed else symptom
+            candidates = (
+                proposals(remaining.problem, self.before.scenario, self.latest.scenario)
+                if remaining is not None
+                else ()
+            )
+            fix = next((fix for fix in candidates if not fix.is_written), None)
             if fix is not None and (fix.experiment is not None or not removed):
                 manual[key] = fix
-        for key, hit in self.before.hits.items():
+        for key, symptom in self.before.hits.items():
             tested = (
-                manual[root.key] for root in self._roots(hit) if root.key in manual and manual[root.key].experiment
+                manual[root.key] for root in self._roots(symptom) if root.key in manual and manual[root.key].experiment
             )
             if key in manual and (fix := next(tested, None)):
-                manual[key] = self._named(fix, hit)
+                manual[key] = self._named(fix, symptom)
         experiments = {key: fix.experiment for key, fix in manual.items() if fix.experiment is not None}
         kinds = {self.before.hits[key].kind for key in experiments}
         survey = self._survey(kinds, Experiment.of_all(experiments.values())) if experiments else self.latest
         for key, fix in manual.items():
-            hit = self.before.hits[key]
+            symptom = self.before.hits[key]
             remedies[key].append(
-                _measured((fix,), hit, survey) if key in experiments else Remedy((fix,), hit.problem.effect)
+                _measured((fix,), symptom, survey) if key in experiments else Remedy((fix,), symptom.problem.effect)
             )
 
     def _note_instant_starts(self, remedies: dict[Key, list[Remedy]]) -> None:
-        """Without a health check, start-first stops the old container as soon as the new one has started."""
+        """Mark start-first fixes that assume an instant start because the service has no health check."""
         slow: dict[str, Impact] | None = None
-        for (cause, service), found in remedies.items():
-            for i, remedy in enumerate(found):
+        for (cause, service), group in remedies.items():
+            for i, remedy in enumerate(group):
                 settings = [setting for fix in remedy.fixes if fix.service == service for setting in fix.settings]
                 if not _starts_first(settings) or Facts(self.before.scenario, service).has_healthcheck:
                     continue
@@ -324,21 +344,21 @@ class _Search:
                 other = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
                 if not Facts(self.before.scenario, service).startup:
                     figure = f" ({if_slow(other)})" if other else ""
-                    found[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{figure}")
+                    group[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{figure}")
 
     def _all_starting_first(self, remedies: dict[Key, list[Remedy]]) -> Scenario:
-        """The stack with the written fixes, and with the manual ones that set start-first."""
-        fixes = (fix for found in remedies.values() for remedy in found for fix in remedy.fixes)
+        """Return the stack with the written fixes, plus the manual ones that set start-first."""
+        fixes = (fix for group in remedies.values() for remedy in group for fix in remedy.fixes)
         manual = (fix.experiment for fix in fixes if fix.experiment and _starts_first(fix.settings))
         return Experiment.of_all(manual).apply(self.latest.scenario)
 
-    def _successor(self, hit: Hit) -> Hit | None:
-        """The finding that a fix has uncovered, if it keeps the same service down in the same kind of failure."""
-        if hit.problem.cause.category is not Category.OUTAGE:
+    def _successor(self, symptom: Hit) -> Hit | None:
+        """Return a symptom that a fix revealed, if it keeps the same service down in the same kind of failure."""
+        if symptom.problem.cause.category is not Category.OUTAGE:
             return None
-        new = _problems_in(self.latest, hit.kind) - _problems_in(self.before, hit.kind)
+        new = _problems_in(self.latest, symptom.kind) - _problems_in(self.before, symptom.kind)
         for (cause, service), other in self.latest.hits.items():
-            if service == hit.problem.service and cause.category is Category.OUTAGE and (cause, service) in new:
+            if service == symptom.problem.service and cause.category is Category.OUTAGE and (cause, service) in new:
                 return other
         return None
 
@@ -357,31 +377,35 @@ def _adds_containers(fix: Fix) -> bool:
 
 
 def _changes_placement(fix: Fix) -> bool:
-    """Only a change of how many containers run, or where, can do harm; other fixes allow more time or tries."""
+    """Return whether a fix changes how many containers run, or where. Only such fixes can do harm."""
     return any("placement" in path or path[-1] in ("replicas", "order") for path, _ in fix.settings)
 
 
-def _measured(fixes: tuple[Fix, ...], hit: Hit, survey: Survey) -> Remedy:
-    """What has become of a problem in a survey that ran the kind of its worst failure again."""
-    before, (cause, service) = hit.problem.effect, hit.key
-    trials = [trial for trial in survey.trials if kind_of(trial.failure).word == hit.kind]
-    if left := survey.hits.get(hit.key):
-        is_gone_here = trials and all(t.is_judged for t in trials) and hit.key not in _problems_in(survey, hit.kind)
-        if is_gone_here and cause in _GONE:  # the figure of another kind of failure would read as the fix's effect
-            return Remedy(fixes, before, f"{_GONE[cause]}, except in {both(list(left.failures), 3)}")
-        after = left.problem.effect
+def _measured(fixes: tuple[Fix, ...], symptom: Hit, survey: Survey) -> Remedy:
+    """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
+    before, (cause, service) = symptom.problem.effect, symptom.key
+    trials = [trial for trial in survey.trials if kind_of(trial.failure).word == symptom.kind]
+    if remaining := survey.hits.get(symptom.key):
+        is_gone_here = (
+            trials and all(t.is_judged for t in trials) and symptom.key not in _problems_in(survey, symptom.kind)
+        )
+        if is_gone_here and cause in _GONE:  # a time from another kind of failure would look like the fix's effect
+            return Remedy(fixes, before, f"{_GONE[cause]}, except in {both(list(remaining.failures), 3)}")
+        after = remaining.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
         return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _GONE)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
-    if not hit.trial.failure:
+    if not symptom.trial.failure:
         return Remedy(fixes, before, _GONE.get(cause, "it starts"), True)
     if not trials or not all(trial.is_judged for trial in trials):
         return Remedy(fixes, before)
-    # Losing the only manager is a finding of its own, and would hide what this fix does.
+    # Losing the only manager is a separate finding, and would hide the effect of this fix.
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
-    return Remedy(fixes, before, _GONE.get(cause, str(worst)), True, cause not in _GONE and bool(hit.problem.weight))
+    return Remedy(
+        fixes, before, _GONE.get(cause, str(worst)), True, cause not in _GONE and bool(symptom.problem.weight)
+    )
 
 
 def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: Experiment | None) -> Scenario:

@@ -1,4 +1,7 @@
-"""Everything that `survive` reports, and the sentences and tables that its output formats share."""
+"""Collects the content of the `survive` report, with the sentences and tables that all output formats share.
+
+A *survey* holds the trials of one stack. Each *finding* is a cause, with a *symptom* for each affected service.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,7 @@ from .roles import ServiceRole, roles
 from .sensitivity import Alternatives
 from .trial import Policy, Trial
 
-#: The other groups hit all services at once, so a dependency adds nothing.
+#: The failure groups in which dependencies matter. The others affect all services together.
 _ON_PATHS = (Group.NODE, Group.MAINTENANCE, Group.UPDATE)
 
 
@@ -65,12 +68,14 @@ class Report:
 
     @property
     def verdict(self) -> str:
-        """`FAIL: 2 outage, 1 data, 0 quorum, 1 release`."""
+        """The summary line, such as `FAIL: 2 outage, 1 data, 0 quorum, 1 release`."""
         state = "PASS" if not self.exit_code else "FAIL"
         failing = sum(finding.fails for finding in self.survey.findings)
         warnings = len(self.survey.findings) - failing
         notes = [f"{failing} failing"] * bool(failing) + [count_of(warnings, "warning")] * bool(warnings)
-        known = sum(all(hit.baseline == "unchanged" for hit in one.hits) for one in self.survey.findings)
+        known = sum(
+            all(symptom.baseline == "unchanged" for symptom in finding.hits) for finding in self.survey.findings
+        )
         notes += [f"{known} in the baseline"] * bool(known)
         notes += [f"{len(self.survey.accepted)} accepted"] * bool(self.survey.accepted)
         notes += [f"{count_of(len(self.not_judged), 'run')} not judged"] * bool(self.not_judged)
@@ -81,7 +86,7 @@ class Report:
 
     @property
     def why_not_up(self) -> list[str]:
-        """That the stack does not come up, with the reasons unless findings give them."""
+        """Lines that report that the stack does not come up. They include the reasons unless findings cover them."""
         if self.survey.ready_after is not None:
             return []
         return self.survey.start.lines[: 1 if self.survey.findings else None]
@@ -95,55 +100,64 @@ class Report:
         return [trial for trial in self.survey.trials if not trial.is_judged]
 
     # -- findings --
-    def names(self, finding: SurveyFinding, most: int = 4) -> str:
-        return both([self.short_name(hit.problem.service) for hit in finding.hits if hit.problem.service], most)
+    def names(self, finding: SurveyFinding, limit: int = 4) -> str:
+        return both(
+            [self.short_name(symptom.problem.service) for symptom in finding.hits if symptom.problem.service], limit
+        )
 
-    def case(self, hit: Hit, count_cases: bool = True) -> str:
-        """The worst failure, and how many others have the same cause: `gone:w1 and 3 more`."""
-        more = f" and {len(hit.failures) - 1} more" if count_cases and len(hit.failures) > 1 else ""
-        more += f", {hit.baseline}" * (hit.baseline in ("new", "worse"))
-        return f"{hit.trial.failure}{more}" if hit.trial.failure else "at the first deployment"
+    def case(self, symptom: Hit, count_cases: bool = True) -> str:
+        """Name the worst failure and count the others with the same cause, such as `gone:w1 and 3 more`."""
+        more = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
+        more += f", {symptom.baseline}" * (symptom.baseline in ("new", "worse"))
+        return f"{symptom.trial.failure}{more}" if symptom.trial.failure else "at the first deployment"
 
-    def subject(self, hit: Hit) -> str:
-        """The service, or all members of its cluster if the finding is about that."""
-        cause, service = hit.key
+    def subject(self, symptom: Hit) -> str:
+        """Name the symptom's service, or all members of its cluster if the whole cluster is down."""
+        cause, service = symptom.key
         return both([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
 
-    def distinct(self, hits: Sequence[Hit]) -> list[Hit]:
-        """With one hit for a cluster, instead of one for each member."""
-        found: dict[str, Hit] = {}
-        for hit in hits:
-            found.setdefault(self.subject(hit), hit)
-        return list(found.values())
+    def distinct(self, symptoms: Sequence[Hit]) -> list[Hit]:
+        """Keep one symptom per cluster instead of one per member."""
+        by_subject: dict[str, Hit] = {}
+        for symptom in symptoms:
+            by_subject.setdefault(self.subject(symptom), symptom)
+        return list(by_subject.values())
 
-    def what(self, hit: Hit, count_cases: bool = True) -> str:
-        """`db down forever (gone:w1)`."""
-        return f"{self.subject(hit)} {hit.problem.effect} ({self.case(hit, count_cases)})".strip()
+    def what(self, symptom: Hit, count_cases: bool = True) -> str:
+        """Describe a symptom, such as `db down forever (gone:w1)`."""
+        return f"{self.subject(symptom)} {symptom.problem.effect} ({self.case(symptom, count_cases)})".strip()
 
     def common_fix(self, finding: SurveyFinding) -> str:
-        """`fix failure_action: rollback`, for a generic finding."""
-        firsts = [remedy for hit in finding.hits if hit.fails == finding.fails for remedy in self.remedies(hit)[:1]]
+        """Describe the fix for a finding about a Docker default, such as `fix failure_action: rollback`."""
+        firsts = [
+            remedy
+            for symptom in finding.hits
+            if symptom.fails == finding.fails
+            for remedy in self.remedies(symptom)[:1]
+        ]
         best = max(firsts, key=lambda remedy: remedy.is_written, default=None)
         if best is None:
             return ""
         manual = sum(not remedy.is_written for remedy in firsts) if best.is_written else 0
         return f"{verb(best)} {best.fixes[0].change}" + f", {manual} manual" * bool(manual)
 
-    def remedies(self, hit: Hit) -> list[Remedy]:
-        return self.repair.remedies.get(hit.key, [])
+    def remedies(self, symptom: Hit) -> list[Remedy]:
+        return self.repair.remedies.get(symptom.key, [])
 
     # -- services --
     def worst(self, service: str, group: Group) -> tuple[Impact, Trial] | None:
-        """The worst impact in a group of failures."""
-        found = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
-        kept = [(impact, trial) for impact, trial in found if not _is_inevitable(impact, trial)]
+        """Return the service's worst impact in a group of failures, and the trial that had it."""
+        pairs = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
+        kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
         return max(kept, key=lambda pair: pair[0].rank, default=None)
 
     def service_table(self, name_kinds: bool = True, most: int | None = None) -> list[list[str]]:
-        """The head, and for each service, or the `most` that are hit worst, its worst impact in each group."""
+        """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""
         groups = [group for group in Group if any(self.worst(name, group) for name in self.services)]
         table = [["service", *groups]]
-        ranks = {name: [one[0].rank for group in groups if (one := self.worst(name, group))] for name in self.services}
+        ranks = {
+            name: [worst[0].rank for group in groups if (worst := self.worst(name, group))] for name in self.services
+        }
         idle = {name for name in self.services if self.is_job(name) or Facts(self.survey.scenario, name).replicas == 0}
         shown = sorted(self.services, key=lambda name: (name not in idle, ranks[name]), reverse=True)[:most]
         for name in (name for name in self.services if name in shown):
@@ -152,7 +166,7 @@ class Report:
         return table if groups else []
 
     def label(self, service: str) -> str:
-        """`web ×3`."""
+        """Return the service's name and size, such as `web ×3`."""
         replicas = Facts(self.survey.scenario, service).replicas
         size = "job" if self.is_job(service) else "global" if replicas is None else f"×{replicas}"
         return f"{self.short_name(service)} {size}"
@@ -160,19 +174,19 @@ class Report:
     def role(self, service: str) -> ServiceRole:
         return roles(self.survey.scenario)[service]
 
-    def role_lines(self, most: int = 99) -> list[str]:
-        """`stateful: db and search (a database); files (writes to a volume)`."""
-        found: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
+    def role_lines(self, limit: int = 99) -> list[str]:
+        """Return one line per role, such as `stateful: db and search (a database); files (writes to a volume)`."""
+        by_role: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
         for name in sorted(self.services, key=lambda name: list(Role).index(self.role(name).role)):
             role = self.role(name)
-            found.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
+            by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
         return [
-            f"{title}: " + "; ".join(f"{comma(names, most)} ({reason})" for (reason, _), names in reasons.items())
-            for title, reasons in found.items()
+            f"{title}: " + "; ".join(f"{comma(names, limit)} ({reason})" for (reason, _), names in reasons.items())
+            for title, reasons in by_role.items()
         ]
 
     def is_job(self, service: str) -> bool:
-        """Is it one whose failures are not judged? Those of a service with `x-sim: {run: ...}` are."""
+        """Return whether the service is a job, whose failures are not judged. `x-sim: {run: ...}` alone is judged."""
         facts = Facts(self.survey.scenario, service)
         return facts.is_job or (self.role(service).role is Role.JOB and facts.container.behaviour.run is None)
 
@@ -182,13 +196,13 @@ class Report:
             return "not judged"
         if Facts(self.survey.scenario, service).replicas == 0:
             return "no replicas"
-        own = Impact() if worst is None else worst[0]
+        direct = Impact() if worst is None else worst[0]
         assumed = self.worst_on(self.paths.behind(service), group) if group in _ON_PATHS else Impact()
-        misleads = not own.ends_down if assumed.ends_down else own.recovered and not (own.down or own.stuck)
-        if assumed and misleads and any(one.evidence for one in self.paths.dependencies[service]):
+        misleads = not direct.ends_down if assumed.ends_down else direct.recovered and not (direct.down or direct.stuck)
+        if assumed and misleads and any(dependency.evidence for dependency in self.paths.dependencies[service]):
             return f"{assumed}*"
-        if own.down and own.recovered and self._moves(service, group):
-            return f"{own}, moves"
+        if direct.down and direct.recovered and self._moves(service, group):
+            return f"{direct}, moves"
         if worst is None or not worst[0]:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             return next((risk for row in rows for risk in row.data_risks(service)), "ok")
@@ -200,49 +214,55 @@ class Report:
         return Paths(self.survey.scenario)
 
     def _trials_of(self, group: str) -> list[Trial]:
-        """`group` may also be the name of one failure."""
-        return [one for one in self.survey.trials if one.failure and group in (one.failure, kind_of(one.failure).group)]
+        """Return the trials of a group of failures, or of the single failure with that name."""
+        return [
+            trial
+            for trial in self.survey.trials
+            if trial.failure and group in (trial.failure, kind_of(trial.failure).group)
+        ]
 
     def worst_on(self, path: Sequence[Step], group: str) -> Impact:
-        found = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
-        return max(found, key=lambda impact: impact.rank, default=Impact())
+        impacts = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
+        return max(impacts, key=lambda impact: impact.rank, default=Impact())
 
     def _moves(self, service: str, group: str) -> bool:
-        hit = self.survey.hits.get((Cause.PORT_MOVES, service))
-        return hit is not None and any(trial.failure in hit.failures for trial in self._trials_of(group))
+        symptom = self.survey.hits.get((Cause.PORT_MOVES, service))
+        return symptom is not None and any(trial.failure in symptom.failures for trial in self._trials_of(group))
 
     def through(self, entry: EntryPoint) -> list[str]:
         steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
         return [*["(proxy)"] * entry.has_outside_proxy, *steps]
 
     def entry_table(self) -> list[list[str]]:
-        """The head, and the entry points that depend on more than one service, worst first."""
+        """Return a header row and the entry points that depend on more than one service, worst first."""
         groups = [group for group in (*_ON_PATHS, "storage") if self._trials_of(group)]
         rows = []
         for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
             worst = {group: self.worst_on(entry.path, group) for group in groups}
             cells = [
-                (str(one) if one else "ok")
-                + ", moves" * (one.recovered and self._moves(entry.path[0].services[0], group))
-                for group, one in worst.items()
+                (str(impact) if impact else "ok")
+                + ", moves" * (impact.recovered and self._moves(entry.path[0].services[0], group))
+                for group, impact in worst.items()
             ]
-            rows.append(([one.rank for one in worst.values()], [entry.name, *cells, ", ".join(self.through(entry))]))
+            rows.append(
+                ([impact.rank for impact in worst.values()], [entry.name, *cells, ", ".join(self.through(entry))])
+            )
         rows.sort(key=lambda row: row[0], reverse=True)
         return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
 
-    def notes(self, most: int = 99) -> list[str]:
-        """What the table of services leaves out, and what it assumes; each note lists at most `most` names."""
+    def notes(self, limit: int = 99) -> list[str]:
+        """Return notes on what the table of services omits or assumes. Each lists at most `limit` names."""
         notes = [f"the fixes could not be tested: {self.repair.error}"] * bool(self.repair.error)
-        notes += assumptions(self.paths, most) if self.survey.rows else []
+        notes += assumptions(self.paths, limit) if self.survey.rows else []
         if self.alternatives:
-            shown = list(self.alternatives.items())[: most if most > 9 else 1]
+            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
         rolled_back = [self.short_name(fix.service) for fix in self.repair.written if KEEPS_NEW_DATA in fix.trade_off]
-        notes += [f"{both(rolled_back, most)}: {KEEPS_NEW_DATA}"] * bool(rolled_back)
+        notes += [f"{both(rolled_back, limit)}: {KEEPS_NEW_DATA}"] * bool(rolled_back)
         for row in self.survey.rows:
-            back = [row.worst_for(name)[0] for name in self.services]
-            if row.failure.name == "power" and any(back) and all(impact.recovered for impact in back):
+            impacts = [row.worst_for(name)[0] for name in self.services]
+            if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
                 longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
                 notes.append(f"with {row.failure.said} (power), all services are back after {seconds(longest)}")
         basic = [row.lossy for row in self.survey.rows if row.failure.name != "power"]
@@ -259,17 +279,20 @@ class Report:
         return notes
 
     def _never_restarted(self) -> list[str]:
-        """The services that are reported as lost, but may be one-off tasks which have finished long ago."""
+        """Return the services that are reported as lost, but may be one-off tasks that finished long ago."""
         lost = (Facts(self.survey.scenario, name) for cause, name in self.survey.hits if cause is Cause.RESTART_POLICY)
         return [
-            self.short_name(one.name)
-            for one in lost
-            if one.restart.condition is RestartCondition.NONE and one.container.behaviour.run is None
+            self.short_name(facts.name)
+            for facts in lost
+            if facts.restart.condition is RestartCondition.NONE and facts.container.behaviour.run is None
         ]
 
     # -- the override --
     def override_text(self, files: Sequence[str], path: str, name: str = "") -> str:
-        """`name`: that of the stack, if the user has given it. A guessed one would create a second stack."""
+        """Return the override file.
+
+        Pass the stack's `name` only if the user gave it: a guess creates a second stack.
+        """
         stack = self.survey.scenario.stack
         comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
         comments += ["Replace STACK with the name in `docker stack ls`; another name gets new volumes."] * (not name)
@@ -292,18 +315,23 @@ class Report:
         return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
 
     def further_changes(self) -> list[str]:
-        """The written changes that no finding of the unchanged stack explains, each with the finding that does."""
+        """Describe the written fixes whose cause appeared only after other fixes were applied."""
         names: dict[tuple[str, str], list[str]] = {}
         for fix in self.repair.written:
             if (fix.cause, fix.service) not in self.survey.hits:
                 names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
-        return [f"{change} for {both(some, 4)} (otherwise: {why})" for (change, why), some in names.items()]
+        return [f"{change} for {both(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
 
     def _acceptances(self) -> Iterator[Setting]:
-        """The list replaces that of the stack file. Old file versions allow no `x-sim`, and get it as a label."""
-        whole = self.survey.scenario.stack
-        for service in dict.fromkeys(name for _, name in self.repair.accepted if whole.of(name).name == whole.name):
-            stack = whole.of(service)
+        """Yield the `x-sim.accept` settings.
+
+        Each replaces the stack file's list. Old file versions get a label instead.
+        """
+        main_stack = self.survey.scenario.stack
+        for service in dict.fromkeys(
+            name for _, name in self.repair.accepted if main_stack.of(name).name == main_stack.name
+        ):
+            stack = main_stack.of(service)
             new = (str(cause) for cause, name in self.repair.accepted if name == service)
             causes, path = [*origin.accepted(stack, service), *new], ("services", stack.short(service))
             setting: Setting = (*path, "x-sim", "accept"), causes
@@ -312,24 +340,24 @@ class Report:
                 setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
             yield setting
 
-    def status_after(self, hit: Hit) -> str:
-        """Of a finding that the stack has with the override."""
-        if hit.key in self.repair.accepted:
+    def status_after(self, symptom: Hit) -> str:
+        """Classify a symptom that the stack has with the override applied."""
+        if symptom.key in self.repair.accepted:
             return "trade-off"
-        if hit.key in self.survey.hits:
+        if symptom.key in self.survey.hits:
             return "remains"
-        if hit.key in self.repair.uncovered:
+        if symptom.key in self.repair.uncovered:
             return "now visible"
-        if hit in self.repair.unexpected:
+        if symptom in self.repair.unexpected:
             return "new"
         return "trade-off" if self.survey.ready_after is not None else "now visible"
 
 
 def _is_inevitable(impact: Impact, trial: Trial) -> bool:
-    """Outcomes that would hide all others in the table of services, and that a note or a finding reports.
+    """Return whether an impact is left out of the table of services, where it would hide all others.
 
     Every service is down without power or its storage. Every container without a health check can hang forever, and
-    none is replaced after a clean exit under `on-failure`.
+    none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
     """
     if trial.failure in ("power", "storage"):
         return impact.recovered
@@ -347,25 +375,25 @@ def counts(survey: Survey) -> str:
 
 
 def requests(trial: Trial) -> str:
-    """Requests to a failed node are counted apart: their number depends on the length of the run, not on the stack."""
-    apart = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
-    return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{apart}"
+    """Describe the lost requests. Those to a failed node are listed separately, as they depend on the run's length."""
+    misdirected = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
+    return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{misdirected}"
 
 
 def change(remedy: Remedy) -> str:
-    """`shop.yml:12 replicas: 2`."""
+    """Describe a remedy's changes and location, such as `shop.yml:12 replicas: 2`."""
     where = remedy.fixes[0].where
     return f"{f'{where} ' if where else ''}{', '.join(fix.change for fix in remedy.fixes)}"
 
 
 def effect(remedy: Remedy) -> str:
-    """The measured effect, what that assumes, and what must be confirmed first."""
+    """Describe a remedy's measured effect, its assumptions, and what the user must confirm first."""
     confirm = confirmation(remedy) and f"first confirm that {confirmation(remedy)}"
     return "; ".join(filter(None, (_measured(remedy), remedy.assumes, confirm)))
 
 
 def _measured(remedy: Remedy) -> str:
-    """`down 19.0 s becomes degraded 19.0 s`."""
+    """Compare before and after, such as `down 19.0 s becomes degraded 19.0 s`."""
     if not remedy.after:
         return "not tested"
     if remedy.after == remedy.before:
@@ -382,5 +410,5 @@ def trade_off(remedy: Remedy) -> str:
 
 
 def verb(remedy: Remedy) -> str:
-    """`fix` goes into the override, `manual fix` was tested but is left to the user, `advice` was not tested."""
+    """Return `fix` if the remedy is in the override, `manual fix` if it was only tested, and otherwise `advice`."""
     return "advice" if not remedy.after else "fix" if remedy.is_written else "manual fix"

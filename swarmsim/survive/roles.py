@@ -1,7 +1,8 @@
-"""What kind of program each service is, inferred from the stack file (docs/survive.md#roles).
+"""Infers each service's role from the stack file: stateless, singleton, stateful, cluster member or job.
 
-The role decides which changes are safe. A wrong `stateless` does harm and a wrong `member` hides an outage, so these
-two need the most evidence. The word lists only add evidence: a service that no rule matches is `unknown`.
+The role decides which fixes are safe (docs/survive.md#roles). Wrongly inferring `stateless` does harm, and wrongly
+inferring `member` hides an outage, so these two need the most evidence. The keyword lists only add evidence: a service
+that matches no rule is `unknown`.
 """
 
 from __future__ import annotations
@@ -23,9 +24,9 @@ from .facts import Facts
 from .impact import LONG_DELAY
 
 
-def _any_of(words: str) -> re.Pattern[str]:
-    """Matches one of the words where it is not part of a longer word. A space stands for any separator."""
-    choices = (word.strip().replace(" ", "[^a-z0-9]+") for word in words.split(","))
+def _any_of(keywords: str) -> re.Pattern[str]:
+    """Compile a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator."""
+    choices = (word.strip().replace(" ", "[^a-z0-9]+") for word in keywords.split(","))
     return re.compile(rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])", re.IGNORECASE)
 
 
@@ -41,18 +42,18 @@ _STORES = (
     "timescaledb, typesense, victoria metrics"
 )
 _IS_CLUSTERED, _IS_CACHE, _IS_STORE = _any_of(f"{_CLUSTERED}, sentinel"), _any_of(_CACHES), _any_of(_STORES)
-#: The name of an image that is the store itself, and not a tool for it: `cp-kafka`, `mysql-server`, not `kafka-ui`.
+#: Matches the image of a store, such as `cp-kafka` or `mysql-server`, but not a tool such as `kafka-ui`.
 _STORE_IMAGE = re.compile(
     rf"(?:[a-z0-9]+[-_/])?({_IS_STORE.pattern})\d*"
     r"(?:[-_/](?:server|cluster|stack|swarm|ha|oss|repmgr|galera|alpine|\d+))*"
 )
 #: Stores that lock a file in their data folder, so that a second container on the same node cannot open it.
 _LOCKS_ITS_DATA = _any_of("elasticsearch, etcd, kafka, mariadb, mongo(db)?, mysql, opensearch, percona, prometheus")
-#: Applications that keep a database in their container, unless they are given another.
+#: Applications that keep a database in their container, unless an external one is configured.
 _EMBEDS_A_DATABASE = re.compile(
     r"grafana(-oss|-enterprise)?|gitea|forgejo|loki|n8n|portainer(-[ce]e)?|tempo|uptime-kuma"
 )
-#: Selects one component of such an application, which may be one that keeps no data.
+#: A flag that runs only one component of such an application. That component may keep no data.
 _ONE_COMPONENT = re.compile(r"-target[= ](?!all\b)")
 _OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
 _CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
@@ -70,7 +71,7 @@ _SCHEDULER = _any_of(
     "backups?, ofelia, watchtower, shepherd, certbot, bot, singleton"
 )
 _PLAIN_SERVERS = "nginx, httpd, haproxy, envoy, whoami, pgbouncer, cloudflared"
-#: The others may keep sessions, counters or certificates in the container.
+#: Servers that are not in `_PLAIN_SERVERS` may keep sessions, counters or certificates in the container.
 _SERVER_IMAGE = _any_of(
     f"{_PLAIN_SERVERS}, traefik, caddy, varnish, kibana, adminer, phpmyadmin, exporter, visualizer, oauth2 proxy, "
     "socket proxy"
@@ -87,12 +88,12 @@ class ServiceRole(NamedTuple):
     reason: str
     declared: bool = False
     probable: bool = False  # the evidence suggests `stateless`, but is too weak to write changes
-    group: tuple[str, ...] = ()  # of a member: the full names of all services of its cluster
+    group: tuple[str, ...] = ()  # for a member: the full names of all services in its cluster
     store: str = ""  # "database" or "cache", if its program is known to keep data
-    family: str = ""  # the store with which the name of its image begins: `redis` for `redis-sentinel`
+    family: str = ""  # the store that its image name starts with, such as `redis` for `redis-sentinel`
     embeds_database: bool = False
     locks_data: bool = False
-    runs_alone: bool = False  # of a singleton: having no standby is what its owner wants
+    runs_alone: bool = False  # for a singleton: it has no standby on purpose
 
     @property
     def may_run_twice(self) -> bool:
@@ -107,16 +108,18 @@ _known: WeakKeyDictionary[Stack, dict[str, ServiceRole]] = WeakKeyDictionary()
 
 
 def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
-    """By the full name of the service."""
+    """Return the role of each service, keyed by its full name."""
     if scenario.stack not in _known:
         services = [_Evidence(scenario, name) for name in scenario.services]
-        clusters = {one.name: (members, reason) for members, reason in _clusters(services) for one in members}
-        _known[scenario.stack] = {one.name: one.role(*clusters.get(one.name, ((), ""))) for one in services}
+        clusters = {service.name: (members, reason) for members, reason in _clusters(services) for service in members}
+        _known[scenario.stack] = {
+            service.name: service.role(*clusters.get(service.name, ((), ""))) for service in services
+        }
     return _known[scenario.stack]
 
 
 class _Evidence(Facts):
-    """Each rule returns its reason, or "" if it does not apply."""
+    """The evidence for one service's role. Each `..._reason` property is "" if its rule does not apply."""
 
     def __init__(self, scenario: Scenario, name: str) -> None:
         super().__init__(scenario, name)
@@ -129,18 +132,18 @@ class _Evidence(Facts):
         self.labels = {**self.container.labels, **self.spec.labels}
 
     def role(self, members: Sequence[_Evidence], why_member: str) -> ServiceRole:
-        found = ServiceRole(Role.UNKNOWN, "too little evidence", store=self.store)._replace(
+        base = ServiceRole(Role.UNKNOWN, "too little evidence", store=self.store)._replace(
             family=match[0].lower() if (match := _IS_STORE.match(self.image)) else "",
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
             runs_alone=bool(self.declared or (not self._serves and (self.scheduler or self.fixed_id or self.only_one))),
         )
         if members:
-            return found._replace(
+            return base._replace(
                 role=Role.MEMBER, reason=why_member, declared=bool(self.declared), group=tuple(m.name for m in members)
             )
         if self.declared:
-            return found._replace(role=self.declared, reason="declared", declared=True)
+            return base._replace(role=self.declared, reason="declared", declared=True)
         rules = (
             (Role.JOB, self.job),
             (Role.STATEFUL, self.store and f"a {self.store}"),
@@ -155,19 +158,19 @@ class _Evidence(Facts):
         )
         for role, reason in rules:
             if reason:
-                return found._replace(role=role, reason=reason)
-        return found._replace(role=Role.STATELESS, reason=self.server, probable=True) if self.server else found
+                return base._replace(role=role, reason=reason)
+        return base._replace(role=Role.STATELESS, reason=self.server, probable=True) if self.server else base
 
-    def _word(self, words: re.Pattern[str]) -> str:
-        """Of a script, only the beginning says what it is for."""
+    def _word(self, pattern: re.Pattern[str]) -> str:
+        """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
         for place, text in (("name", self.short), ("image", self.image), ("command", self.command[:120])):
-            if found := words.search(text):
-                return f"`{found[0]}` in its {place}"
+            if match := pattern.search(text):
+                return f"`{match[0]}` in its {place}"
         return ""
 
     @cached_property
     def _named(self) -> set[str]:
-        """The words of its environment and command that could be host names."""
+        """The tokens in the environment and command that could be host names."""
         return set(re.findall(r"[\w-]+", " ".join((*self.env.values(), self.command))))
 
     def names(self, other: _Evidence) -> bool:
@@ -184,9 +187,9 @@ class _Evidence(Facts):
         if _CLIENT_MODE.match(f"{self.image} {self.command}"):
             return ""
         names = (self.image, "/".join(self.repository.split("/")[-2:]))
-        if found := next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None):
+        if match := next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None):
             if not _CLIENT.search(self.image):
-                return "cache" if _IS_CACHE.fullmatch(found[1]) else "database"
+                return "cache" if _IS_CACHE.fullmatch(match[1]) else "database"
         is_client = any(re.search("HOST|SERVER|UR[LI]", key) for key in self.env)
         has_password = any(map(_STORE_VARIABLE.fullmatch, self.env))
         return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short) else ""
@@ -198,7 +201,7 @@ class _Evidence(Facts):
 
     @property
     def _prepares_a_store(self) -> bool:
-        """It has the image of a store for the tools in it, and is itself neither addressed nor given a volume."""
+        """True if the service only uses a store's image for its tools: it has no volume and no clients."""
         if not (_PREPARES.fullmatch(self.short) and self.store and self.replicas == 1):
             return False
         others = [_Evidence(self.scenario, name) for name in self.scenario.services if name != self.name]
@@ -220,18 +223,18 @@ class _Evidence(Facts):
             return "started by hand, and never restarted"
         if self.container.behaviour.run is not None:
             return "it exits by itself"
-        found = _ONE_OFF.search(self.short)
+        match = _ONE_OFF.search(self.short)
         if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short):
             return ""
         if (
-            found
+            match
             and (self.store or self.is_clustered)
-            and not (self.command and re.search("init|setup|migrat", found[0]))
+            and not (self.command and re.search("init|setup|migrat", match[0]))
         ):
             return ""  # the seed node of a cluster
-        if not found and not re.search("&|;", self.command):  # `migrate && serve`
-            found = _ONE_OFF_COMMAND.search(self.command)
-        return f"`{found[0]}`, and not restarted when it ends" if found else ""
+        if not match and not re.search("&|;", self.command):  # `migrate && serve`
+            match = _ONE_OFF_COMMAND.search(self.command)
+        return f"`{match[0]}`, and not restarted when it ends" if match else ""
 
     @property
     def _serves(self) -> bool:
@@ -252,7 +255,7 @@ class _Evidence(Facts):
 
     @property
     def data(self) -> str:
-        """Replicas that all mount the same shared storage are written for that."""
+        """The reason to call the service stateful. Replicas that share the same storage are assumed to support that."""
         written = [*self.data_sources, *self.anonymous_volumes]
         if self.replicas == 1 or "{{" in "".join(shared_data(self.container)):
             written += shared_data(self.container)
@@ -265,13 +268,13 @@ class _Evidence(Facts):
 
     @property
     def _may_keep_data(self) -> bool:
-        """It is named after a store, although its image is not known to be one."""
+        """True if the service is named after a store, although its image is not a known one."""
         is_named = _DATABASE.fullmatch(self.short.rstrip("-_0123456789")) or _IS_STORE.search(self.image)
         return bool(is_named) and not _SERVER_IMAGE.search(self.image)
 
     @property
     def runs_twice(self) -> str:
-        """The file itself lets two containers run at once."""
+        """The evidence that the stack file already lets two containers run concurrently."""
         has_identity = "Task.Slot" in " ".join((self.container.hostname, self.command, *self.env.values()))
         if self._may_keep_data or (has_identity and self.has_peers) or self._word(_SCHEDULER):
             return ""
@@ -303,7 +306,10 @@ class _Evidence(Facts):
 
     @property
     def known_server(self) -> str:
-        """An image that is only named after a server may contain anything."""
+        """The reason if the image is a known stateless server.
+
+        A similar name is not enough: it may contain anything.
+        """
         return f"{self.image} keeps no data" if self.image in _PLAIN_SERVERS.split(", ") else ""
 
     @property
@@ -317,8 +323,8 @@ class _Evidence(Facts):
             return ""
         if self._is_server_image:
             return "a server image without data"
-        if found := _SERVER_COMMAND.search(f"{self.short} {self.command}"):
-            return f"`{found[0]}` and no data"
+        if match := _SERVER_COMMAND.search(f"{self.short} {self.command}"):
+            return f"`{match[0]}` and no data"
         has_backend = any(_DATABASE.search(key) for key in self.env)
         if has_backend and self._serves:
             return "serves requests from a database"
@@ -330,7 +336,7 @@ class _Evidence(Facts):
 
     @property
     def is_clustered(self) -> bool:
-        """Is its program one that replicates to a majority?"""
+        """True if the program is one that replicates to a majority."""
         is_replica_set = "mongo" in self.image and self.has_peers
         return bool(_IS_CLUSTERED.search(self.image)) or is_replica_set
 
@@ -346,41 +352,54 @@ class _Evidence(Facts):
 
 
 def name_stem(name: str) -> str:
-    """What the names of numbered services have in common, such as `etcd1` and `etcd2`, or `broker-a` and `broker-b`."""
+    """Return the common part of numbered names, such as `etcd1` and `etcd2`, or `broker-a` and `broker-b`."""
     return re.sub(r"\d+|[-_.][a-z]$", "", name)
 
 
 def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], str]]:
-    """The groups that need a quorum, each with the reason. Two members tolerate no failure, so they are no group."""
-    alike: dict[tuple[str, ...], list[_Evidence]] = {}
-    for one in services:
-        if one.declared not in (None, Role.MEMBER) or one.job or one.replicas == 0:
+    """Yield each group of services that needs a quorum, with the reason.
+
+    Two members tolerate no failure, so are none.
+    """
+    candidates: dict[tuple[str, ...], list[_Evidence]] = {}
+    for service in services:
+        if service.declared not in (None, Role.MEMBER) or service.job or service.replicas == 0:
             continue
-        if one.replicas == 1:
-            stem = name_stem(one.short) if not one.declared else ""
-            alike.setdefault((one.stack.name, one.repository, stem), []).append(one)
-        elif reason := "declared" if one.declared else one.cluster_of_replicas:
-            yield [one], reason
-    for members in alike.values():
+        if service.replicas == 1:
+            stem = name_stem(service.short) if not service.declared else ""
+            candidates.setdefault((service.stack.name, service.repository, stem), []).append(service)
+        elif reason := "declared" if service.declared else service.cluster_of_replicas:
+            yield [service], reason
+    for members in candidates.values():
         if reason := _why_one_cluster(members):
             yield members, reason
 
 
 def _why_one_cluster(members: Sequence[_Evidence]) -> str:
-    """Not for a primary with replicas that name only it, nor for shards or tenants that do not know each other."""
+    """Return the reason why these services form one cluster, or "" if they do not.
+
+    A primary whose replicas refer only to it is not a cluster. Neither are shards or tenants that are unaware of each
+    other.
+    """
     if members[0].declared:
         return "declared"
     if len(members) < 3:
         return ""
-    knowing = [one for one in members if any(map(one.names, members))]
-    all_named = all(any(other.names(one) for other in members) for one in members)
-    if len(knowing) == len(members) and all_named and all(one.has_peers or one.is_clustered for one in members):
+    referring = [member for member in members if any(map(member.names, members))]
+    all_named = all(any(other.names(member) for other in members) for member in members)
+    if (
+        len(referring) == len(members)
+        and all_named
+        and all(member.has_peers or member.is_clustered for member in members)
+    ):
         return "they name each other"
-    if not all(one.is_clustered for one in members):
+    if not all(member.is_clustered for member in members):
         return ""
-    if len(knowing) >= len(members) - 1 or all(one.has_peers for one in members):
+    if len(referring) >= len(members) - 1 or all(member.has_peers for member in members):
         return "they are configured as one cluster"
-    if len({tuple(v for k, v in one.env.items() if _ID_VARIABLE.fullmatch(k)) for one in members}) == len(members):
+    if len({tuple(v for k, v in member.env.items() if _ID_VARIABLE.fullmatch(k)) for member in members}) == len(
+        members
+    ):
         return f"one image, each with {members[0].fixed_id or 'its own ID'}"
     image = members[0].image
     return f"{image} is always a cluster" if re.search("patroni|spilo|galera|sentinel", image) else ""

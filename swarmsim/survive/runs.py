@@ -1,4 +1,4 @@
-"""Runs and judges the trials, in parallel. Each worker process reads the stack once."""
+"""Runs and judges the trials of `survive` in parallel. A trial is one run with one failure and one seed."""
 
 from __future__ import annotations
 
@@ -23,6 +23,7 @@ from .patience import Patience
 from .roles import roles
 from .trial import FailureTrials, Policy, Trial
 
+#: Holds this worker process's deployment, so that it loads the stack only once.
 _loaded: list[Deployment] = []
 
 
@@ -32,7 +33,7 @@ def run_patiently(scenario: Scenario, seed: int) -> Result:
 
 
 def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
-    """Fill in what the run did to each service, the problems that follow from it, and whether the trial fails."""
+    """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
     policy = within if isinstance(within, Policy) else Policy(within)
     history, short_name = result.history, result.scenario.stack.short
     trial.digest = result.digest
@@ -47,19 +48,19 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     _note_worst(trial, short_name, policy.within)
     decides = kind_of(trial.failure).decides
     trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
-    missed = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
+    not_fired = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
     if trial.failing:
         trial.state = "FAIL"
         lines = (
             f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing
         )
         trial.lines = list(dict.fromkeys(lines))
-    elif missed:
-        trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", missed
+    elif not_fired:
+        trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", not_fired
 
 
 def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
-    """For `run --failure`: a failed check if `survive` fails this run, because convergence allows more than it does."""
+    """Return a failed check for `run --failure` if `survive` would fail this run. It is stricter than convergence."""
     if not result.passed:
         return []
     trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
@@ -86,7 +87,7 @@ def _note_worst(trial: Trial, short_name: Callable[[str], str], within: Micros |
 
 
 def try_one(failure: Failure, seed: int, within: Policy | Micros | None) -> Trial:
-    """In a worker process. Never raises: a bug of ours gets a record, too."""
+    """Run one trial in a worker process. Never raise: even a bug in swarmsim yields a record."""
     started = time.perf_counter()
     scenario = _loaded[0].scenario
     trial = Trial(RunSpec(scenario.file), seed, failure=failure.name)
@@ -112,18 +113,23 @@ def try_all(
     within: Policy | Micros | None,
     progress: Callable[[int, int], None],
     jobs: int | None = None,
-    once: Collection[str] = (),
+    single_seed: Collection[str] = (),
 ) -> Iterator[FailureTrials]:
-    """A row for each failure, in order. `spec_of` gives the spec of the stack with a failure.
+    """Yield the trials of each failure, in order. `spec_of` returns the `RunSpec` for a failure.
 
-    The failures named in `once` are tried with the first seed only.
+    The failures named in `single_seed` are tried with the first seed only.
     """
-    # Seed by seed, because a worker keeps the deployment of one seed.
-    runs = [(one, seed) for i, seed in enumerate(seeds) for one in failures if not i or one.name not in once]
+    # Order the runs by seed, because a worker caches the deployment for only one seed.
+    runs = [
+        (failure, seed)
+        for i, seed in enumerate(seeds)
+        for failure in failures
+        if not i or failure.name not in single_seed
+    ]
     rows = {failure.name: FailureTrials(failure) for failure in failures}
     prepare = partial(_prepare, load, len(failures) > 1)
-    tried = InOrder(partial(_tried, within), runs, partial(_died, spec_of), jobs, prepare=prepare, loads=[load])
-    for done, trial in enumerate(tried, 1):
+    trials = InOrder(partial(_tried, within), runs, partial(_died, spec_of), jobs, prepare=prepare, loads=[load])
+    for done, trial in enumerate(trials, 1):
         trial.spec = spec_of(trial.failure)
         rows[trial.failure].trials.append(trial)
         progress(done, len(runs))
@@ -132,13 +138,13 @@ def try_all(
 
 def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
     _loaded[:] = [Deployment(load(), shared)]
-    roles(_loaded[0].scenario)  # once, and not in every forked copy
+    roles(_loaded[0].scenario)  # fill the cache before forking
 
 
-def _tried(within: Policy | Micros | None, one: tuple[Failure, int]) -> Trial:
-    return try_one(*one, within)
+def _tried(within: Policy | Micros | None, job: tuple[Failure, int]) -> Trial:
+    return try_one(*job, within)
 
 
-def _died(spec_of: Callable[[str], RunSpec], one: tuple[Failure, int]) -> Trial:
-    failure, seed = one
+def _died(spec_of: Callable[[str], RunSpec], job: tuple[Failure, int]) -> Trial:
+    failure, seed = job
     return Trial.of_dead_worker(spec_of(failure.name), seed, failure=failure.name)

@@ -1,4 +1,4 @@
-"""The findings of `survive` as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
+"""Formats the findings of `survive` as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
 
 from __future__ import annotations
 
@@ -19,44 +19,44 @@ def sarif(report: Report) -> dict[str, Any]:
     findings = report.survey.findings
     rules = [
         {
-            "id": str(one.cause),
-            "shortDescription": {"text": one.cause.summary},
-            "properties": {"tags": [one.cause.category]},
+            "id": str(finding.cause),
+            "shortDescription": {"text": finding.cause.summary},
+            "properties": {"tags": [finding.cause.category]},
         }
-        for one in findings
+        for finding in findings
     ]
     problems = [*report.why_not_up, *(trial.headline for trial in report.not_judged)]
     notifications = [{"level": "error", "message": {"text": _text(text)}} for text in problems]
     run = {
         "tool": {"driver": {"name": "swarmsim survive", "version": __version__, "rules": rules}},
         "invocations": [{"executionSuccessful": not problems, "toolExecutionNotifications": notifications}],
-        "results": [_result(report, hit) for finding in findings for hit in report.distinct(finding.hits)],
+        "results": [_result(report, symptom) for finding in findings for symptom in report.distinct(finding.hits)],
     }
     return {"version": "2.1.0", "$schema": "https://json.schemastore.org/sarif-2.1.0.json", "runs": [run]}
 
 
-def _result(report: Report, hit: Hit) -> dict[str, Any]:
-    cause, service = hit.key
-    lines = [f"{cause.summary}: {report.what(hit)}"]
-    for remedy in report.remedies(hit):
+def _result(report: Report, symptom: Hit) -> dict[str, Any]:
+    cause, service = symptom.key
+    lines = [f"{cause.summary}: {report.what(symptom)}"]
+    for remedy in report.remedies(symptom):
         changes = ", ".join(fix.change for fix in remedy.fixes)
         cost = trade_off(remedy) and f" (trade-off: {trade_off(remedy)})"
         lines.append(f"{verb(remedy)}: {changes}: {effect(remedy)}{cost}")
     result = {
         "ruleId": str(cause),
-        "level": "error" if hit.fails else "warning",
-        "message": {"text": _text("\n".join([*lines, f"repeat with: {hit.trial.command}"]))},
-        "locations": [{"physicalLocation": _location(report, hit)}],
+        "level": "error" if symptom.fails else "warning",
+        "message": {"text": _text("\n".join([*lines, f"repeat with: {symptom.trial.command}"]))},
+        "locations": [{"physicalLocation": _location(report, symptom)}],
         "partialFingerprints": {"causeAndService/v1": f"{cause}:{report.short_name(service)}"},
     }
-    return result | ({"baselineState": _BASELINE_STATES[hit.baseline]} if hit.baseline else {})
+    return result | ({"baselineState": _BASELINE_STATES[symptom.baseline]} if symptom.baseline else {})
 
 
-def _location(report: Report, hit: Hit) -> dict[str, Any]:
-    """The line to change, or else that of the service."""
-    service = hit.problem.service
+def _location(report: Report, symptom: Hit) -> dict[str, Any]:
+    """Return the line that a fix changes, or else the line of the service."""
+    service = symptom.problem.service
     stack = report.survey.scenario.stack.of(service)
-    fixes = (fix for remedy in report.remedies(hit) for fix in remedy.fixes)
+    fixes = (fix for remedy in report.remedies(symptom) for fix in remedy.fixes)
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
     where = where or origin.locate(stack, ("services", stack.short(service)))
     path = Path(os.path.abspath(where.file))
@@ -66,5 +66,5 @@ def _location(report: Report, hit: Hit) -> dict[str, Any]:
 
 
 def _text(text: str) -> str:
-    """`[text](target)` would be a link."""
+    """Escape `[text](target)`, which would become a link."""
     return text.replace("](", "\\](")

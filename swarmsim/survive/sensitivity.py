@@ -1,4 +1,4 @@
-"""Measures an update again without the two assumptions that a stack file cannot confirm: a quick stop and start."""
+"""Tests how much an update's downtime depends on two assumptions: that containers stop and start quickly."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SLOW_START: Micros = 20_000_000
 
 
 class Alternatives(NamedTuple):
-    """What an update does to a service; None where the other assumption does not take it down for longer."""
+    """An update's impact on a service under each assumption. A field is None if the downtime is no longer."""
 
     assumed: Impact
     ignoring_sigterm: Impact | None
@@ -38,24 +38,29 @@ def if_slow(impact: Impact) -> str:
 
 
 def alternatives(survey: Survey) -> dict[str, Alternatives]:
-    """For the services whose result depends on an assumption, the most affected first."""
+    """Return the alternatives for each service whose downtime depends on an assumption, most affected first."""
     trial = next((trial for trial in survey.trials if trial.failure == "update" and trial.is_judged), None)
     if trial is None:
         return {}
     scenario = survey.scenario
     is_down = any(impact.down for impact in trial.impacts.values())
     others = _ignoring_sigterm(scenario, trial.seed) if is_down else {}, starting_slowly(scenario, trial.seed)
-    found = {}
+    by_service = {}
     for name in scenario.services:
         assumed = trial.impacts.get(name, Impact())
-        worse = [one[name] if name in one and one[name].down > assumed.down + 1_000_000 else None for one in others]
+        worse = [
+            other[name] if name in other and other[name].down > assumed.down + 1_000_000 else None for other in others
+        ]
         if any(worse):
-            found[name] = Alternatives(assumed, *worse)
-    return dict(sorted(found.items(), key=lambda item: (-sum(map(bool, item[1][1:])), -item[1].assumed.down)))
+            by_service[name] = Alternatives(assumed, *worse)
+    return dict(sorted(by_service.items(), key=lambda item: (-sum(map(bool, item[1][1:])), -item[1].assumed.down)))
 
 
 def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
-    """An update to images that need `SLOW_START`, for the services that do not say and whose health check allows it."""
+    """Measure an update to images that take `SLOW_START` to start.
+
+    Services are skipped if they declare their own timing, or if their health check would kill so slow a container.
+    """
 
     def is_assumed(name: str) -> bool:
         check = health_check(scenario.services[name].task.container)
@@ -83,5 +88,5 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
 
 
 def _impacts(scenario: Scenario, seed: int, names: list[str]) -> dict[str, Impact]:
-    found = impacts(run_patiently(scenario, seed).history) if names else {}
-    return {name: found[name] for name in names if name in found}
+    measured = impacts(run_patiently(scenario, seed).history) if names else {}
+    return {name: measured[name] for name in names if name in measured}

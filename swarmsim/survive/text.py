@@ -1,4 +1,7 @@
-"""The terminal report of `survive`: findings, one line per service, and with `--all` a table of all failures."""
+"""Formats the terminal report of `survive`: findings, one line per service, and with `--all` every failure.
+
+Each *finding* is a cause, with a *symptom* for each affected service. The default report is shortened to fit a screen.
+"""
 
 from __future__ import annotations
 
@@ -17,30 +20,41 @@ from .repair import Remedy
 from .report import Report, change, counts, effect, requests, trade_off, verb
 from .trial import FailureTrials
 
-#: The default report says less until it fits into so many lines: for up to ten services, and for more.
+#: The number of lines that the default report must fit into: for up to ten services, and for more.
 SMALL_SCREEN, SCREEN = 40, 50
-#: The table of services is shortened to so many rows first, and then to so many.
+#: The table of services is shortened to these numbers of rows, in two steps.
 SOME_ROWS, FEW_ROWS = 10, 3
 MAX_WARNINGS = 1
 MAX_NAMES = 16
 MAX_ENTRIES = MAX_ASSUMED = 3
-#: How much is said about a finding: everything; the worst service's fixes; its first fix; only the finding itself.
+#: Levels of detail for a finding: all services, the worst service's fixes, its first fix, or no fix.
 EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 
 
-def lines(report: Report, took: float, *, everything: bool = False, table: bool = False) -> list[str]:
-    """`everything`: every service of every finding, and the table of failures. `table`: only the latter."""
+def lines(report: Report, elapsed: float, *, everything: bool = False, table: bool = False) -> list[str]:
+    """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
     head = _head(report, everything)
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.hits[0].trial
     again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
     again += worst.spec.overrides.input_note(worst.file) if again else []
     runs = len(report.survey.trials) + report.repair.runs
-    last = f"{report.verdict} · {count_of(runs, 'run')} in {took:.1f} s · exit {report.exit_code}"
+    last = f"{report.verdict} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
     room = (SMALL_SCREEN if len(report.services) <= 10 else SCREEN) - len(head) - len(again) - 3
-    found, tail = _fitted(report, None if everything else room)
-    more = _failures(report) if (everything or table) and report.survey.rows else []
-    return [*head, *([""] * bool(found)), *found, *more, *tail, *_not_judged(report), *_after(report), "", *again, last]
+    finding_lines, tail = _fitted(report, None if everything else room)
+    failure_lines = _failures(report) if (everything or table) and report.survey.rows else []
+    return [
+        *head,
+        *([""] * bool(finding_lines)),
+        *finding_lines,
+        *failure_lines,
+        *tail,
+        *_not_judged(report),
+        *_after(report),
+        "",
+        *again,
+        last,
+    ]
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -63,7 +77,7 @@ def _head(report: Report, everything: bool) -> list[str]:
 
 
 def _assumed(options: Sequence[str]) -> list[str]:
-    """On one line; `--all` has all of them."""
+    """List the assumed nodes, shortened to one line. `--all` shows all of them."""
     for count in range(len(options), 0, -1):
         shown = " ".join([*options[:count], *["…"] * (count < len(options))])
         line = f"assumed nodes (--nodes FILE gives the real ones): {shown}"
@@ -76,11 +90,14 @@ def _assumed(options: Sequence[str]) -> list[str]:
 
 
 def _fitted(report: Report, room: int | None) -> tuple[list[str], list[str]]:
-    """The findings, and the roles and tables. Until they fit into the room, less is said about what matters least."""
+    """Return the lines of the findings, and those of the roles and tables.
+
+    Until they fit into `room` lines, detail is dropped from the least important parts first.
+    """
     findings = report.survey.findings
     if room is None:
-        found = [line for finding in findings for line in _finding(report, finding, EVERYTHING)]
-        return found, [*_roles(report, True), *_services(report, True)]
+        finding_lines = [line for finding in findings for line in _finding(report, finding, EVERYTHING)]
+        return finding_lines, [*_roles(report, True), *_services(report, True)]
     blocks, tail = [_finding(report, finding, FULL) for finding in findings], _services(report, False)
     roles = _roles(report, False)
     order = sorted(range(len(findings)), key=lambda i: (findings[i].fails, -i))
@@ -112,10 +129,14 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     start = f"{'FAIL' if finding.fails else 'warn'} {finding.cause.category}: {finding.cause.summary}"
     if level == EVERYTHING:
         out = [f"{start} [{finding.cause}]"]
-        for hit in report.distinct(finding.hits):
-            out += wrap(report.what(hit) + (hit.problem.detail and f": {hit.problem.detail}"), WIDTH, "  ", "      ")
-            out += [line for remedy in report.remedies(hit) for line in _remedy(remedy, "    ", with_trade_off=True)]
-            out.append(f"    again: {hit.trial.command}")
+        for symptom in report.distinct(finding.hits):
+            out += wrap(
+                report.what(symptom) + (symptom.problem.detail and f": {symptom.problem.detail}"), WIDTH, "  ", "      "
+            )
+            out += [
+                line for remedy in report.remedies(symptom) for line in _remedy(remedy, "    ", with_trade_off=True)
+            ]
+            out.append(f"    again: {symptom.trial.command}")
         return out
     if finding.is_generic and len(finding.hits) > 1:
         return [_generic(report, finding, start)]
@@ -123,26 +144,28 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     if level == FULL and _needs_detail(report, worst):
         out += wrap(worst.problem.detail, WIDTH, "  why: ", "    ")
     for remedy in report.remedies(worst)[: {FULL: None, BRIEF: 1, HEADLINE: 0}[level]]:
-        # Pinning data gives up availability, which must be said wherever that fix is.
+        # Pinning gives up availability, so its trade-off is always shown.
         out += _remedy(remedy, "  ", with_trade_off=level == FULL or any(fix.pins for fix in remedy.fixes))
     return out
 
 
 def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
-    """One line for the whole stack, with its fix. If only some services fail, it names those."""
-    names = [report.short_name(hit.problem.service) for hit in finding.hits if hit.fails == finding.fails]
+    """Format a finding about a Docker default as one line with its fix. If only some services fail, name those."""
+    names = [report.short_name(symptom.problem.service) for symptom in finding.hits if symptom.fails == finding.fails]
     worst, fix = finding.hits[0], report.common_fix(finding)
-    subjects = [both(names, most) for most in (6, 4, 2)] + [count_of(len(names), "service")]
+    subjects = [both(names, limit) for limit in (6, 4, 2)] + [count_of(len(names), "service")]
     cases = (f", at worst {worst.problem.effect}", "")
     choices = [f"{start}: {subject}{case}; {fix}" for case in cases for subject in subjects]
     return next((text for text in choices if len(text) <= WIDTH), choices[-1])
 
 
 def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool) -> list[str]:
-    """With as many of the other services as fit on the line."""
+    """Format a finding's first line, naming as many of the other services as fit."""
     named = report.subject(finding.hits[0])
-    others = [report.short_name(hit.problem.service) for hit in finding.hits if report.subject(hit) != named]
-    endings = [f"; also {both(others, most)}" for most in (9, 6, 4, 3, 2)] if others else [""]
+    others = [
+        report.short_name(symptom.problem.service) for symptom in finding.hits if report.subject(symptom) != named
+    ]
+    endings = [f"; also {both(others, limit)}" for limit in (9, 6, 4, 3, 2)] if others else [""]
     long, short = (f"{start}: {report.what(finding.hits[0], count_cases)}" for count_cases in (True, False))
     choices = [text + ending for ending in endings for text in (long, short)]
     fitting = next((text for text in choices if len(text) <= WIDTH), "")
@@ -151,10 +174,14 @@ def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool
     return [short + f"; {len(others)} more" * bool(others)]
 
 
-def _needs_detail(report: Report, hit: Hit) -> bool:
-    """Where a tested fix removes the finding, the title and the fix already explain it."""
-    explained = any(remedy.removes for remedy in report.remedies(hit)) and bool(hit.trial.failure)
-    return bool(hit.problem.detail) and not explained and (hit.problem.severe or hit.key[0] is Cause.CLUSTER_DOWN)
+def _needs_detail(report: Report, symptom: Hit) -> bool:
+    """Return whether to print the `why:` line. It is redundant if a tested fix removes the symptom."""
+    explained = any(remedy.removes for remedy in report.remedies(symptom)) and bool(symptom.trial.failure)
+    return (
+        bool(symptom.problem.detail)
+        and not explained
+        and (symptom.problem.severe or symptom.key[0] is Cause.CLUSTER_DOWN)
+    )
 
 
 def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
@@ -172,12 +199,12 @@ def _roles(report: Report, everything: bool) -> list[str]:
     return ["", *wrap(f"roles (to correct one, use --role or x-sim): {text}", WIDTH, then="  ")]
 
 
-def _services(report: Report, everything: bool, most: int | None = None) -> list[str]:
-    table = aligned(report.service_table(most=most))
+def _services(report: Report, everything: bool, limit: int | None = None) -> list[str]:
+    table = aligned(report.service_table(most=limit))
     if any(len(line) > WIDTH for line in table):
-        table = aligned(report.service_table(name_kinds=False, most=most))
-    which = f"; the worst {most} of {len(report.services)} services" if most and most < len(report.services) else ""
-    head = [f"longest time down or degraded, over all seeds{which}:"] * bool(table)
+        table = aligned(report.service_table(name_kinds=False, most=limit))
+    scope = f"; the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
+    head = [f"longest time down or degraded, over all seeds{scope}:"] * bool(table)
     table += _entry_points(report, everything)
     notes = [line for note in report.notes(99 if everything else MAX_ASSUMED) for line in wrap(note, WIDTH, then="  ")]
     return ["", *head, *table, *notes] if table or notes else []
@@ -193,7 +220,7 @@ def _entry_points(report: Report, everything: bool) -> list[str]:
 
 
 def _failures(report: Report) -> list[str]:
-    """A line for each failure with the longest outage of any service, and below it every service that it affects."""
+    """Return a line for each failure with its longest outage, followed by the services that it affects."""
     rows = report.survey.rows
     table = [
         ["--failure", "longest recovery time:", "median", "worst"],
@@ -219,7 +246,7 @@ def _failures(report: Report) -> list[str]:
 
 
 def _times(row: FailureTrials) -> list[str]:
-    """The median and the maximum over the seeds of the time until all services were back."""
+    """Format the median and the maximum, over all seeds, of the time until all services recovered."""
     state = next((trial.state for trial in row.trials if not trial.is_judged), "")
     times = [max(trial.outages.values(), default=0.0) if trial.recovered else math.inf for trial in row.trials]
     pair = statistics.median_high(times), max(times)
@@ -227,13 +254,13 @@ def _times(row: FailureTrials) -> list[str]:
 
 
 def _not_judged(report: Report) -> list[str]:
-    """One entry for each distinct reason."""
+    """List the runs that could not be judged, one for each distinct reason."""
     first = {(trial.state, *trial.lines): trial for trial in reversed(report.not_judged)}
     return [line for trial in reversed(first.values()) for line in trial.report()]
 
 
 def _after(report: Report) -> list[str]:
-    """What the override changes."""
+    """Describe how the override file changes the findings."""
     after = report.repair.after
     if after is None:
         reason = f"did not write {report.override}: no override was found with which the stack comes up"
@@ -248,11 +275,13 @@ def _after(report: Report) -> list[str]:
     out += [line for text in report.further_changes() for line in wrap(f"also written: {text}", WIDTH, "  ", "    ")]
     for finding in after.findings:
         by_status: dict[str, list[Hit]] = {}
-        for hit in report.distinct(finding.hits):
-            by_status.setdefault(report.status_after(hit), []).append(hit)
-        for status, hits in by_status.items():
-            also = f"; also {both([report.short_name(hit.problem.service) for hit in hits[1:]])}" * (len(hits) > 1)
-            text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.what(hits[0])}{also}"
+        for symptom in report.distinct(finding.hits):
+            by_status.setdefault(report.status_after(symptom), []).append(symptom)
+        for status, symptoms in by_status.items():
+            also = f"; also {both([report.short_name(symptom.problem.service) for symptom in symptoms[1:]])}" * (
+                len(symptoms) > 1
+            )
+            text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.what(symptoms[0])}{also}"
             out += wrap(text, WIDTH, "  ", "    ")
     out += [f"  {trial.headline}" for trial in after.trials if not trial.is_judged]
     if any(fix.label for fix in report.repair.written):

@@ -1,4 +1,4 @@
-"""Results before they are grouped: a `Trial` is one failure under one seed, `FailureTrials` under all seeds."""
+"""Defines the raw results of `survive`. A `Trial` is one failure with one seed; `FailureTrials` has all seeds."""
 
 from __future__ import annotations
 
@@ -15,26 +15,28 @@ from .impact import Impact
 
 
 class ServiceProblem(NamedTuple):
-    """One service's part in a finding, as one trial shows it. `service` is "" for the cluster itself."""
+    """A problem of one service in one trial. `service` is "" for a problem of the cluster itself."""
 
     cause: Cause
     service: str
-    effect: str  # in a few words, with the figure: `down 20.1 s`
+    effect: str  # a short description with the time, such as `down 20.1 s`
     weight: tuple[Micros, ...]  # orders the problems of one cause; greater is worse
     severe: bool = False  # never recovered, stuck, or beyond `--within`
     detail: str = ""
     subject: str = (
-        ""  # what a fix has to change, where the spec does not tell: a network, a label, a part of the outage
+        ""  # what a fix must change if the spec does not show it: a network, a label or a phase of the outage
     )
     accepted: bool = False
 
 
 class Policy(NamedTuple):
-    """Which problems make a trial fail."""
+    """The rules for which problems make a trial fail."""
 
+    #: The longest acceptable recovery time.
     within: Micros | None = None
-    fail_on: Collection[Category] | None = None  # None: the severe problems of the kinds that decide
-    all_kinds_decide: bool = False  # the user has named the failures
+    #: If None, severe problems fail the trial, but only for the kinds of failure that decide the verdict.
+    fail_on: Collection[Category] | None = None
+    all_kinds_decide: bool = False  # set if the user has named the failures
 
     def fails(self, problem: ServiceProblem, kind_decides: bool) -> bool:
         if problem.accepted:
@@ -46,25 +48,25 @@ class Policy(NamedTuple):
 
 @dataclass(kw_only=True)
 class Trial(RunRecord):
-    """One failure under one seed. Times are in seconds."""
+    """The result of one failure with one seed. Times are in seconds."""
 
-    failure: str = ""  # "" for the deployment by itself
-    outages: dict[str, float] = field(default_factory=dict)  # the longest of each affected service
-    service: str = ""  # the one that was affected worst; the next five fields describe it
+    failure: str = ""  # "" for the deployment without a failure
+    outages: dict[str, float] = field(default_factory=dict)  # the longest outage of each affected service
+    service: str = ""  # the worst affected service; the next five fields describe it
     longest_outage: float | None = None
     lowest: int = 0
     desired: int = 0
     recovered: bool = True
-    why: str = ""  # it has not recovered
-    stuck: str = ""  # an update that never ends, and why
+    why: str = ""  # the reason why it has not recovered
+    stuck: str = ""  # describes an update that never ends
     left: list[str] = field(default_factory=list)  # data that stayed on a node when its task moved
-    sent: int = 0  # requests of clients
+    sent: int = 0  # the number of client requests
     lost: int = 0
     misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost
-    impacts: dict[str, Impact] = field(default_factory=dict)  # by full name, of the services that were affected
-    quorums: dict[str, Impact] = field(default_factory=dict)  # of those whose replicas form a cluster
+    impacts: dict[str, Impact] = field(default_factory=dict)  # by full name, for affected services only
+    quorums: dict[str, Impact] = field(default_factory=dict)  # the time without quorum of clustered services
     problems: list[ServiceProblem] = field(default_factory=list)
-    failing: list[ServiceProblem] = field(default_factory=list)  # those that make it fail
+    failing: list[ServiceProblem] = field(default_factory=list)  # the problems that make the trial fail
 
     @property
     def file(self) -> str:
@@ -80,14 +82,14 @@ class Trial(RunRecord):
 
     @property
     def rank(self) -> tuple[bool, bool, float]:
-        """Greater is worse."""
+        """A sort key; greater is worse."""
         is_down = self.lowest == 0 and self.longest_outage is not None
         return not self.recovered or self.stuck != "", is_down, self.longest_outage or 0.0
 
 
 @dataclass
 class FailureTrials:
-    """One failure under all its seeds."""
+    """The trials of one failure with all seeds."""
 
     failure: Failure
     trials: list[Trial] = field(default_factory=list)
@@ -97,35 +99,37 @@ class FailureTrials:
         return max(self.trials, key=lambda trial: trial.rank)
 
     def worst_for(self, service: str) -> tuple[Impact, Trial]:
-        """The worst impact on a service, and the trial that had it."""
+        """Return the worst impact on a service, and the trial that had it."""
         pairs = ((trial.impacts.get(service, Impact()), trial) for trial in self.trials)
         return max(pairs, key=lambda pair: pair[0].rank)
 
     @property
     def median(self) -> float:
-        """Of the longest outages, in seconds; infinite where the stack does not come back."""
+        """The median of the trials' longest outages, in seconds. A trial that never recovers counts as infinite."""
         return statistics.median_high(
             [(trial.longest_outage or 0.0) if trial.recovered else float("inf") for trial in self.trials]
         )
 
     @property
     def problems(self) -> list[ServiceProblem]:
-        """Of all seeds, one for each cause and service."""
-        return list({(one.cause, one.service): one for trial in self.trials for one in trial.problems}.values())
+        """The problems of all trials, one for each cause and service."""
+        return list(
+            {(problem.cause, problem.service): problem for trial in self.trials for problem in trial.problems}.values()
+        )
 
     def data_risks(self, service: str) -> list[str]:
-        """What happens to the data of a service under any seed: `empty volume`, `two writers`."""
-        causes = (one.cause for one in self.problems if one.service == service)
+        """Return the risks to a service's data in any trial, such as `empty volume` or `two writers`."""
+        causes = (problem.cause for problem in self.problems if problem.service == service)
         return [cause.replace("-", " ") for cause in causes if cause.category is Category.DATA]
 
     @property
     def left(self) -> list[str]:
-        """Data that was left behind under any seed."""
-        return list(dict.fromkeys(one for trial in self.trials for one in trial.left))
+        """The data that was left behind in any trial."""
+        return list(dict.fromkeys(data for trial in self.trials for data in trial.left))
 
     @property
     def lossy(self) -> Trial:
-        """The one that lost the greatest part of its requests."""
+        """The trial that lost the largest fraction of its requests."""
         return max(self.trials, key=lambda trial: trial.lost / max(1, trial.sent))
 
     @property
