@@ -1,21 +1,19 @@
-"""Many runs of one scenario, to learn what one run cannot tell: how long it takes, how often it goes wrong.
+"""Searches for failing scenarios, and minimizes them: `swarmsim explore` and `swarmsim shrink` (docs/fuzzing.md).
+
+    search.py       generates and runs one scenario per seed. Read this first.
+    generators/     generates the random scenarios; start with `generate.py`
+    budget.py       enforces the limits in a scenario's `budget:`
+    situations.py   counts the interesting situations that a search has reached
+    shrink.py       minimizes a failing scenario; `smallest.py` goes further for the failures of a search
+    matrix.py       crashes each kind of node at each step of creating a service
+
+This package also exports the Python API for measuring a scenario over many seeds:
 
     from swarmsim.explore import Span, sweep
     from swarmsim.trace.events import BecameLeader, HostCrashed
 
     scenario = swarmsim.load("scenarios/leader-crash.yaml")
     times = sweep(scenario, range(1, 1001), partial(Span, HostCrashed, BecameLeader))
-
-Running in parallel and resuming are in `batch/`. The modules here, by the job that they belong to:
-
-    `swarmsim explore`      search, situations, smallest, matrix
-    generating scenarios    draw (start here), begin, budget, entries; and one module for each kind of timeline:
-                            sequence, after_election, churn, comeback, exercises, objects, outage, phases, rollouts,
-                            rush, takeovers
-    `swarmsim shrink`       shrink
-    `swarmsim sweep`        grid, axes, grid_results, intervals
-    measuring from Python   sweep (one scenario on many seeds), measure
-    `swarmsim experiment`   experiments, distributions (comparison with published results)
 """
 
 from typing import TYPE_CHECKING, Any
@@ -29,7 +27,7 @@ if TYPE_CHECKING:
 
 
 def __getattr__(name: str) -> Any:
-    """`run_grid` imports the simulation, which `validate` does not need."""
+    """Import `run_grid` lazily, because it imports the simulation, which `validate` does not need."""
     if name != "run_grid":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from .grid import run_grid

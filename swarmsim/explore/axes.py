@@ -1,4 +1,4 @@
-"""The values of one `--set` in a sweep: `3,5,7`, `1..10`, `1s..5s:500ms` (docs/sweeps.md#lists-and-ranges)."""
+"""Parses the values of a sweep's `--set`: `3,5,7`, `1..10` or `1s..5s:500ms` (docs/sweeps.md#lists-and-ranges)."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class _Range(NamedTuple):
     first: Decimal
     step: Decimal
     size: int
-    unit: str | None  # None: a duration in microseconds
+    unit: str | None  # None for durations, which are in microseconds
 
     def texts(self) -> Iterator[str]:
         for value in (self.first + n * self.step for n in range(self.size)):
@@ -28,7 +28,7 @@ class _Range(NamedTuple):
 
 
 class Axis(NamedTuple):
-    """A path and its values. Ranges are not expanded until the size of the grid has been checked."""
+    """A setting's path and its values. Ranges are not expanded until the size of the grid has been checked."""
 
     path: str
     parts: Sequence[str | _Range]
@@ -58,7 +58,7 @@ class Axis(NamedTuple):
 
 
 def _split(text: str) -> Iterator[str]:
-    """At the commas that are outside brackets and quotes."""
+    """Split at the commas that are outside brackets and quotes."""
     part, depth = "", 0
     for token in _TOKEN.findall(text):
         depth += (token in ("[", "{")) - (token in ("]", "}"))
@@ -71,11 +71,11 @@ def _split(text: str) -> Iterator[str]:
 
 
 def _range(text: str) -> _Range | None:
-    """None for a single value. `1s..3s` without a step is one: in a scenario it means a random time."""
-    found = _RANGE.fullmatch(text)
-    if found is None or (found[3] is None and not (found[1] + found[2]).replace("-", "").isdecimal()):
+    """Parse a range, or return None for a single value. `1s..3s` without a step is a single value: a random time."""
+    match = _RANGE.fullmatch(text)
+    if match is None or (match[3] is None and not (match[1] + match[2]).replace("-", "").isdecimal()):
         return None
-    numbers, units = zip(*map(number_in, (found[1], found[2], "1" if found[3] is None else found[3])), strict=True)
+    numbers, units = zip(*map(number_in, (match[1], match[2], "1" if match[3] is None else match[3])), strict=True)
     first, last, step = numbers
     units = units[1:] if first == 0 else units  # zero needs no unit
     if first is None or last is None or step is None or len(set(units)) > 1:
@@ -86,14 +86,14 @@ def _range(text: str) -> _Range | None:
 
 
 def number_in(text: str) -> tuple[Decimal | None, str | None]:
-    """The number and its unit; a duration is in microseconds and has the unit None. No number: None."""
-    found = _NUMBER.fullmatch(text)
-    if found is None or found[2]:
+    """Return the number and its unit, or `(None, "")`. A duration is in microseconds and has the unit None."""
+    match = _NUMBER.fullmatch(text)
+    if match is None or match[2]:
         try:
             return Decimal(parse_duration(text)), None
         except ValueError:
             pass
-    return (Decimal(found[1]), found[2]) if found else (None, "")
+    return (Decimal(match[1]), match[2]) if match else (None, "")
 
 
 __all__ = ["Axis", "number_in"]

@@ -1,4 +1,7 @@
-"""`budget:` of a scenario: within which bounds `explore` draws (docs/fuzzing.md#explore)."""
+"""Enforces a scenario's `budget:`, which limits how long generated faults last and how many nodes they affect.
+
+See docs/fuzzing.md#explore. Times are in milliseconds.
+"""
 
 from __future__ import annotations
 
@@ -14,12 +17,12 @@ from ..workload import BY_VERB, Step
 
 Words = dict[str, Any]
 KINDS: dict[str, type[Fault] | type[Step]] = {**FAULTS, **BY_VERB}
-#: Selectors that are drawn.
+#: The selectors that generators use for a random node.
 ONE_OF_MANAGERS, ONE_OF_WORKERS = ("one of managers", "one of followers"), ("one of workers",)
 
 
 class Harm(NamedTuple):
-    """Whom something befalls, in milliseconds from and to; a selector stands for one node that nobody knows yet."""
+    """The nodes that an entry disrupts, and when. A selector stands for one node that is not known yet."""
 
     nodes: frozenset[str]
     since: float
@@ -27,68 +30,72 @@ class Harm(NamedTuple):
 
 
 class Bound(NamedTuple):
-    """At most so many of these at a time; `words` are selectors that may mean one of them."""
+    """A limit on how many of the named nodes may be disrupted at a time."""
 
     names: frozenset[str]
+    #: The selectors that may pick one of these nodes.
     words: frozenset[str]
     most: int
 
-    def holds(self, harms: list[Harm]) -> bool:
-        hit = {name for harm in harms for name in harm.nodes}
-        return len(self.names & hit) + sum(bool(harm.nodes & self.words) for harm in harms) <= self.most
+    def holds(self, disruptions: list[Harm]) -> bool:
+        disrupted = {name for disruption in disruptions for name in disruption.nodes}
+        return (
+            len(self.names & disrupted) + sum(bool(disruption.nodes & self.words) for disruption in disruptions)
+            <= self.most
+        )
 
 
 class Budget:
-    """Whom all that was drawn so far befalls, and whether one more entry is within the bounds."""
+    """Tracks the disruptions generated so far, and decides whether another entry fits the budget."""
 
-    def __init__(self, words: BudgetWords, managers: Sequence[str], workers: Sequence[str]) -> None:
-        self.longest = inf if words.for_ is None else words.for_ // 1000
+    def __init__(self, config: BudgetWords, managers: Sequence[str], workers: Sequence[str]) -> None:
+        self.longest = inf if config.for_ is None else config.for_ // 1000
         self.managers = frozenset(managers)
         self.bounds = [
-            Bound(frozenset(names), frozenset(selectors), how_many(most, len(names)))
-            for names, selectors, most in (
-                (managers, ("leader", NODE_OF_EVENT, *ONE_OF_MANAGERS), words.managers),
-                (workers, (NODE_OF_EVENT, *ONE_OF_WORKERS), words.workers),
+            Bound(frozenset(names), frozenset(selectors), how_many(limit, len(names)))
+            for names, selectors, limit in (
+                (managers, ("leader", NODE_OF_EVENT, *ONE_OF_MANAGERS), config.managers),
+                (workers, (NODE_OF_EVENT, *ONE_OF_WORKERS), config.workers),
             )
-            if most is not None
+            if limit is not None
         ]
         self.harms: list[Harm] = []
 
     def allows(self, entry: Words, now: int) -> bool:
-        """All faults that overlap this one count together, whether they overlap one another or not."""
+        """Return whether the entry fits. All faults that overlap it count together, even if not with each other."""
         if lasts(entry) > self.longest:
             return False
         new = self._harm(entry, now)
-        together = [new, *(one for one in self.harms if one.since <= new.until and new.since <= one.until)]
-        concerned = [bound for bound in self.bounds if new.nodes & (bound.names | bound.words)]
-        return all(bound.holds(together) for bound in concerned)
+        overlapping = [new, *(other for other in self.harms if other.since <= new.until and new.since <= other.until)]
+        relevant = [bound for bound in self.bounds if new.nodes & (bound.names | bound.words)]
+        return all(bound.holds(overlapping) for bound in relevant)
 
-    def at_most(self, lasting: int) -> int:
-        """So many milliseconds, or as many as a fault may last."""
-        return int(min(lasting, self.longest))
+    def at_most(self, duration: int) -> int:
+        """Limit a duration to the longest that the budget allows."""
+        return int(min(duration, self.longest))
 
     def spend(self, entry: Words, now: int) -> None:
         self.harms.append(self._harm(entry, now))
 
     def _harm(self, entry: Words, now: int) -> Harm:
-        """Of a fault, as long as it lasts; of what is done by force, for good."""
+        """Return an entry's disruption. A fault lasts for its duration, and a forced step lasts forever."""
         verb = next(key for key in entry if key in KINDS)
         kind = KINDS[verb]
-        hit: frozenset[str] = frozenset(named(entry[verb])) if kind.aims[verb] == "nodes" else frozenset()
+        nodes: frozenset[str] = frozenset(named(entry[verb])) if kind.aims[verb] == "nodes" else frozenset()
         if issubclass(kind, Fault):
-            return Harm(hit, now, now + lasts(entry))
-        if entry.get("force_new_cluster"):  # the others are given up
+            return Harm(nodes, now, now + lasts(entry))
+        if entry.get("force_new_cluster"):  # all other managers are abandoned
             return Harm(self.managers, now, inf)
-        return Harm(hit if entry.get("force") else frozenset(), now, inf)
+        return Harm(nodes if entry.get("force") else frozenset(), now, inf)
 
 
-def named(aim: Any) -> list[str]:
-    """The nodes or selectors of an aim as it was drawn."""
-    return aim if isinstance(aim, list) else [aim]
+def named(target: Any) -> list[str]:
+    """Return a generated entry's target as a list of nodes or selectors."""
+    return target if isinstance(target, list) else [target]
 
 
 def lasts(entry: Words) -> int:
-    """The milliseconds of its `for`, as it was drawn."""
+    """Return the `for` of a generated entry in milliseconds, or 0 if it has none."""
     return int(str(entry.get("for", "0ms"))[:-2])
 
 

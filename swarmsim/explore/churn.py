@@ -1,7 +1,7 @@
-"""Timelines that give a user's component far more to decide than the usual ones do.
+"""Generates timelines that make a user's component take far more decisions than the usual timelines do.
 
-A counter that leaks or a delay that grows shows only after many restarts. An updater's pace shows only if an update has
-both parallelism and a delay. A voting rule matters only when logs have diverged.
+A leaking counter or a growing delay shows only after many restarts. An updater's pace shows only if an update has both
+parallelism and a delay. A voting rule matters only when logs have diverged.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from .phases import Phases
 from .rollouts import BAD_VERSION, EXTRA, NEEDS, Choices, Rollouts, under
 from .sequence import Look
 
-#: How many rounds of restarts there are, and the milliseconds between two.
+#: The range for the number of restarts, and for the milliseconds between two.
 ROUNDS, ROUND = (6, 25), (7_000, 10_000)
 #: Milliseconds that are usually enough for an update to finish.
 UPDATED = (30_000, 70_000)
 HEARTBEATS = ("1s", "10s", "20s", "30s")
 
-#: Each way of pacing an update and a rollback, and of limiting restarts, with values that differ from one another.
+#: Update, rollback and restart settings. Their values differ, so that mixing up two settings has a visible effect.
 SETTINGS: Choices = (
     (1, under("deploy.replicas", 5, 6, 8)),
     (1, under("deploy.update_config.parallelism", 1, 2, 3)),
@@ -35,10 +35,10 @@ SETTINGS: Choices = (
 
 
 class Churn(Rollouts):
-    """One service is restarted, updated or moved again and again."""
+    """Restarts, updates or moves one service many times."""
 
-    def fill(self, look: Look | None, file: str) -> None:
-        if "stack" not in self.words:  # a deploy ends at its first refusal, so nothing is added to a stack
+    def fill(self, preview: Look | None, file: str) -> None:
+        if "stack" not in self.words:  # a deploy stops at its first error, so leave stack files unchanged
             (name,) = self._new_names(1)
             self._extend(services={name: {"image": f"{name}:1", **self._some(SETTINGS)}})
             self.start = replace(self.start, services=[name])
@@ -67,23 +67,23 @@ class Churn(Rollouts):
                 now += self.time(*UPDATED)
 
     def _moves(self, services: list[str], now: int, file: str) -> None:
-        """Nodes are drained or crash in turn, while the service is scaled."""
+        """Drain or crash one node after another, and scale the service in between."""
         for _ in range(self.dice.randint(2, 6)):
-            node, away = self.dice.choice([*self.start.managers, *self.start.workers]), self.time(20_000, 60_000)
+            node, duration = self.dice.choice([*self.start.managers, *self.start.workers]), self.time(20_000, 60_000)
             if self.dice.random() < 0.5:
-                self._try(now, {"crash": node, "for": f"{self.budget.at_most(away)}ms"}, file)
+                self._try(now, {"crash": node, "for": f"{self.budget.at_most(duration)}ms"}, file)
             elif self._allowed(["activate"]) and self._try(now, {"drain": node}, file):
-                self._try(now + away, {"activate": node}, file)
-            now += away + self.time(*ROUND)
+                self._try(now + duration, {"activate": node}, file)
+            now += duration + self.time(*ROUND)
             self._try(now, {"scale": self.dice.choice(services), "replicas": self.dice.randint(1, 12)}, file)
 
 
 class StaleLeader(Phases):
-    """The first leader is partitioned and keeps appending. It returns with a longer but older log, and campaigns."""
+    """Partitions the first leader, which keeps appending. It returns with a longer but older log, and campaigns."""
 
     def fill(self) -> None:
-        first, now, away = self.start.managers[0], self.begins(), 90_000
-        partition = {"at": f"{now}ms", "partition": first, "for": f"{away}ms"}
+        first, now, duration = self.start.managers[0], self.begins(), 90_000
+        partition = {"at": f"{now}ms", "partition": first, "for": f"{duration}ms"}
         if not ({Partition, Propose, Campaign} <= {*self.verbs} and self.budget.allows(partition, now)):
             super().fill()
             return
@@ -91,13 +91,13 @@ class StaleLeader(Phases):
         for i in range(self.dice.randint(1, 6)):
             self.add({"at": f"{now + 10 + i}ms", "propose": first}, now + 10 + i)
         for i in range(self.dice.randint(0, 2)):
-            self.add({"at": f"{now + away - 5_000 + i}ms", "propose": "leader"}, now + away - 5_000 + i)
-        crash = {"at": f"{now + away - 1_000}ms", "crash": "leader", "for": "60000ms"}
-        if self.budget.allows(crash, now + away - 1_000):
-            self.add(crash, now + away - 1_000)
+            self.add({"at": f"{now + duration - 5_000 + i}ms", "propose": "leader"}, now + duration - 5_000 + i)
+        crash = {"at": f"{now + duration - 1_000}ms", "crash": "leader", "for": "60000ms"}
+        if self.budget.allows(crash, now + duration - 1_000):
+            self.add(crash, now + duration - 1_000)
         for _ in range(self.dice.randint(1, 4)):
             now += self.time(500, 12_000)
-            self.add({"at": f"{now + away}ms", "campaign": first}, now + away)
+            self.add({"at": f"{now + duration}ms", "campaign": first}, now + duration)
         self.add_probe()
 
 

@@ -1,6 +1,6 @@
-"""Comparing what was measured with what was published: quantiles, distances between distributions, chance.
+"""Compares measured distributions with published ones: quantiles, distances and p-values.
 
-Quantiles are those of the published tables: `sorted(values)[int(p * n)]`, no interpolation.
+Quantiles are computed as in the published tables: `sorted(values)[int(p * n)]`, without interpolation.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from math import exp, sqrt
 
 
 def quantile(values: Sequence[float], p: float) -> float:
-    """`values` ascending."""
+    """Return the `p` quantile of `values`, which must be sorted."""
     return values[min(int(p * len(values)), len(values) - 1)]
 
 
@@ -20,7 +20,7 @@ def mean(values: Sequence[float]) -> float:
 
 
 def share_below(values: Sequence[float], x: float) -> float:
-    """Of ascending values, the share that is less than x."""
+    """Return the fraction of the sorted values that are less than `x`."""
     return bisect_left(values, x) / len(values)
 
 
@@ -29,27 +29,27 @@ def share_up_to(values: Sequence[float], x: float) -> float:
 
 
 def distance_at(values: Sequence[float], published: Mapping[float, float], n: int) -> float:
-    """How far a distribution is from one of which only some quantiles were published, of `n` values.
+    """Return the distance between sorted `values` and a sample of size `n` of which only quantiles were published.
 
-    The largest difference of the two distribution functions that can be proved from those quantiles: a lower bound of
-    the Kolmogorov-Smirnov statistic, which looks everywhere. Ties count for neither side: where many published values
-    are equal (they are whole milliseconds), any position among them will do.
+    The result is the largest difference between the two distribution functions that those quantiles prove. It is a
+    lower bound of the Kolmogorov-Smirnov statistic. Published values are whole milliseconds, so many are equal, and any
+    position among equal values counts as a match.
     """
     furthest = 0.0
     for p, x in published.items():
         k = min(int(p * n), n - 1)
-        # Of the published values at most k are less than x, and at least k + 1 are not more.
+        # At most k of the published values are less than x, and at least k + 1 are less than or equal to x.
         furthest = max(furthest, share_below(values, x) - k / n, (k + 1) / n - share_up_to(values, x))
     return furthest
 
 
 def kolmogorov_smirnov(a: Sequence[float], b: Sequence[float]) -> float:
-    """The two-sample statistic of ascending values."""
+    """Return the two-sample Kolmogorov-Smirnov statistic of two sorted samples."""
     return max(abs(share_up_to(a, x) - share_up_to(b, x)) for x in (*a, *b))
 
 
 def chance_of(distance: float, n: int, m: int) -> float:
-    """How likely two samples of n and m from one distribution are at least so far apart (Stephens' approximation)."""
+    """Return the p-value of a Kolmogorov-Smirnov distance for sample sizes n and m (Stephens' approximation)."""
     root = sqrt(n * m / (n + m))
     x = (root + 0.12 + 0.11 / root) * distance
     if x < 0.2:
@@ -59,5 +59,5 @@ def chance_of(distance: float, n: int, m: int) -> float:
 
 
 def deviation_of_share(p: float, n: int) -> float:
-    """The standard deviation of a share of n draws that each come with chance p."""
+    """Return the standard deviation of the success rate in `n` trials that each succeed with probability `p`."""
     return sqrt(p * (1 - p) / n)

@@ -1,10 +1,10 @@
-"""Scenarios drawn at random: a small cluster, a few services, and faults and commands that soon follow each other.
+"""Generates a random scenario: a small cluster, a few services, and faults and commands in quick succession.
 
-`draw(seed)` gives the words of a scenario that the language accepts (`entries`). Left out is what nothing heals, faults
-that befall nodes and never end, such as a wiped disk, and what does no harm.
+The result is always a valid scenario (see `entries`). It has no harmless faults, and none that a swarm cannot recover
+from, such as a wiped disk: every fault ends.
 
-Every fault ends. Long after the last entry a global service is created, `probe`: it needs each node, its agent and the
-managers, so it shows which of them lost touch without a word. The run ends when all is decided.
+Long after the last entry, a global service named `probe` is created. It needs every node, every agent and the managers,
+so it reveals any that silently lost contact. The run ends when all checks are decided.
 """
 
 from __future__ import annotations
@@ -33,59 +33,59 @@ _TYPICAL_TIMEOUT = 4 * SECOND
 def draw(
     seed: int,
     base: Scenario | None = None,
-    look: Look | None = None,
+    preview: Look | None = None,
     group: bool = False,
     timeline: type[InSequence] = InSequence,
     phases: type[Phases] = Phases,
     quiet: int = 0,
 ) -> Words:
-    """The scenario of that number: the same on every machine.
+    """Return the scenario for a seed as plain data. It is the same on every machine.
 
-    `base`: whose cluster, services, cluster volumes and rules are taken instead of drawn ones.
-    `look`: runs what is drawn so far of a swarm; then some entries begin right after an event that happened there.
-    `group`: of a Raft group by itself, not of a swarm. `timeline`: how that of a swarm is drawn.
-    `phases`: how the timeline of a Raft-only cluster is generated.
-    `quiet`: how many milliseconds longer than usual the swarm is left alone before the last entry.
+    `base` supplies the cluster, services, cluster volumes and rules, instead of random ones.
+    `preview` runs the partly generated scenario, so that later entries can be triggered by its events.
+    `raft_only` asks for a Raft-only cluster instead of a swarm.
+    `timeline` generates the timeline of a swarm, and `phases` that of a Raft-only cluster.
+    `quiet` adds this many idle milliseconds before the probe.
     """
-    dice = rng.stream(seed, "draw")
-    bounds = BudgetWords() if base is None else base.budget
-    start = begin(dice, base, group and (not bounds.only or bool(bounds.of(GROUP_VERBS))))
-    start.healed += quiet
-    allowed = bounds.of(start.verbs if start.alone else (*start.verbs, *timeline.more_verbs))
-    if not (start.alone or bounds.of(start.verbs)):
-        timeline, allowed = Objects, bounds.of(Objects.more_verbs)
+    random_source = rng.stream(seed, "draw")
+    config = BudgetWords() if base is None else base.budget
+    setup = begin(random_source, base, group and (not config.only or bool(config.of(GROUP_VERBS))))
+    setup.healed += quiet
+    allowed = config.of(setup.verbs if setup.alone else (*setup.verbs, *timeline.more_verbs))
+    if not (setup.alone or config.of(setup.verbs)):
+        timeline, allowed = Objects, config.of(Objects.more_verbs)
     if not allowed:
         text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
         raise SwarmsimError(f"{file_of(base)}: {text}")
-    words: Words = {**start.words, "timeline": [*start.volumes.values()], "seed": seed}
+    data: Words = {**setup.words, "timeline": [*setup.volumes.values()], "seed": seed}
     if base is not None and base.compares:
-        words["checks"] = "compare"
-    drawing = dice, start, allowed, Budget(bounds, start.managers, start.workers), words
-    if start.alone:
-        phases(*drawing).fill()
+        data["checks"] = "compare"
+    arguments = random_source, setup, allowed, Budget(config, setup.managers, setup.workers), data
+    if setup.alone:
+        phases(*arguments).fill()
         if base is not None and base.cluster.only:
-            words["timeline"] = _at_pace_of(base, words["timeline"])
+            data["timeline"] = _at_pace_of(base, data["timeline"])
     else:
-        timeline(*drawing).fill(look, file_of(base))
-    return with_clients(words, file_of(base)) if base is not None and base.compares else words
+        timeline(*arguments).fill(preview, file_of(base))
+    return with_clients(data, file_of(base)) if base is not None and base.compares else data
 
 
 def _at_pace_of(base: Scenario, timeline: list[Words]) -> list[Words]:
-    """Times are drawn for election timeouts of a second or more. A faster cluster gets them in proportion."""
+    """Scale all times down for a fast cluster. They were generated for election timeouts of a second or more."""
     raft, swarm = base.cluster.raft, base.cluster.swarm
     timeout = numbers(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
     if timeout >= SECOND:
         return timeline
 
     def scaled(value: object) -> object:
-        found = re.fullmatch(r"(\d+)ms", str(value))
-        return f"{ceil(int(found[1]) * timeout / _TYPICAL_TIMEOUT)}ms" if found else value
+        match = re.fullmatch(r"(\d+)ms", str(value))
+        return f"{ceil(int(match[1]) * timeout / _TYPICAL_TIMEOUT)}ms" if match else value
 
     return [{key: scaled(value) for key, value in entry.items()} for entry in timeline]
 
 
 def file_of(base: Scenario | None) -> str:
-    """From where the files are found that a drawn scenario names."""
+    """Return the file that the paths in a generated scenario are relative to."""
     return "drawn" if base is None else base.file
 
 

@@ -1,7 +1,7 @@
-"""One entry of a drawn timeline: a verb, whom it befalls, and settings that the language accepts.
+"""Generates single timeline entries: a verb (a fault or step), its target, and valid settings.
 
-Which settings there are is read from the verb's class (`aims`, the JSON schema of its fields), so a new verb takes part
-by itself. `draw` makes timelines of swarms of them, and `phases` those of Raft groups by themselves.
+The settings are read from the verb's class (`aims` and the JSON schema of its fields), so new verbs are included
+automatically. The subclasses in `sequence` and `phases` build timelines for swarms and for Raft-only clusters.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from ..invariants import PROBE
 from .begin import Beginning, Verb, Words
 from .budget import Budget, lasts
 
-#: Tries to find an entry that the language accepts after the ones before it.
+#: The number of attempts to generate an entry that is valid after the previous ones.
 TRIES = 20
-#: How often one task is named, by its slot or its node, and not all of a service.
+#: The probability that an entry targets one task, by slot or node, instead of a whole service.
 ONE_TASK = 0.7
 #: Values of settings that are never generated.
 NOT_GENERATED = ("unauthorized",)
-#: Keys of Compose that an `update` may bring, beside `force`.
+#: The Compose changes that an `update` may make, apart from `force`.
 PATCHES: tuple[Words, ...] = (
     {"image": "other:2"},
     {"image": "bad:3", "x-sim": {"fail": "pull"}},
@@ -35,24 +35,27 @@ PATCHES: tuple[Words, ...] = (
 
 @dataclass
 class Entries:
-    """Those of the scenario `words`, drawn with its dice; each of `verbs` as often as it shall be."""
+    """The base class of the generators, which append entries to the scenario in `data`. Times are in milliseconds."""
 
     dice: Random
     start: Beginning
+    #: Each verb is repeated according to its weight.
     verbs: Sequence[Verb]
     budget: Budget
     words: Words
+    #: The hosts that generated entries have added.
     joined: list[str] = field(default_factory=list)
-    end: int = 0  # of all so far, in milliseconds
+    end: int = 0  # the time at which all entries so far have ended
+    #: The longest duration so far.
     longest: int = 0
 
-    #: Settings that are never drawn: a swarm signs for itself, and its clocks jump, its images are public, and its
-    #: clients open a connection for each request.
+    #: Settings that are never generated. So a generated swarm uses its own CA, its clocks only jump, its images are
+    #: public, and its clients open a connection for each request.
     not_drawn: ClassVar[tuple[str, ...]] = ("external_ca", "per", "with_registry_auth", "reuse", "keepalive")
-    extras: ClassVar[float] = 0.3  # how often a setting is drawn that may be left out
+    extras: ClassVar[float] = 0.3  # the probability of including an optional setting
 
     def begins(self) -> int:
-        """The moment of the first entry; in some scenarios the cluster has just started."""
+        """Pick the time of the first entry. Sometimes the cluster has only just started."""
         return self.time(1, 10_000) if self.dice.random() < 0.3 else self.time(10_000, 60_000)
 
     def add(self, entry: Words, now: int) -> None:
@@ -63,7 +66,7 @@ class Entries:
         self.longest = max(self.longest, lasts(entry))
 
     def healed_at(self) -> int:
-        """Long after all has ended."""
+        """Return a time long after all entries have ended."""
         return self.end + self.start.healed + 2 * self.longest
 
     def add_probe(self) -> None:
@@ -91,7 +94,6 @@ class Entries:
         return self.dice.choice((*nodes, *nodes, "leader"))
 
     def lasting(self) -> int:
-        """Milliseconds of what takes time."""
         return self.time(1, self.start.longest)
 
     def _aim(self, kind: str) -> Any:
@@ -105,17 +107,17 @@ class Entries:
         return "default" if kind == "cluster" else self.dice.choice(self.start.services or [PROBE])
 
     def _value(self, setting: Mapping[str, Any]) -> Any:
-        """What the JSON schema of a setting allows; None where it does not tell enough."""
+        """Return a value that fits the setting's JSON schema, or None if the schema is not specific enough."""
         if "anyOf" in setting and "selector" not in setting.get("description", ""):
             setting = next(kind for kind in setting["anyOf"] if kind.get("type") != "null")
-        about = setting.get("description", "")
+        description = setting.get("description", "")
         if "enum" in setting:
             return self.dice.choice([value for value in setting["enum"] if value not in NOT_GENERATED])
-        if about.startswith("TIMES"):
+        if description.startswith("TIMES"):
             return f"{self.lasting()}ms"
-        if "selector" in about:
+        if "selector" in description:
             return self._aim("nodes")
-        if about == "a manager's name":
+        if description == "a manager's name":
             return self.dice.choice(self.start.managers)
         if "%" in setting.get("pattern", ""):
             return f"{self.dice.randint(1, 100)}%"
@@ -128,7 +130,7 @@ class Entries:
         return self.dice.choice(setting["examples"]) if "examples" in setting else None
 
     def time(self, low: int, high: int) -> int:
-        """Milliseconds, each order of magnitude as likely as the next."""
+        """Return a log-uniform time, so that every order of magnitude is equally likely."""
         return int(low * (high / low) ** self.dice.random())
 
 

@@ -1,8 +1,8 @@
-"""The timeline of a swarm in which several services are put through a short exercise each, all at the same time.
+"""Generates timelines in which several services go through one short *exercise* each, all at the same time.
 
-Many situations need a setting and a command that suit each other: a reservation matters only when room is short, and
-a constraint only when a label changes. Drawn independently, the two seldom meet. An exercise draws them together, and
-leaves the values, the timing and the faults to chance.
+Many situations need a matching setting and command: a reservation matters only when resources are scarce, and a
+constraint only when a label changes. Generated independently, the two rarely coincide. An exercise is a small script
+that combines them, and leaves the values, the timing and the faults random.
 """
 
 from __future__ import annotations
@@ -18,16 +18,15 @@ from .objects import DRIVER, GROUP, MISTAKES, MOUNT, Objects
 from .rollouts import BAD_VERSION, EXTRA, NEEDS, NETWORK, PACE, PORTS, SECRET, VXLAN_IDS, Choices, under
 from .sequence import Look
 
-#: Entries without their times.
+#: Timeline entries without their times.
 Steps = Iterator[Words]
 
-#: How many exercises a scenario has.
 AT_ONCE = 6
-#: Milliseconds between two entries of an exercise: usually enough for the first to take effect, and sometimes not.
+#: Milliseconds between two entries of an exercise: usually enough for the first to take effect, but sometimes not.
 SETTLED, HURRIED, HURRY = (6_000, 20_000), (100, 4_000), 0.2
-#: How often a service has a setting that its exercise does not need, and how often a scenario has a probe.
+#: The probability that a service has a setting unrelated to its exercise, and that a scenario ends with a probe.
 UNRELATED, PROBED = 0.3, 0.5
-#: The share of scenarios in which the leader is lost, and of those in which any node is, soon after some entry.
+#: The probability that the leader fails, and that a random node fails, within `FAULT_DELAY` after some entry.
 LEADER_LOST, NODE_LOST, SOON = 0.4, 0.25, (200, 8_000)
 
 PACED: Choices = (
@@ -47,11 +46,11 @@ VOLUME = MOUNT["source"]
 
 
 class Exercises(Objects):
-    """Each exercise defines the service whose name it is given, and yields what happens to it."""
+    """Each exercise is a method that defines a service with the given name, and yields the entries that act on it."""
 
-    def fill(self, look: Look | None, file: str) -> None:
-        if "stack" in self.words:  # a deploy ends at its first refusal, so nothing is added to it
-            self.dice.choice((Objects.fill, super(Objects, Exercises).fill))(self, look, file)
+    def fill(self, preview: Look | None, file: str) -> None:
+        if "stack" in self.words:  # a deploy stops at its first error, so leave stack files unchanged
+            self.dice.choice((Objects.fill, super(Objects, Exercises).fill))(self, preview, file)
             return
         self._install_plugin()
         secret = self.dice.choice(({"external": True}, {"driver": f"{EXTRA}-vault"}))
@@ -63,28 +62,28 @@ class Exercises(Objects):
                 now += self.time(*(HURRIED if self.dice.random() < HURRY else SETTLED))
                 planned.append((now, step))
         planned += self._faults([at for at, _ in planned])
-        self._add_all(sorted(planned, key=lambda one: one[0]), file)
+        self._add_all(sorted(planned, key=lambda item: item[0]), file)
         if self.dice.random() < PROBED:
             self.add_probe()
-        else:  # its tasks would make the scheduler look at everything again, and so mend what it forgot
+        else:  # a probe's tasks make the scheduler rescan everything, which can hide a missed task
             del self.words["services"][PROBE]
             self.words["duration"] = f"{self.healed_at() // 60_000 + 2}m"
 
     def _chosen(self) -> list[Exercise]:
         chosen: list[Exercise] = []
         for _ in range(AT_ONCE):
-            left = {exercise: weight for exercise, weight in WEIGHTS.items() if exercise not in chosen}
-            chosen += self.dice.choices(list(left), list(left.values()))
+            remaining = {exercise: weight for exercise, weight in WEIGHTS.items() if exercise not in chosen}
+            chosen += self.dice.choices(list(remaining), list(remaining.values()))
         return chosen
 
     def _faults(self, times: list[int]) -> Iterator[tuple[int, Words]]:
-        for share, node in ((LEADER_LOST, "leader"), (NODE_LOST, self._host())):
-            if self.dice.random() < share:
+        for probability, node in ((LEADER_LOST, "leader"), (NODE_LOST, self._host())):
+            if self.dice.random() < probability:
                 fault = {self.dice.choice(("crash", "crash", "partition")): node, "for": f"{self.lasting()}ms"}
                 yield self.dice.choice(times) + self.time(*SOON), fault
 
     def _add_all(self, planned: list[tuple[int, Words]], file: str) -> None:
-        """An update is not tried first: any key of Compose may be updated, so a refusal is a failure."""
+        """Add the entries. Image updates are not validated first: any Compose key may change, so a refusal is a bug."""
         for now, step in planned:
             services = self.words["services"]
             if "update" in step and self._allowed(["update"]) and step["update"] in services and "image" in step:
@@ -92,7 +91,7 @@ class Exercises(Objects):
             else:
                 self._try(now, step, file)
 
-    # -- the parts of an exercise --
+    # -- building blocks --
     def _define(self, name: str, *settings: Words) -> None:
         service: Words = {"image": f"{name}:1"}
         if self.dice.random() < UNRELATED:
@@ -111,8 +110,8 @@ class Exercises(Objects):
     def _on_one_node(self) -> Words:
         return {"deploy": {"placement": {"constraints": [f"node.hostname == {self._host()}"]}}}
 
-    def _any(self, many: int, *steps: Words) -> Steps:
-        yield from self.dice.sample(steps, many)
+    def _any(self, count: int, *steps: Words) -> Steps:
+        yield from self.dice.sample(steps, count)
 
     def _image(self, name: str) -> Words:
         return {"update": name, "image": f"{EXTRA}:{self.dice.randint(2, 99)}"}
@@ -126,7 +125,7 @@ class Exercises(Objects):
         return self._scarcity(name, [*under("deploy.placement.max_replicas_per_node", 1), {"ports": [port]}])
 
     def _scarcity(self, name: str, limits: list[Words]) -> Steps:
-        """Each of the limits leaves room for one task on a node. There are more tasks than that; then room is freed."""
+        """Ask for more tasks than fit, then free some room. Each of the limits allows one task per node."""
         room, settings = min(len(self.start.managers) + len(self.start.workers), 8), [self.dice.choice(limits)]
         if self.dice.random() < 0.75:
             room, settings = 1, [*settings, self._on_one_node()]
@@ -149,7 +148,7 @@ class Exercises(Objects):
             yield {"rollback": name}
 
     def _restarts(self, name: str) -> Steps:
-        """Tasks end more often than their policy allows, under one spec or two."""
+        """Kill tasks more often than the restart policy allows, with one spec or two."""
         policy = self.dice.choice(POLICIES)
         self._define(name, self._replicas(1, 2), {"deploy": {"restart_policy": policy}})
         for _ in range(policy.get("max_attempts", 1) + 1):
@@ -170,7 +169,7 @@ class Exercises(Objects):
             yield from self._any(2, {"join": "n1"}, {"join": "n2"}, self._image(name), {"remove": name})
 
     def _labels(self, name: str) -> Steps:
-        """A node stops suiting the tasks that it has, because it changes or the service does."""
+        """Make a node violate its tasks' constraints, by changing either the node or the service."""
         mode = self.dice.choice(under("deploy", {"replicas": 4}, {"mode": "global"}))
         self._define(name, mode, *under("deploy.placement.constraints", ["node.labels.disk != slow"]))
         if self.dice.random() < 0.3:
@@ -179,7 +178,7 @@ class Exercises(Objects):
             yield {"label": self._host(), "labels": {"disk": disk}}
 
     def _maintenance(self, name: str) -> Steps:
-        """Tasks are needed while a node takes none; afterwards the nodes are unevenly filled."""
+        """Create tasks while a node accepts none, which leaves the nodes unevenly filled."""
         is_global, node = self.dice.random() < 0.4, self._host()
         self._define(name, {"deploy": {"mode": "global"}} if is_global else self._replicas(2, 3))
         yield {self.dice.choice(("pause", "pause", "drain")): node}
@@ -189,7 +188,7 @@ class Exercises(Objects):
             yield {"remove": name} if is_global else {"scale": name, "replicas": self.dice.choice((2, 4, 9))}
 
     def _ports(self, name: str) -> Steps:
-        """What the allocator gave is given back."""
+        """Make the allocator release ports and addresses."""
         first, second = self.dice.sample(under("ports", ["80"], ["18001:80"], ["18001:80", "81"], ["18002:81"]), 2)
         self._define(name, self._replicas(1, 2), first, self._some([(0.5, under("networks", [NETWORK]))]))
         if self.dice.random() < 0.5:
@@ -199,26 +198,26 @@ class Exercises(Objects):
             yield {"create": name}
 
     def _secrets(self, name: str) -> Steps:
-        """Two tasks on a node share a secret, and then one or both of them go."""
+        """Let tasks on one node share a secret, then remove some or all of them."""
         self._define(name, self._replicas(2, 3), {"secrets": [SECRET]}, self._on_one_node())
         yield from self._any(1, {"scale": name, "replicas": 1}, {"kill": f"{name}.1"})
         if self.dice.random() < 0.5:
             yield from self._any(1, {"scale": name, "replicas": 0}, {"remove": name})
 
     def _networks(self, name: str) -> Steps:
-        """Networks come and go, some with a VXLAN id of their choice, and a service asks for one that is gone."""
-        own, other = f"{name}-net", f"{name}-net2"
+        """Create and remove networks, some with a chosen VXLAN ID, and then a service whose network may be gone."""
+        used, other = f"{name}-net", f"{name}-net2"
         for network in (f"{name}-vxlan1", f"{name}-vxlan2") if self.dice.random() < 0.6 else ():
             self._extend(networks={network: {"driver_opts": {VXLAN_IDS_WANTED: self.dice.choice(VXLAN_IDS)}}})
-        self._extend(networks={own: {}})
-        self._define(name, self._replicas(1), {"networks": [own]})
+        self._extend(networks={used: {}})
+        self._define(name, self._replicas(1), {"networks": [used]})
         yield {"create_network": other}
         yield {"remove_network": other}
-        yield from self._any(2, {"remove_network": own}, {"create_network": f"{other}b"})
+        yield from self._any(2, {"remove_network": used}, {"create_network": f"{other}b"})
         yield {"create": name}
 
     def _volumes(self, name: str) -> Steps:
-        """Tasks compete for a cluster volume, which is then closed to them or no longer needed."""
+        """Let tasks compete for a cluster volume, then pause or drain it, or stop using it."""
         mode = self.dice.choice(under("deploy", {"replicas": 2}, {"replicas": 3}, {"mode": "global"}))
         mounts = under("volumes", [MOUNT], [{**MOUNT, "read_only": True}], [{**MOUNT, "source": f"group:{GROUP}"}])
         self._extend(volumes={VOLUME: {"external": True}})
@@ -233,21 +232,23 @@ class Exercises(Objects):
             yield from self._any(1, {"remove": name}, {"scale": name, "replicas": 0})
 
     def _mistakes(self, name: str) -> Steps:
-        """Commands that the managers must refuse."""
+        """Send commands that the managers must refuse."""
         self._define(name, self._replicas(1), {"networks": [NETWORK]})
-        wrong = [{"update": name, **mistake} for mistake in MISTAKES]
-        yield from self._any(3, *wrong, {"rollback": name}, {"remove_network": NETWORK}, {"remove_node": self._host()})
+        invalid = [{"update": name, **mistake} for mistake in MISTAKES]
+        yield from self._any(
+            3, *invalid, {"rollback": name}, {"remove_network": NETWORK}, {"remove_node": self._host()}
+        )
 
     def _firewall(self, name: str) -> Steps:
-        """Endpoints change while one of Docker's protocols does not reach a node."""
+        """Change endpoints while one of Docker's ports is blocked on a node."""
         node = self._host()
         self._define(name, self._replicas(3), {"networks": [NETWORK]})
-        lasting = self.budget.at_most(self.time(20_000, 60_000))
-        yield {"partition": node, "port": self.dice.choice(PORTS), "for": f"{lasting}ms"}
+        duration = self.budget.at_most(self.time(20_000, 60_000))
+        yield {"partition": node, "port": self.dice.choice(PORTS), "for": f"{duration}ms"}
         yield from self._any(1, {"drain": node}, {"drain": node}, {"scale": name, "replicas": 1})
 
     def _tolerance(self, name: str) -> Steps:
-        """Some tasks of an update or a rollback fail, early or late, and the service may allow for that."""
+        """Make some tasks of an update or rollback fail, early or late, under a `max_failure_ratio`."""
         config: Words = {"max_failure_ratio": self.dice.choice((0.3, 0.5))}
         config |= {"monitor": self.dice.choice(("1s", "20s", "20s"))}
         config |= {"delay": self.dice.choice(("0s", "8s")), "failure_action": self.dice.choice(("pause", "rollback"))}
@@ -262,7 +263,7 @@ class Exercises(Objects):
 
 
 class Tolerances(Exercises):
-    """A fixed set of exercises, for the situations that the weighted ones reach seldom or never."""
+    """Uses a fixed set of exercises, for situations that the weighted selection rarely or never reaches."""
 
     def _chosen(self) -> list[Exercise]:
         others = [Exercises._ports, Exercises._labels, Exercises._job]
@@ -270,8 +271,7 @@ class Tolerances(Exercises):
 
 
 Exercise = Callable[[Exercises, str], Steps]
-#: An exercise weighs more if its situations are rarer.
-#: `explore --json` counts them.
+#: Exercises whose situations are rarer get more weight. `explore --json` counts the situations.
 WEIGHTS: dict[Exercise, float] = {
     Exercises._reservations: 3,
     Exercises._one_per_node: 3,

@@ -1,9 +1,9 @@
-"""Parameter sweeps: every combination of some settings, run on the same seeds (docs/sweeps.md).
+"""Runs parameter sweeps: every combination of some settings (a *variant*), on the same seeds (docs/sweeps.md).
 
     grid = run_grid("crash.yaml", {"cluster.managers": [3, 5, 7]}, range(1, 201))
     grid.to_dataframe()
 
-A variant is loaded exactly as `swarmsim run --set` loads it, so every value can be reproduced with that command.
+A variant is loaded exactly as `swarmsim run --set` loads it, so that command can reproduce every value.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from ..scenario.words import did_you_mean, listed
 from .axes import Axis
 from .grid_results import Grid, SweepRun, Variant
 
-#: The name of one of `METRICS`, or the user's function, which gives a number for a run.
+#: The name of one of `METRICS`, or a user's function that returns a number for a run.
 MeasureOf = str | Callable[[Result], float]
 
 MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
@@ -56,19 +56,19 @@ def run_grid(
 ) -> Grid:
     """Run a scenario or stack file with every combination of `axes`, which maps each path to its values.
 
-    `measures`: names of built-in measures, or functions of a `Result`; default: all built-in ones. With `jobs=1`
-    everything runs in this process, so a measure may be a lambda.
+    `measures` are names of built-in measures, or functions of a `Result`. The default is all built-in ones. With
+    `jobs=1` everything runs in this process, so a measure may be a lambda.
     """
     spec = _spec_of(scenario) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
     texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
-    given = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
-    plan = Plan(spec, given, list(dict.fromkeys(seeds)), measures, service)
+    parsed_axes = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
+    plan = Plan(spec, parsed_axes, list(dict.fromkeys(seeds)), measures, service)
     with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
         return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
 
 
 def _spec_of(scenario: Scenario) -> RunSpec:
-    """A stack file is loaded again for each variant, so that the nodes that are assumed suit it."""
+    """Return the spec to vary. A stack file is reloaded for each variant, so that its assumed nodes fit the variant."""
     options = scenario.origin.overrides
     overrides_axes = options.without or options.with_ or options.with_component or options.missing or options.failure
     return (
@@ -77,14 +77,14 @@ def _spec_of(scenario: Scenario) -> RunSpec:
 
 
 def _again(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
-    """The command that repeats the run of a seed; for a `Scenario` that was given as an object, the call."""
+    """Return the command that repeats one run, or the Python call if the scenario exists only in memory."""
     if spec.keys is None:
         return spec.adding(set=settings).command(seed)
-    return f"run_grid(scenario, { {one.path: [one.value] for one in settings} }, [{seed}])"
+    return f"run_grid(scenario, { {setting.path: [setting.value] for setting in settings} }, [{seed}])"
 
 
 class Plan:
-    """A sweep whose variants have all been loaded once, so that no mistake waits for its turn."""
+    """A validated sweep. All variants are loaded up front, so that an error is reported before anything runs."""
 
     def __init__(
         self,
@@ -106,29 +106,29 @@ class Plan:
             self.variants.append(Variant(settings, partial(_again, spec, settings)))
         self.name = scenario.name
         self._specs = [spec.adding(set=variant.settings) for variant in self.variants]
-        self._loads = [one.load for one in self._specs]
-        self._code = [getattr(one, "func", one) for one in self.measures.values() if callable(one)]
+        self._loads = [variant_spec.load for variant_spec in self._specs]
+        self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]
 
     def open_log(self, path: str) -> Log[SweepRun]:
-        """The seeds are not part of the header, so a sweep can be extended with more of them."""
+        """Open the sweep's log. The seeds are not part of its header, so a sweep can be extended with more seeds."""
         measures = {
-            name: repr(getattr(one, "args", "")) + repr(getattr(one, "keywords", ""))
-            for name, one in self.measures.items()
+            name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
+            for name, measure in self.measures.items()
         }
-        subject = {"variants": [one().words for one in self._loads], "measures": measures, "service": self.service}
+        subject = {"variants": [load().words for load in self._loads], "measures": measures, "service": self.service}
         return Log(
             path,
             "sweep",
             subject,
             fingerprint(self._loads, self._code),
-            key=lambda one: (one.variant, one.seed),
-            encode=lambda one: {key: getattr(one, key) for key in _LOGGED},
+            key=lambda record: (record.variant, record.seed),
+            encode=lambda record: {key: getattr(record, key) for key in _LOGGED},
             decode=self._from_log,
         )
 
     def _from_log(self, line: dict[str, Any]) -> SweepRun:
         return SweepRun(
-            self._specs[line["variant"]], **line | {"unused": tuple(Unused(*one) for one in line["unused"])}
+            self._specs[line["variant"]], **line | {"unused": tuple(Unused(*fields) for fields in line["unused"])}
         )
 
     def run(
@@ -139,20 +139,20 @@ class Plan:
         pool: Executor | None = None,
         raises: bool = False,
     ) -> Grid:
-        """`raises`: a run whose process dies is an exception, for callers that have no exit code to report it with."""
+        """Run the sweep. With `raises`, a dead worker raises an exception, for callers that have no exit code."""
         grid = Grid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
         work = _Work(uuid4().hex, self.spec, self.measures, self.service)
-        runs = (_Job(n, seed, one.settings) for n, one in enumerate(self.variants) for seed in self.seeds)
-        known = (lambda job: log.get((job.variant, job.seed))) if log else None
+        runs = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
+        cached = (lambda job: log.get((job.variant, job.seed))) if log else None
         jobs = min(jobs or processors(), total)
-        results = InOrder(work, runs, self._died, jobs, known, loads=self._loads, code=self._code, pool=pool)
-        for done, one in enumerate(log.keep(results) if log else results, 1):
-            if one.worker_died:
+        results = InOrder(work, runs, self._died, jobs, cached, loads=self._loads, code=self._code, pool=pool)
+        for done, record in enumerate(log.keep(results) if log else results, 1):
+            if record.worker_died:
                 if raises:
-                    raise RuntimeError("\n".join(one.report(self.variants[one.variant].again(one.seed))))
-                grid.died.append(one)
-            self.variants[one.variant].add(one)
+                    raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
+                grid.died.append(record)
+            self.variants[record.variant].add(record)
             if progress is not None:
                 progress(done, total)
         return grid
@@ -165,15 +165,15 @@ class Plan:
 
 def _named(measures: Sequence[MeasureOf]) -> dict[str, MeasureOf]:
     named: dict[str, MeasureOf] = {}
-    for one in dict.fromkeys(measures):
-        if isinstance(one, str) and one not in METRICS:
-            close = did_you_mean(one, METRICS)
-            instead = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
-            raise SwarmsimError(f"--measure: there is no measure `{one}`; {instead}")
-        name = one if isinstance(one, str) else getattr(one, "func", one).__name__
-        if name in named or (callable(one) and name in (*METRICS, *Grid.COLUMNS, "pass")):
+    for measure in dict.fromkeys(measures):
+        if isinstance(measure, str) and measure not in METRICS:
+            close = did_you_mean(measure, METRICS)
+            advice = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
+            raise SwarmsimError(f"--measure: there is no measure `{measure}`; {advice}")
+        name = measure if isinstance(measure, str) else getattr(measure, "func", measure).__name__
+        if name in named or (callable(measure) and name in (*METRICS, *Grid.COLUMNS, "pass")):
             raise SwarmsimError(f"--measure: the name `{name}` is already in use; rename your function")
-        named[name] = one
+        named[name] = measure
     return named
 
 
@@ -201,14 +201,14 @@ def _checked(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
     try:
         return spec.adding(set=settings).load()
     except ScenarioError as error:
-        for one in settings:
-            if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", one.text):
-                raise SwarmsimError(f"{error}\nto sweep over {one.text}, add a step: FIRST..LAST:STEP") from None
+        for setting in settings:
+            if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", setting.text):
+                raise SwarmsimError(f"{error}\nto sweep over {setting.text}, add a step: FIRST..LAST:STEP") from None
         raise
 
 
 def _services(scenario: Scenario, service: str | None, present: Iterable[str]) -> list[str]:
-    """Those of `present` that are measured. Raises if the scenario does not have `service`."""
+    """Return the services in `present` that are measured. Raise if the scenario does not have `service`."""
     if service is None:
         return list(present)
     known = scenario.known
@@ -240,7 +240,7 @@ class _Work:
 
     def __call__(self, job: _Job) -> SweepRun:
         variant, seed, settings = job
-        gc.collect(0)  # the previous run; otherwise dozens of them pile up before the collector looks
+        gc.collect(0)  # free the previous run; otherwise dozens pile up before the collector runs
         spec = self.spec.adding(set=settings)
         if (self.sweep, variant) not in _loaded:
             _loaded.clear()
@@ -249,7 +249,7 @@ class _Work:
         try:
             result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
             services = _services(scenario, self.service, result.history.services.by_name)
-            readings = [_reading(name, how, result, services) for name, how in self.measures.items()]
+            readings = [_reading(name, measure, result, services) for name, measure in self.measures.items()]
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {_again(self.spec, settings, seed)}") from None
         return SweepRun(
@@ -259,16 +259,16 @@ class _Work:
             unused=result.unused,
             variant=variant,
             recovered=has_recovered(result.history, services),
-            values=[one.value for one in readings],
-            open_ended=[one.open_ended for one in readings],
+            values=[reading.value for reading in readings],
+            open_ended=[reading.open_ended for reading in readings],
         )
 
 
-def _reading(name: str, how: MeasureOf, result: Result, services: Sequence[str]) -> Reading:
-    if isinstance(how, str):
-        return METRICS[how].read(result.history, services)
+def _reading(name: str, measure: MeasureOf, result: Result, services: Sequence[str]) -> Reading:
+    if isinstance(measure, str):
+        return METRICS[measure].read(result.history, services)
     try:
-        value: object = how(result)
+        value: object = measure(result)
     except Exception as error:
         raise SwarmsimError(f"the measure `{name}` raised {type(error).__name__}: {error}") from None
     if not isinstance(value, SupportsFloat) or isnan(value):

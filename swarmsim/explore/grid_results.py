@@ -1,4 +1,4 @@
-"""The results of a parameter sweep: the value of every run, their statistics, and both as CSV, JSON and a figure."""
+"""Holds the results of a parameter sweep, computes their statistics, and exports them as CSV, JSON and a figure."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ STATES = ("PASS", "UNKNOWN", "FAIL", "BUG")
 
 @dataclass(kw_only=True)
 class SweepRun(RunRecord):
-    """One variant on one seed. `values` and `open_ended` have one item for each measure (see `Reading`)."""
+    """The record of one variant with one seed. `values` and `open_ended` have one item per measure (see `Reading`)."""
 
     variant: int
     recovered: bool = False
@@ -38,14 +38,14 @@ class SweepRun(RunRecord):
 
 
 class Variant:
-    """One combination of settings, and its runs in the order of the seeds. A run takes about 70 bytes."""
+    """One combination of settings, and its runs in seed order. Each run takes about 70 bytes."""
 
     def __init__(self, settings: tuple[Setting, ...], again: Callable[[int], str]) -> None:
         self.settings = settings
-        self.again = again  # the command that repeats the run of a seed
+        self.again = again  # returns the command that repeats the run of a seed
         self.states, self.recovered = bytearray(), bytearray()
-        self.values, self.open_ended = array("d"), bytearray()  # run after run
-        self.unused: tuple[Unused, ...] = ()  # with every seed
+        self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
+        self.unused: tuple[Unused, ...] = ()  # the parts of the scenario that had no effect with any seed
         self._has_result = False
 
     def add(self, run: SweepRun) -> None:
@@ -62,12 +62,12 @@ class Row(NamedTuple):
 
     median: Estimate
     p95: Estimate
-    difference: Estimate | None  # the median of the differences from the first variant, seed by seed
-    higher: int  # on so many seeds the value is higher than in the first variant
+    difference: Estimate | None  # the median of the per-seed differences from the first variant
+    higher: int  # the number of seeds for which the value is higher than in the first variant
     lower: int
     never: int  # runs that count as infinite
     worst: float
-    again: str  # repeats the worst run
+    again: str  # the command that repeats the worst run
     not_measured: int = 0  # runs that are left out of the statistics
 
 
@@ -80,7 +80,7 @@ class PassRate(NamedTuple):
 
 @dataclass
 class Grid:
-    """What `run_grid` returns. `rows[measure]` and `pass_rates` have one item for each of `variants`."""
+    """The result of `run_grid`. `rows[measure]` and `pass_rates` have one item per variant."""
 
     COLUMNS: ClassVar[tuple[str, ...]] = ("seed", "state", "recovered")
 
@@ -94,14 +94,14 @@ class Grid:
     def axes(self) -> dict[str, list[str]]:
         """The paths that have more than one value, and those values."""
         columns = zip(*(variant.settings for variant in self.variants), strict=True)
-        values = {column[0].path: list(dict.fromkeys(one.text for one in column)) for column in columns}
+        values = {column[0].path: list(dict.fromkeys(setting.text for setting in column)) for column in columns}
         return {path: texts for path, texts in values.items() if len(texts) > 1}
 
     def labels(self, variant: Variant) -> list[str]:
-        return [one.text for one in variant.settings if one.path in self.axes]
+        return [setting.text for setting in variant.settings if setting.path in self.axes]
 
     def sample(self, variant: Variant, measure: str) -> list[float]:
-        """One value for each seed. A time that had not ended with its run is infinite; NaN means not measured."""
+        """Return one value per seed. A time that outlasted its run is infinite, and NaN means not measured."""
         column = slice(self.measures.index(measure), None, len(self.measures))
         pairs = zip(variant.values[column], variant.open_ended[column], strict=True)
         return [inf if is_open else value for value, is_open in pairs]
@@ -127,7 +127,9 @@ class Grid:
         for variant in self.variants:
             passed = [not state for state in variant.states]
             difference = None if variant is self.variants[0] else rate_difference(passed, first)
-            badness = [2 * state + (not back) for state, back in zip(variant.states, variant.recovered, strict=True)]
+            badness = [
+                2 * state + (not recovered) for state, recovered in zip(variant.states, variant.recovered, strict=True)
+            ]
             again = variant.again(self.seeds[badness.index(max(badness))])
             rates.append(PassRate(rate_of(passed), difference, variant.recovered.count(0), again))
         return rates
@@ -136,23 +138,23 @@ class Grid:
         return not any(any(self.sample(variant, measure)) for variant in self.variants)
 
     def runs(self) -> Iterator[dict[str, Any]]:
-        """One record for each run. A time that had not ended is the time up to the end of the run."""
+        """Yield one record per run. A time that outlasted the run is measured up to the end of the run."""
         width = len(self.measures)
         for variant in self.variants:
-            settings = {one.path: _cell(one) for one in variant.settings}
+            settings = {setting.path: _cell(setting) for setting in variant.settings}
             for n, seed in enumerate(self.seeds):
-                about = seed, STATES[variant.states[n]], bool(variant.recovered[n])
+                columns = seed, STATES[variant.states[n]], bool(variant.recovered[n])
                 values = map(_number, variant.values[n * width : (n + 1) * width])
-                yield settings | dict(zip((*self.COLUMNS, *self.measures), (*about, *values), strict=True))
+                yield settings | dict(zip((*self.COLUMNS, *self.measures), (*columns, *values), strict=True))
 
     def to_dataframe(self) -> Any:
-        """`runs` as a pandas DataFrame (needs the `pandas` extra)."""
+        """Return `runs` as a pandas DataFrame (needs the `pandas` extra)."""
         from ..errors import import_pandas
 
         return import_pandas().DataFrame(self.runs())
 
     def csv_lines(self) -> Iterator[str]:
-        """`runs` as CSV. Text that a spreadsheet would evaluate as a formula gets a leading apostrophe."""
+        """Yield `runs` as CSV. Text that a spreadsheet would evaluate as a formula gets a leading apostrophe."""
         for n, record in enumerate(self.runs()):
             for row in ([list(record)] if n == 0 else []) + [list(record.values())]:
                 text = io.StringIO()
@@ -160,12 +162,12 @@ class Grid:
                 yield text.getvalue()
 
     def summary(self) -> dict[str, Any]:
-        """The statistics as JSON data. An infinite value is the string `inf` or `-inf`."""
+        """Return the statistics as JSON data. An infinite value becomes the string `inf` or `-inf`."""
         variants = [
             {
-                "settings": {one.path: _cell(one) for one in variant.settings},
+                "settings": {setting.path: _cell(setting) for setting in variant.settings},
                 "pass": self.pass_rates[n],
-                "unused": [one.to_json() for one in variant.unused],
+                "unused": [item.to_json() for item in variant.unused],
                 "measures": {measure: rows[n] for measure, rows in self.rows.items()},
             }
             for n, variant in enumerate(self.variants)
@@ -173,18 +175,22 @@ class Grid:
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": plain(variants)}
 
     def plot(self, path: str | None = None) -> Picture:
-        """The figure, saved to `path` if one is given. Measures that are always zero are left out.
+        """Draw the figure, and save it to `path` if given. Measures that are always zero are omitted.
 
-        The pass rate gets a panel if it differs between variants, unless only some measures were asked for.
+        The pass rate gets a panel if it differs between variants, unless only some measures were requested.
         """
         from ..plots.sweep import Dimension, Panel, sweep_figure
 
         dimensions = [Dimension(name, _short(name, texts), _positions(texts)) for name, texts in self.axes.items()]
-        rates = [one.rate for one in self.pass_rates]
+        rates = [pass_rate.rate for pass_rate in self.pass_rates]
         has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
         shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
         panels = [
-            Panel(title(name), [row[:2] for row in self.rows[name]], [self.sample(one, name) for one in self.variants])
+            Panel(
+                title(name),
+                [row[:2] for row in self.rows[name]],
+                [self.sample(variant, name) for variant in self.variants],
+            )
             for name in shown
         ]
         if has_rates:
@@ -210,7 +216,7 @@ def _number(value: float) -> float | None:
 
 
 def plain(value: Any) -> Any:
-    """As JSON can hold it."""
+    """Convert named tuples, NaN and infinity to values that JSON supports."""
     if hasattr(value, "_asdict"):
         value = value._asdict()
     if isinstance(value, dict):
@@ -223,19 +229,19 @@ def plain(value: Any) -> Any:
 
 
 def _cell(setting: Setting) -> Any:
-    """A number as a number, and anything else as text."""
+    """Return a setting's value if it is a number or a string, and otherwise its source text."""
     value = setting.value
     return value if type(value) in (int, float, str) else setting.text
 
 
 def _short(path: str, texts: list[str]) -> list[str]:
-    """Components go by their class names, as long as those differ."""
+    """Shorten components to their class names, if those are unique."""
     names = [re.sub(r"[\w.]+:", "", text) for text in texts]
     return names if path == "components" and len(set(names)) == len(names) else texts
 
 
 def _positions(texts: Sequence[str]) -> list[float] | None:
-    """Where the values lie on a scale; None unless all are numbers in one unit."""
+    """Return the values' positions on a numeric axis, or None unless all are numbers with the same unit."""
     numbers, units = zip(*(number_in(text) for text in texts), strict=True)
     return None if None in numbers or len(set(units)) > 1 else [float(number) for number in numbers]
 

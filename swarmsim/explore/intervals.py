@@ -1,7 +1,7 @@
-"""Estimates with 95% confidence intervals that assume nothing about the distribution (docs/sweeps.md#statistics).
+"""Computes estimates with distribution-free 95% confidence intervals (docs/sweeps.md#statistics).
 
 Recovery times have steps and long tails, and a run that never recovers counts as infinite. Order statistics handle all
-of that, and they need no random resampling.
+of these, and need no random resampling.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ TAIL, Z = 0.025, 1.959964
 
 
 class Estimate(NamedTuple):
-    """`low` or `high` is None where there are too few runs to bound the value."""
+    """A value with its confidence interval. `low` or `high` is None if there are too few runs to bound it."""
 
     value: float
     low: float | None
@@ -29,7 +29,7 @@ class Estimate(NamedTuple):
 
 
 def quantile_of(values: Iterable[float], p: float) -> Estimate:
-    """The nearest-rank quantile; the median of an even number of finite values is the mean of the middle two."""
+    """Estimate the nearest-rank quantile. The median of an even number of finite values averages the middle two."""
     ordered = sorted(values)
     n = len(ordered)
     value = ordered[ceil(round(p * n, 9)) - 1]
@@ -41,19 +41,26 @@ def quantile_of(values: Iterable[float], p: float) -> Estimate:
 
 @lru_cache(maxsize=8)
 def _ranks(n: int, p: float) -> tuple[int, int]:
-    """The number of values below the true quantile is binomial. These positions cut off at most `TAIL` on each side."""
-    ways = (lgamma(n + 1) - lgamma(k + 1) - lgamma(n - k + 1) for k in range(n + 1))
-    at_most = list(accumulate(exp(way + k * log(p) + (n - k) * log(1 - p)) for k, way in enumerate(ways)))
-    return bisect_right(at_most, TAIL) - 1, bisect_left(at_most, 1 - TAIL)
+    """Return the ranks that bound the quantile, cutting off at most `TAIL` on each side.
+
+    The number of values below the true quantile has a binomial distribution.
+    """
+    log_binomials = (lgamma(n + 1) - lgamma(k + 1) - lgamma(n - k + 1) for k in range(n + 1))
+    cumulative = list(
+        accumulate(
+            exp(log_binomial + k * log(p) + (n - k) * log(1 - p)) for k, log_binomial in enumerate(log_binomials)
+        )
+    )
+    return bisect_right(cumulative, TAIL) - 1, bisect_left(cumulative, 1 - TAIL)
 
 
 def differences(values: Sequence[float], base: Sequence[float]) -> list[float]:
-    """Seed by seed. Two runs that both never recover do not differ."""
+    """Subtract `base` from `values`, seed by seed. Two infinite values have a difference of 0."""
     return [0.0 if value == other else value - other for value, other in zip(values, base, strict=True)]
 
 
 def rate_of(flags: Sequence[float]) -> Estimate:
-    """The fraction of ones, with Wilson's interval."""
+    """Estimate the fraction of ones, with Wilson's interval."""
     n = len(flags)
     rate = sum(flags) / n
     middle, half = rate + Z**2 / (2 * n), Z * sqrt(rate * (1 - rate) / n + Z**2 / (4 * n**2))
@@ -61,7 +68,7 @@ def rate_of(flags: Sequence[float]) -> Estimate:
 
 
 def rate_difference(flags: Sequence[float], base: Sequence[float]) -> Estimate:
-    """Of paired flags, with the interval of Bonett and Price (2012)."""
+    """Estimate the difference between the rates of paired flags, with the interval of Bonett and Price (2012)."""
     changes = differences(flags, base)
     n = len(changes)
     gained, lost = ((changes.count(sign) + 1) / (n + 2) for sign in (1, -1))

@@ -1,7 +1,8 @@
-"""Exercises in which something that a service was given is later changed, taken away, or inherited by a new leader.
+"""Generates exercises in which a service's resources are later changed, removed, or inherited by a new leader.
 
-An update is merged over the service as it was created, so a constraint, port or network can be dropped only if an
-earlier update has added it. No task here fails without end, so a run may also include a day-long outage.
+An *exercise* is a short random script for one service (see `exercises`). An update is merged over the service as it was
+created, so a constraint, port or network can be dropped only if an earlier update added it. No task here fails forever,
+so a run can afford a day-long outage.
 """
 
 from __future__ import annotations
@@ -13,13 +14,13 @@ from .begin import Words
 from .exercises import AT_ONCE, Exercise, Exercises, Steps
 from .rollouts import BAD_VERSION, EXTRA, NETWORK, under
 
-#: The share of scenarios that end with a day-long outage, if the budget allows one, and of those with little history.
+#: The probability of a final day-long outage, if the budget allows it, and of a task history limit of 1.
 LONG_OUTAGE, SHORT_HISTORY = 0.25, 0.2
-#: Milliseconds in which the last entry takes effect, and in which a swarm with a new leader comes to rest.
+#: Milliseconds for the last entry to take effect, and for a swarm with a new leader to settle.
 SETTLED, ELECTED = 20_000, 35_000
-#: Milliseconds after which the tasks of a node that is off have been ORPHANED.
+#: Milliseconds after which the tasks of a node that is down are ORPHANED.
 A_DAY = 24 * 3_600_000 + 600_000
-#: How often the usual faults are added. Little can be judged during an election, and one exercise has its own.
+#: The probability of adding the usual faults. Little can be judged during an election, and one exercise has its own.
 DISTURBED = 0.3
 #: A step that only lets time pass.
 WAIT: Words = {}
@@ -46,7 +47,7 @@ POLICIES: tuple[Words, ...] = (
 
 
 class Lifecycles(Exercises):
-    """The same as `Exercises`, with other exercises."""
+    """An `ExerciseGenerator` with a different set of exercises."""
 
     def _chosen(self) -> list[Exercise]:
         return self.dice.sample(EXERCISES, AT_ONCE)
@@ -75,7 +76,7 @@ class Lifecycles(Exercises):
 
     # -- the exercises --
     def _resizing(self, name: str) -> Steps:
-        """A service shrinks while some of its tasks do not run, or its nodes are unevenly filled."""
+        """Scale a service down while some of its tasks are not running, or its nodes are unevenly filled."""
         self._define(name, self._replicas(6, 7, 8), {"deploy": {"restart_policy": {"delay": "40s"}}})
         node = self._host()
         if self.dice.random() < 0.3:
@@ -86,21 +87,21 @@ class Lifecycles(Exercises):
         yield from self._any(1, {"scale": name, "replicas": 1}, {"scale": name, "replicas": 7}, {"remove": name})
 
     def _handover(self, name: str) -> Steps:
-        """One service waits for resources or addresses that another one has, and then gives up."""
-        here, holder, count = self._on_one_node(), f"{name}-holder", 1
+        """Make one service wait for resources or addresses until another service releases them."""
+        placement, holder, count = self._on_one_node(), f"{name}-holder", 1
         if self.dice.random() < 0.5:
             subnet = f"192.168.{self.dice.randrange(256)}.0/29"  # five addresses: a node, two services and two tasks
             self._extend(networks={f"{name}-net": {"ipam": {"config": [{"subnet": subnet}]}}})
             scarce, count = {"networks": [f"{name}-net"]}, 2
         else:
             scarce = self.dice.choice(RESERVATIONS)
-        for one in (holder, name):
-            self._define(one, self._replicas(count), here, scarce)
+        for service in (holder, name):
+            self._define(service, self._replicas(count), placement, scarce)
         yield {"create": name}
         yield from self._any(1, {"remove": holder}, {"scale": holder, "replicas": 0})
 
     def _new_constraints(self, name: str) -> Steps:
-        """Constraints are replaced by others that the nodes meet too; then nodes stop meeting the old or the new."""
+        """Replace constraints with others that the nodes also satisfy. Then make nodes violate the old or new ones."""
         self._define(name, self._mode_of_any_kind(), {"deploy": {"update_config": {"parallelism": 0}}})
         old, new = under("deploy.placement.constraints", *([f"node.labels.{name} != {value}"] for value in "ab"))
         yield self._image(name) | old
@@ -114,7 +115,7 @@ class Lifecycles(Exercises):
             yield {"update": name, **endpoint}
 
     def _inheritance(self, name: str) -> Steps:
-        """A new leader takes over addresses, a port, and slots that were restarted, wait for it or were given up."""
+        """Make a new leader inherit addresses, a port, and slots that are restarted, waiting or given up."""
         policy, allocated = self.dice.choice(POLICIES), {"ports": ["80"], "networks": [NETWORK]}
         self._define(name, self._mode_of_any_kind(), {"deploy": {"restart_policy": policy}}, allocated)
         for _ in range(policy.get("max_attempts", 1)):
@@ -126,7 +127,7 @@ class Lifecycles(Exercises):
         yield from self._any(2, {"kill": name}, self._image(name), {"scale": name, "replicas": 6})
 
     def _paced_rollback(self, name: str) -> Steps:
-        """An update and its rollback each have a pace of their own."""
+        """Give an update and its rollback different parallelism and delays."""
         fast, slow = {"parallelism": self.dice.randint(2, 3), "delay": "1s"}, {"parallelism": 1, "delay": "7s"}
         update, rollback = (fast, slow) if self.dice.random() < 0.7 else (slow, fast)
         update = {**update, "failure_action": "rollback", "order": self.dice.choice(("stop-first", "start-first"))}
@@ -138,20 +139,20 @@ class Lifecycles(Exercises):
             yield {"rollback": name}
 
     def _retirement(self, name: str) -> Steps:
-        """A worker is removed from the swarm, with or without notice."""
+        """Remove a worker from the swarm, with or without preparation."""
         self._define(name, {"deploy": {"mode": "global"}})
         node = self.dice.choice(self.start.workers or self.start.managers)
         yield from self._any(1, {"drain": node}, {"leave": node}, {"kill": name})
         yield {"remove_node": node, "force": True}
 
     def _no_room(self, name: str) -> Steps:
-        """Tasks that fit no node are updated or removed."""
+        """Update or remove tasks that fit on no node."""
         self._define(name, self._replicas(1, 2), *under("deploy.resources.reservations.cpus", "1000"))
         fits = {"update": name, **under("deploy.resources.reservations.cpus", "0.1")[0]}
         yield from self._any(2, fits, self._image(name), {"scale": name, "replicas": 0}, {"remove": name})
 
     def _finished_jobs(self, name: str) -> Steps:
-        """Nodes change while they have tasks that reserve much, and others that did so until they ended."""
+        """Change nodes that have both running and finished tasks with large reservations."""
         reservation = self.dice.choice(RESERVATIONS)
         self._define(f"{name}-job", reservation, {"deploy": {"mode": "global-job"}, "x-sim": {"run": "1s"}})
         self._define(name, reservation, self._replicas(3, 5))

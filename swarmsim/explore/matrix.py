@@ -1,7 +1,7 @@
-"""The crash matrix: at each step from a service's spec to its containers, a node of each role crashes once.
+"""Runs the crash matrix: one crash for each kind of node at each step from a service's spec to its containers.
 
-What comes of it is one of five things (`Recovery`). Each scenario is the base with one entry,
-`{when: {event: …}, crash: …, for: 30s}`, and can be written to a file.
+Each cell is the base scenario with one entry, `{when: {event: …}, crash: …, for: 30s}`, and can be saved as a file. Its
+result is a `CrashOutcome`.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .begin import NOT_OF_BASE
 
 Keys = dict[str, Any]
 
-#: The five stages of service creation, and what the node does then: the event that ends each step.
+#: The steps of creating a service, first on the leader and then on the node, with the event that ends each step.
 STEPS: dict[str, Keys] = {
     "spec stored": {"event": "ServiceChanged"},
     "tasks created": {"event": "TaskChanged", "now": "NEW"},
@@ -40,22 +40,22 @@ OUTAGE = "30s"
 
 
 class Recovery(IntEnum):
-    """The worst of several runs counts."""
+    """The outcome of a crash, from best to worst."""
 
     RECOVERED = 0
-    LATE = 1  # all runs in the end, later than the bound of convergence allows
-    DUPLICATED = 2  # more runs in the end than is desired
-    LOST = 3  # less runs in the end than is desired, or nobody leads
+    LATE = 1  # all tasks run in the end, but later than the convergence bound allows
+    DUPLICATED = 2  # more tasks than desired run in the end
+    LOST = 3  # fewer tasks than desired run in the end, or there is no leader
     VIOLATED = 4  # a safety check or an invariant failed
 
 
 @dataclass(kw_only=True)
 class MatrixRun(RunRecord):
-    """One cell of the matrix with one seed. The keys of its spec are the whole scenario."""
+    """The record of one cell with one seed. `spec.keys` holds the whole scenario."""
 
     step: str
     role: str
-    recovery: Recovery | None = None  # None: the crash did not happen, or the run has no result
+    recovery: Recovery | None = None  # None if the crash did not happen, or the run has no result
 
     @property
     def name(self) -> str:
@@ -63,7 +63,7 @@ class MatrixRun(RunRecord):
 
     @property
     def rank(self) -> tuple[bool, int]:
-        """Greater is worse."""
+        """A sort key; greater is worse."""
         return self.worker_died, -1 if self.recovery is None else self.recovery
 
 
@@ -87,14 +87,14 @@ def recovery_of(result: Result) -> Recovery | None:
 
 
 def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[MatrixRun]:
-    """The worst run of each cell, row by row."""
+    """Yield the worst run of each cell, row by row."""
     roles = [role for role in ROLES if (role != "worker" or base.workers) and (role != "follower" or base.managers[1:])]
     cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
     specs = {cell: RunSpec(base.file, keys=scenario(base, *cell)) for cell in cells}
-    given = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
-    records = InOrder(_run_cell, given, _died, jobs, loads=[RunSpec(base.file, keys=base.words).load])
-    for _, of_cell in groupby(records, lambda record: (record.step, record.role)):
-        yield max(of_cell, key=lambda record: record.rank)
+    items = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
+    records = InOrder(_run_cell, items, _died, jobs, loads=[RunSpec(base.file, keys=base.words).load])
+    for _, cell_records in groupby(records, lambda record: (record.step, record.role)):
+        yield max(cell_records, key=lambda record: record.rank)
 
 
 def _run_cell(job: tuple[RunSpec, int, str, str]) -> MatrixRun:

@@ -1,7 +1,7 @@
-"""What is measured of a run: an object that hears its events in order, and may say that it has heard enough.
+"""Defines measures: objects that receive a run's events in order, compute a value, and may stop the run early.
 
-A measure is made anew for each run, in the process that runs it, by a factory that can be pickled: a class, or a
-`functools.partial` of one.
+Each run gets a new measure, created in the worker process by a picklable factory: a class, or a `functools.partial` of
+one.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ T_co = TypeVar("T_co", covariant=True)
 
 
 class Measure(Protocol[T_co]):
-    """`hear` returns True when no later event can matter: the run ends there. Then `value` is taken."""
+    """The interface of a measure. `on_event` returns True to end the run, and `value` is read after the run."""
 
     def hear(self, recorded: Recorded) -> bool: ...
 
@@ -25,9 +25,9 @@ class Measure(Protocol[T_co]):
 
 
 class Span:
-    """Microseconds from the latest event of class `start` to the first of class `end` after it; None if none came.
+    """Measures the microseconds from the latest `start` event to the first `end` event after it, or None.
 
-    `fits` says of an event of class `end` whether it is the one that is meant.
+    `start` and `end` are event classes. If `fits` is given, only an `end` event for which it returns True counts.
     """
 
     def __init__(self, start: type, end: type, fits: Callable[[Any], bool] | None = None) -> None:

@@ -1,6 +1,6 @@
-"""The timeline of a swarm whose services depend on other objects: cluster volumes, networks, secrets of a driver.
+"""Generates timelines for services that depend on cluster volumes, networks, and secrets from a driver.
 
-The objects come, change and go; and operators make mistakes, which the managers must refuse.
+These objects are created, changed and removed. Operators also send invalid updates, which the managers must refuse.
 """
 
 from __future__ import annotations
@@ -30,18 +30,18 @@ MISTAKES = (
     *under("deploy.resources.limits", {"memory": "1M"}, {"cpus": "0.0001"}),
 )
 OTHERS = ("scale", "scale", "remove", "kill", "drain", "crash", "crash", "partition")
-#: How often an entry is a mistake, and how often another one is about an object.
+#: The probability that an entry is an invalid update, and that any other entry acts on an object.
 MISTAKEN, OF_OBJECTS = 0.1, 0.6
-#: How often a volume is one of the file's, if that has any.
+#: The probability of targeting one of the base scenario's volumes, if it has any.
 OF_THE_FILE = 0.7
 
 
 class Objects(Rollouts):
     more_verbs: ClassVar[tuple[Verb, ...]] = tuple(step for step in STEPS if step.aims[step.verb] in NAMES)
 
-    def fill(self, look: Look | None, file: str) -> None:
-        # No probe: its tasks would make the scheduler look at all volumes again, and so mend what it forgot.
-        self.words["services"] = {name: one for name, one in self.words["services"].items() if name != PROBE}
+    def fill(self, preview: Look | None, file: str) -> None:
+        # Omit the probe service. Its tasks would make the scheduler rescan all volumes, which can hide a missed one.
+        self.words["services"] = {name: service for name, service in self.words["services"].items() if name != PROBE}
         self._install_plugin()
         now = self.time(1, GAP[0])
         if "stack" not in self.words:
@@ -59,7 +59,10 @@ class Objects(Rollouts):
         self.words["duration"] = f"{self.healed_at() // 60_000 + 2}m"
 
     def _install_plugin(self) -> None:
-        """One node is in zone a, one in b, and the others tell no topology. What a file says of its nodes stays."""
+        """Install the CSI plugin, and put one node each in zones a and b.
+
+        The base's own node settings take precedence.
+        """
         cluster, hosts = self.words["cluster"], [*self.start.managers, *self.start.workers]
         zones = zip(self.dice.sample(hosts, min(2, len(hosts))), "ab", strict=False)
         self.words["cluster"] = {
@@ -82,11 +85,11 @@ class Objects(Rollouts):
         return super().entry(verb) | ({"driver": DRIVER, "group": GROUP} if "driver" in verb.model_fields else {})
 
     def needs(self, verb: Verb, setting: str) -> bool:
-        often = setting in ("scope", "sharing") or (setting == "topology" and self.dice.random() < 0.3)
-        return often or super().needs(verb, setting)
+        is_forced = setting in ("scope", "sharing") or (setting == "topology" and self.dice.random() < 0.3)
+        return is_forced or super().needs(verb, setting)
 
     def _aim(self, kind: str) -> Any:
-        """Mostly an object that a service names."""
+        """Pick a target, preferring objects that a service uses."""
         if kind == "volume" and self.start.volumes and self.dice.random() < OF_THE_FILE:
             return self.dice.choice(list(self.start.volumes))
         return self.dice.choices(NAMES[kind], (3, 1))[0] if kind in NAMES else super()._aim(kind)

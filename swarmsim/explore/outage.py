@@ -1,7 +1,7 @@
-"""The timeline of a swarm as most incidents read: a node is away for long, and operators act meanwhile.
+"""Generates timelines like most real incidents: a node is down for a long time, and operators act meanwhile.
 
-They use a few kinds of command, again and again and often on the same node. Drawing from a small part of the verbs
-finds what needs the same two or three in a row.
+The operators repeat a few kinds of command, often on the same node. Using only a few verbs (faults and steps) per
+scenario finds bugs that need the same two or three in a row.
 """
 
 from __future__ import annotations
@@ -14,37 +14,38 @@ from .begin import NEW_PARTS, Verb, Words
 from .entries import TRIES
 from .sequence import InSequence, Look
 
-#: Faults that take a node away, and what befalls roles; each as often as it is named.
+#: Faults that take a node down, and verbs that affect roles. Repeated names have more weight.
 AWAY = ("crash", "crash", "stop_engine", "partition")
 ROLES = (*NEW_PARTS, "crash", "crash", "promote", "demote", "demote", "partition")
-#: What happens during an outage is about roles, about tasks, or about anything.
+#: Each outage uses verbs about roles, about tasks, or, with the empty tuple, of any kind.
 TOPICS = (ROLES, ROLES, ("update", "update", "scale", "kill", "pause", "drain"), ())
-#: Milliseconds between two entries: within what the first one began, or after an election. And after the last.
+#: Milliseconds between two entries: while the first is still in progress, or after an election.
 GAPS = ((100, 10_000), (15_000, 30_000))
+#: Milliseconds from the last entry to the end of the outage.
 AFTERWARDS = (40_000, 80_000)
-#: How much happens meanwhile at most, and how many kinds of it there are.
+#: The most entries during an outage, and the most kinds of entry.
 EVENTS, KINDS = 6, 3
-#: How many outages befall a manager.
+#: The probability that the node is a manager.
 OF_MANAGERS = 0.8
-#: How many begin while the node changes its role.
+#: The probability that the outage starts during the node's promotion or demotion.
 AMID_A_CHANGE = 0.25
-#: In how many the leader restarts first, and forgets what it knew of the node; by when another is elected.
+#: The probability that the leader restarts first, losing its view of the node, and the milliseconds for an election.
 RESTARTS, ELECTED = 0.3, 25_000
-#: How much is aimed at the node of the entry before.
+#: The probability that an entry targets the same node as the previous one.
 SAME_NODE = 0.25
-#: If the budget allows faults that are longer than usual, so many outages use it up.
+#: The probability that the outage is as long as the budget allows, if that is longer than usual.
 LONGEST = 0.1
 
 
 class Outage(InSequence):
     extras: ClassVar[float] = 0.15
-    last: Any = None  # the node of the entry before
+    last: Any = None
 
-    def fill(self, look: Look | None, file: str) -> None:
+    def fill(self, preview: Look | None, file: str) -> None:
         now = self.end = self.begins()
         workers = self.start.workers
         if workers and self.start.longest < self.budget.longest < inf and self.dice.random() < LONGEST:
-            # A worker that is off costs nothing, however long; a manager, or a task that fails meanwhile, would.
+            # A long worker outage is cheap to simulate, unlike a manager outage or a task that keeps failing.
             self._add_one(self._allowed(["crash"]), now, file, self.dice.choice(workers), int(self.budget.longest))
         else:
             self._outage(now, file)
@@ -52,7 +53,10 @@ class Outage(InSequence):
         self.add_probe()
 
     def _outage(self, now: int, file: str) -> None:
-        """It lasts until well after the last command, which must get done without the node."""
+        """Add the outage and the commands during it.
+
+        It ends well after the last one, which must succeed without the node.
+        """
         managers, workers = self.start.managers, self.start.workers
         node = self.dice.choice([managers[0], *managers] if self.dice.random() < OF_MANAGERS else workers or managers)
         if self.dice.random() < AMID_A_CHANGE:
@@ -60,36 +64,36 @@ class Outage(InSequence):
             now += self.time(10, 2_000)
         gaps = [self.time(*self.dice.choice(GAPS)) for _ in range(self.dice.randint(1, EVENTS))]
         restart = 2 * ELECTED if self.dice.random() < RESTARTS else 0
-        lasting = restart + sum(gaps) + self.time(*AFTERWARDS)
-        self._add_one(self._allowed(AWAY), now, file, node, self.budget.at_most(lasting))
+        duration = restart + sum(gaps) + self.time(*AFTERWARDS)
+        self._add_one(self._allowed(AWAY), now, file, node, self.budget.at_most(duration))
         if restart:
             self._add_one(self._allowed(["crash"]), now + ELECTED, file, "leader", self.time(*GAPS[0]))
             now += restart
         pool = self._allowed(self.dice.choice(TOPICS)) or self.verbs
-        few = self.dice.sample(pool, min(KINDS, len(pool)))
+        verbs = self.dice.sample(pool, min(KINDS, len(pool)))
         for gap in gaps:
             now += gap
-            self._add_one(few, now, file)
+            self._add_one(verbs, now, file)
 
     def _allowed(self, names: Sequence[str]) -> list[Verb]:
         known = {verb.verb: verb for verb in self.verbs}
         return [known[name] for name in names if name in known]
 
-    def _add_one(self, verbs: Sequence[Verb], now: int, file: str, node: str = "", lasting: int = 0) -> None:
-        """`node` and `lasting`: instead of drawn ones."""
+    def _add_one(self, verbs: Sequence[Verb], now: int, file: str, node: str = "", duration: int = 0) -> None:
+        """Add an entry with one of these verbs. If given, `node` and `duration` replace the random values."""
         for _ in range(TRIES if verbs else 0):
             verb = self.dice.choice(verbs)
             entry = self.entry(verb)
             entry |= {verb.verb: node} if node else {}
-            entry |= {"for": f"{lasting}ms"} if lasting else {}
+            entry |= {"for": f"{duration}ms"} if duration else {}
             if self._try(now, entry, file):
                 self.last = entry[verb.verb] if verb.aims[verb.verb] in ("nodes", "host") else self.last
                 return
 
-    def _try(self, now: int, words: Words, file: str) -> bool:
-        """Add the entry, if budget and language allow it."""
-        entry = {"at": f"{now}ms", **words}
-        fits = bool(self._allowed(list(words))) and self.budget.allows(entry, now) and self.is_possible(entry, file)
+    def _try(self, now: int, action: Words, file: str) -> bool:
+        """Add the entry if it is valid and fits the budget. Return whether it was added."""
+        entry = {"at": f"{now}ms", **action}
+        fits = bool(self._allowed(list(action))) and self.budget.allows(entry, now) and self.is_possible(entry, file)
         if fits:
             self.add(entry, now)
         return fits

@@ -1,8 +1,8 @@
-"""The timeline of a Raft group by itself: phases, each a fault and what happens while it lasts.
+"""Generates timelines for Raft-only clusters as a series of phases. A phase is a fault plus the events during it.
 
-That is how most reports of failures read: a server is cut off, or off; both sides are asked for something, another one
-is elected, it heals, and the next trouble begins, often before the last is over. In a phase all has one scale of time,
-from some round trips to some elections. Much begins right after an event: between two messages protocols err.
+Most failure reports follow this pattern: a server is partitioned or crashes, both sides get requests, another leader is
+elected, and the fault heals. The next fault often starts before that. Each phase has one time scale, from a few round
+trips to a few elections. Many entries are triggered by an event, because protocols fail between two messages.
 """
 
 from __future__ import annotations
@@ -21,19 +21,19 @@ from .begin import Verb, Words
 from .budget import KINDS, named
 from .entries import TRIES, Entries
 
-#: How many phases there are at most, and how much happens in one.
+#: The most phases in a timeline, and the most entries in a phase.
 PHASES, EVENTS = 8, 9
-#: The shortest, in milliseconds.
+#: In milliseconds.
 SHORTEST = 200
-#: How much of what is asked in a phase is the same: who gets no answer asks again, or asks another server.
+#: The probability that a request repeats the phase's favorite verb, like a client that retries after no answer.
 AGAIN = 0.5
-#: How many networks are bad for long, and how many of these between all servers.
+#: The probability of a long network fault, and that it affects all links.
 WEATHER, EVERYWHERE = 0.6, 0.6
-#: How much of what happens in a phase is asked of a server, and how much of it goes to the one in trouble.
+#: The probability that an entry is a request and not a fault, and that it targets the server with the phase's fault.
 ASKED, IN_TROUBLE = 0.8, 0.35
-#: How often two servers are named where there could be one: together they are less than half of a larger group.
+#: The probability of targeting two servers instead of one. In a larger cluster, two are still a minority.
 PAIRS = 0.15
-#: What an entry may begin right after, and how often one does.
+#: The events that can trigger an entry, and the probability that one does.
 MOMENTS = ("BecameCandidate", "VoteGranted", "BecameLeader", "EntriesAppended", "EntriesApplied", "RaftRestarted")
 AFTER_AN_EVENT = 0.35
 
@@ -41,8 +41,8 @@ AFTER_AN_EVENT = 0.35
 class Phases(Entries):
     not_drawn: ClassVar[tuple[str, ...]] = ("port", "value")  # there is only one port, and values change nothing
     extras: ClassVar[float] = 0.5
-    span = SHORTEST  # of the phase
-    trouble: Any = None  # whom its fault befalls
+    span = SHORTEST
+    trouble: Any = None  # the target of the current phase's fault
 
     def fill(self) -> None:
         now = self.begins()
@@ -55,7 +55,7 @@ class Phases(Entries):
         self.add_probe()
 
     def _grow(self, now: int) -> None:
-        """Little can befall a server that is alone. So it gets a second one, and may crash before that has a log."""
+        """Add a second server to a one-member cluster, and perhaps crash the first before the second has a log."""
         first, *others = self.start.managers
         spare = (self.words["cluster"].get("raft") or {}).get("spare")
         if not (others and others == spare and ChangeMembers in self.verbs):
@@ -67,35 +67,35 @@ class Phases(Entries):
             self.add(crash, now)
 
     def _weather(self, now: int) -> None:
-        """What makes messages late, or lost, or come twice, during many phases."""
+        """Add a fault that delays, drops or duplicates messages for many phases."""
         links = [verb for verb in self.verbs if "peers" in verb.aims and not issubclass(verb, Partition)]
-        self.span = self.dice.randint(SHORTEST, self.start.longest)  # often late enough to meet another situation
-        weather = self._accepted(links, now, lasting=4 * self.start.longest) if links else None
-        if weather is None:
+        self.span = self.dice.randint(SHORTEST, self.start.longest)  # long delays deliver messages in a later phase
+        fault = self._accepted(links, now, lasting=4 * self.start.longest) if links else None
+        if fault is None:
             return
         if not self.budget.bounds and self.dice.random() < EVERYWHERE:
-            weather |= {key: list(self.start.managers) for key in ("peers", *weather.keys() & KINDS.keys())}
-        self.add(weather, now)
+            fault |= {key: list(self.start.managers) for key in ("peers", *fault.keys() & KINDS.keys())}
+        self.add(fault, now)
 
     def _phase(self, now: int) -> None:
         faults = [verb for verb in self.verbs if issubclass(verb, Fault)]
         steps = [verb for verb in self.verbs if not issubclass(verb, Fault)]
         self.trouble = None
         self.span = self.time(SHORTEST, self.start.longest)
-        moments = sorted(int(self.span * self.dice.random()) for _ in range(self.dice.randint(0, EVENTS)))
+        offsets = sorted(int(self.span * self.dice.random()) for _ in range(self.dice.randint(0, EVENTS)))
         first = self._accepted(faults or steps, now, lasting=self.span)
         if first is not None:
             self.add(first, now)
             self.trouble = next(first[key] for key in first if key in KINDS)
-        again = [self.dice.choice(steps)] if steps else []
-        for moment in moments:
-            asked = again if self.dice.random() < AGAIN else steps
-            entry = self._accepted((asked if self.dice.random() < ASKED else faults) or self.verbs, now + moment)
+        favorite = [self.dice.choice(steps)] if steps else []
+        for offset in offsets:
+            requests = favorite if self.dice.random() < AGAIN else steps
+            entry = self._accepted((requests if self.dice.random() < ASKED else faults) or self.verbs, now + offset)
             if entry is not None:
-                self.add(entry, now + moment)
+                self.add(entry, now + offset)
 
     def _accepted(self, verbs: Sequence[Verb], now: int, lasting: int = 0) -> Words | None:
-        """What shall last so many milliseconds begins at once."""
+        """Generate a valid entry, or return None. An entry with a given `duration` is never triggered by an event."""
         for _ in range(TRIES):
             verb = self.dice.choice(verbs)
             entry = {"at": f"{now}ms", **self.entry(verb)}
@@ -110,11 +110,11 @@ class Phases(Entries):
         return None
 
     def _may_wait(self, verb: Verb) -> bool:
-        """Within bounds it must be known when a fault begins."""
+        """Return whether an event may trigger the verb. With node limits, a fault's start time must be known."""
         return not (issubclass(verb, Fault) and self.budget.bounds)
 
     def needs(self, verb: Verb, setting: str) -> bool:
-        """What is late shall be late on the scale of the phase."""
+        """Always set `by` for link faults, so that delays have the scale of the phase."""
         return super().needs(verb, setting) or (setting == "by" and "peers" in verb.aims)
 
     def node(self) -> Any:
@@ -129,10 +129,10 @@ class Phases(Entries):
 
 
 def _is_possible(verb: Verb, entry: Words) -> bool:
-    """Nothing lies between a server and itself, and nobody comes and goes at once."""
-    aimed, *others = (named(entry[key]) for key in verb.aims if key in entry)
+    """Return whether the entry is valid. A link needs two servers, and none can be both added and dropped."""
+    targets, *others = (named(entry[key]) for key in verb.aims if key in entry)
     names = [name for other in others for name in other]
-    if len(set(names)) < len(names) or ("peers" in entry and {*names} <= {*aimed}):
+    if len(set(names)) < len(names) or ("peers" in entry and {*names} <= {*targets}):
         return False
     try:
         verb.model_validate({key: value for key, value in entry.items() if key not in ("at", "when")})

@@ -1,6 +1,6 @@
-"""The timeline of a swarm whose services ask for much: room, ports, networks, secrets, a way of being updated.
+"""Generates timelines for demanding services, with reservations, ports, networks, secrets and update settings.
 
-Such services are drawn and added to those of the beginning. Then they are updated and scaled, and nodes change.
+Random services of this kind are added to the setup. They are then updated and scaled while the nodes change.
 """
 
 from __future__ import annotations
@@ -18,18 +18,18 @@ from .begin import Words
 from .outage import Outage
 from .sequence import Look
 
-#: So the names of all that is added begin.
+#: The prefix of the names of all added objects.
 EXTRA = "extra"
 NETWORK, SECRET = f"{EXTRA}-net", f"{EXTRA}-key"
 
 
 def under(path: str, *values: object) -> list[Words]:
-    """Each value under these keys of a Compose service."""
+    """Nest each value under a dotted path of Compose keys, such as `deploy.replicas`."""
     key, _, rest = path.partition(".")
     return [{key: value} for value in (under(rest, *values) if rest else values)]
 
 
-#: How often a service says anything of a kind, and what it may say.
+#: Optional settings of a service: the probability of including each one, and its possible values.
 Choices = Sequence[tuple[float, Sequence[Words]]]
 
 NEEDS: Choices = (
@@ -61,36 +61,36 @@ JOB: Choices = (
     (1, under("x-sim.run", "1s..10s", "1s..10s", "20m")),
 )
 MODES = (REPLICATED, REPLICATED, REPLICATED, GLOBAL, JOB)
-#: A new version may fail, or end by itself. It is given up soon: restarts without end cost much and show nothing more.
+#: A version that fails or exits. It is given up quickly, because endless restarts are expensive and show nothing new.
 BAD_VERSION: Choices = (
     (1, under("x-sim", {"fail": "start"}, {"fail": "pull"}, {"run": "2s", "exit": 1}, {"run": "2s"})),
     (1, under("deploy.restart_policy.max_attempts", 2)),
 )
 VXLAN_IDS = ("5000", "5000", "5000", "mine")
-#: What happens beside updates, each as often as it is named.
+#: The verbs used apart from `update`. Repeated names have more weight.
 OTHERS = (
     "scale", "scale", "rollback", "remove", "kill", "kill", "drain", "pause", "label", "label", "promote", "join",
     "join", "crash", "crash", "crash", "partition", "partition",
 )  # fmt: skip
-#: How many entries there are at most, and the milliseconds between two.
+#: The most entries in a timeline, and the range of milliseconds between two.
 ENTRIES, GAP = 5, (1_000, 50_000)
-#: How often the next entry befalls a service while it is updated, and how soon.
+#: The probability that the next entry interrupts an update of the same service, and the milliseconds until it does.
 MEANWHILE, SOON = 0.6, (100, 8_000)
-#: How often: an entry is an update; that is bad; the leader is hit; a port is blocked.
+#: The probabilities of an update, of a broken version, of targeting the leader, and of blocking a port.
 UPDATES, BAD, LEADER, FIREWALL = 0.35, 0.4, 0.3, 0.08
 PORTS = (2377, 7946, "7946/tcp", "7946/udp")
-#: How often: networks ask for VXLAN ids; managers make snapshots; the first one crashes before anything is created.
+#: The probabilities of requested VXLAN IDs, of frequent snapshots, and of crashing the first manager at the start.
 WITH_IDS, SNAPSHOTS, AT_ONCE = 0.2, 0.3, 0.1
-#: How often the probe needs a port and addresses.
+#: The probability that the final `probe` service needs a port and addresses.
 DEMANDING = 0.5
 
 
 class Rollouts(Outage):
-    late: ClassVar[float] = 0.25  # how many services are created by an entry
+    late: ClassVar[float] = 0.25  # the probability that a timeline entry creates a service
 
-    def fill(self, look: Look | None, file: str) -> None:
-        if "stack" in self.words:  # a deploy ends at its first refusal, so nothing is added to it
-            super().fill(look, file)
+    def fill(self, preview: Look | None, file: str) -> None:
+        if "stack" in self.words:  # a deploy stops at its first error, so leave stack files unchanged
+            super().fill(preview, file)
             return
         names = self._new_names(self.dice.randint(1, 2))
         self._add_services(names)
@@ -106,7 +106,7 @@ class Rollouts(Outage):
                 late.remove(name)
                 self.add({"at": f"{now}ms", "create": name, **self._limit_of(name)}, now)
             elif self._allowed(["update"]) and self.dice.random() < UPDATES:
-                # Any key of Compose may be updated: if this is refused, that is a find.
+                # Not validated first: any Compose key may be updated, so a refusal is a bug.
                 self.add({"at": f"{now}ms", "update": name, **self._version(name)}, now)
             elif self.dice.random() < FIREWALL:
                 self._block_a_port(now, file)
@@ -116,37 +116,37 @@ class Rollouts(Outage):
         self.add_probe()
 
     def _prelude(self, file: str) -> int:
-        """What happens first, and when the rest may begin."""
+        """Add the first entries, and return the time at which the main part may start."""
         if self.dice.random() < AT_ONCE:
             self._add_one(self._allowed(["crash"]), self.dice.randrange(3), file, self.start.managers[0], GAP[0])
         return 0
 
     def _postlude(self, file: str) -> None:
-        """What happens last."""
+        """Add the last entries before the probe. Subclasses override this."""
 
     def _add_services(self, names: list[str]) -> None:
         networks: Words = {NETWORK: {}}
         for i in (1, 2) if self.dice.random() < WITH_IDS else ():
             networks[f"{NETWORK}{i}"] = {"driver_opts": {VXLAN_IDS_WANTED: self.dice.choice(VXLAN_IDS)}}
         services = {name: {"image": f"{name}:1", **self._some([*NEEDS, *self.dice.choice(MODES)])} for name in names}
-        if self.dice.random() < DEMANDING:  # it gets what the allocator takes to be free
+        if self.dice.random() < DEMANDING:  # it gets whatever the allocator considers free
             services[PROBE] = {**self.words["services"][PROBE], "ports": ["80"], "networks": [NETWORK]}
         added: Words = {"services": services, "networks": networks, "secrets": {SECRET: {"external": True}}}
         if self.dice.random() < SNAPSHOTS and "swarm" not in self.words["cluster"]:
             added["cluster"] = {"swarm": {"snapshot_interval": 10, "log_entries_for_slow_followers": 0}}
         self._extend(**added)
 
-    def _new_names(self, many: int) -> list[str]:
-        """For services, and not those of the file's own."""
+    def _new_names(self, number: int) -> list[str]:
+        """Return service names that the base scenario does not use."""
         names = (f"{EXTRA}{i}" for i in count(1))
-        return list(islice((name for name in names if name not in self.words["services"]), many))
+        return list(islice((name for name in names if name not in self.words["services"]), number))
 
     def _extend(self, **added: Words) -> None:
-        for key, more in added.items():
-            self.words[key] = {**(self.words.get(key) or {}), **more}
+        for key, items in added.items():
+            self.words[key] = {**(self.words.get(key) or {}), **items}
 
     def _block_a_port(self, now: int, file: str) -> None:
-        """A node loses its tasks while one of Docker's protocols does not get through, and the others do."""
+        """Drain a node while one of Docker's ports is blocked and the others still work."""
         node = self.dice.choice([*self.start.managers, *self.start.workers])
         self._try(now, {"partition": node, "port": self.dice.choice(PORTS), "for": f"{self.lasting()}ms"}, file)
         self._try(now, {"drain": node}, file)
@@ -158,7 +158,7 @@ class Rollouts(Outage):
         return {"max_concurrent": 2} if self._mode(name) == "replicated-job" else {}
 
     def _version(self, name: str) -> Words:
-        """SwarmKit never gives a job up."""
+        """Return the changes for an update. Jobs get no broken version, because SwarmKit never gives up on a job."""
         image = {"image": f"{EXTRA}:{len(self.words['timeline']) + 2}"}
         if self.dice.random() < BAD and not self._mode(name).endswith("job"):
             return {**image, **self._some(BAD_VERSION)}
@@ -167,7 +167,11 @@ class Rollouts(Outage):
         return self.dice.choice((image, setting, {**image, **setting}))
 
     def _some(self, choices: Choices) -> Words:
-        return reduce(merged, [self.dice.choice(said) for share, said in choices if self.dice.random() < share], {})
+        return reduce(
+            merged,
+            [self.dice.choice(values) for probability, values in choices if self.dice.random() < probability],
+            {},
+        )
 
     def node(self) -> object:
         return "leader" if self.dice.random() < LEADER else super().node()

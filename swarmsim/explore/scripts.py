@@ -1,6 +1,6 @@
-"""Faults for a run of a user's command: `swarmsim explore FILE -- COMMAND` (docs/scripts.md#explore).
+"""Injects random faults while a user's command runs: `swarmsim explore FILE -- COMMAND` (docs/scripts.md#explore).
 
-The command first runs without faults. That shows when it sends its requests, and what it means to change.
+The command first runs without faults. That run shows when it sends its requests and what it intends to change.
 """
 
 from __future__ import annotations
@@ -22,7 +22,8 @@ from .shrink import minimal, timeline_cuts
 
 Words = dict[str, Any]
 
-#: The faults, each with its weight. `own` is the manager that the command talks to. All end, and none loses data.
+#: Each fault's weight, verb, target and settings. `own` is the manager that the command talks to. All these faults end,
+#: and none loses data.
 FAULTS: tuple[tuple[int, str, str, Words], ...] = (
     (3, "crash", "leader", {}),
     (2, "crash", "own", {"how": "process"}),
@@ -35,7 +36,7 @@ FAULTS: tuple[tuple[int, str, str, Words], ...] = (
     (2, "registry", "worker", {"is": "unreachable"}),
     (2, "registry", "all", {"is": "slow", "by": "20s"}),
 )
-#: How long a fault lasts, in milliseconds. A command that retries for a minute outlasts any one of them.
+#: The range of a fault's duration in milliseconds. A command that retries for a minute outlasts any single fault.
 SHORTEST, LONGEST = 3_000, 40_000
 #: A failure is run this many times before it is reported.
 REPEATS = 3
@@ -43,74 +44,85 @@ REPEATS = 3
 
 @dataclass(frozen=True)
 class Script:
-    """A command, and what its run without faults has shown. Times are milliseconds after `anchor`."""
+    """A user's command, and the observations from its run without faults."""
 
     command: tuple[str, ...]
     anchor: str = ""
-    requests: tuple[int, ...] = ()  # empty if it fails without faults
+    requests: tuple[int, ...] = ()  # in milliseconds after `anchor`; empty if the command fails without faults
+    #: The tasks that `kill` may target, such as `web.1`.
     services: tuple[str, ...] = ()
 
     def drawn(self, seed: int, base: Scenario) -> Words:
-        """The base with one to three more faults."""
-        dice, budget = rng.stream(seed, "script"), Budget(base.budget, base.managers, base.workers)
-        allowed = [one for one in FAULTS if one[1] in (base.budget.only or [one[1]])]
-        allowed = [one for one in allowed if one[2] != "task" or self.services]
+        """Return the base scenario with one to three more faults."""
+        random_source, budget = rng.stream(seed, "script"), Budget(base.budget, base.managers, base.workers)
+        allowed = [fault for fault in FAULTS if fault[1] in (base.budget.only or [fault[1]])]
+        allowed = [fault for fault in allowed if fault[2] != "task" or self.services]
         if not allowed:
-            verbs = ", ".join(dict.fromkeys(one[1] for one in FAULTS))
+            verbs = ", ".join(dict.fromkeys(fault[1] for fault in FAULTS))
             raise SwarmsimError(f"{base.file}: `budget`: with a command, `only` must have one of {verbs}")
-        wanted, entries = dice.choice((1, 1, 2, 3)), list[tuple[int, Words]]()
+        fault_count, entries = random_source.choice((1, 1, 2, 3)), list[tuple[int, Words]]()
         for _ in range(20 if self.requests else 0):
-            _, verb, aim, settings = dice.choices(allowed, [one[0] for one in allowed])[0]
-            at, entry = self._moment(dice), {verb: self._target(aim, dice, base), **settings}
+            _, verb, target_kind, settings = random_source.choices(allowed, [fault[0] for fault in allowed])[0]
+            at, entry = self._moment(random_source), {verb: self._target(target_kind, random_source, base), **settings}
             if verb != "kill":
-                entry["for"] = f"{budget.at_most(int(SHORTEST * (LONGEST / SHORTEST) ** dice.random()))}ms"
-            if len(entries) < wanted and budget.allows(entry, at):
+                entry["for"] = f"{budget.at_most(int(SHORTEST * (LONGEST / SHORTEST) ** random_source.random()))}ms"
+            if len(entries) < fault_count and budget.allows(entry, at):
                 budget.spend(entry, at)
                 entries.append((at, entry))
-        entries.sort(key=lambda one: one[0])
+        entries.sort(key=lambda item: item[0])
         # Names keep the anchors of the file's own entries unambiguous.
-        own = base.words.get("timeline") or []
-        names = [{"name": f"fault-{n}"} if own else {} for n in range(1, len(entries) + 1)]
+        base_entries = base.words.get("timeline") or []
+        names = [{"name": f"fault-{n}"} if base_entries else {} for n in range(1, len(entries) + 1)]
         faults = [
             {"at": f"{self.anchor}{at}ms", **entry, **name} for (at, entry), name in zip(entries, names, strict=True)
         ]
-        return {**base.words, "timeline": [*own, *faults], "seed": seed}
+        return {**base.words, "timeline": [*base_entries, *faults], "seed": seed}
 
-    def _moment(self, dice: Random) -> int:
-        """Just before or during one of the first requests, or of any; or at any time until the last one."""
-        kind = dice.random()
+    def _moment(self, random_source: Random) -> int:
+        """Pick a time close to an early request, close to any request, or anywhere between the first and the last."""
+        kind = random_source.random()
         if kind < 0.5:
-            return max(dice.choice(self.requests[: 8 if kind < 0.25 else None]) + dice.randint(-5, 5), 1)
-        return dice.randint(self.requests[0], self.requests[-1])
+            return max(
+                random_source.choice(self.requests[: 8 if kind < 0.25 else None]) + random_source.randint(-5, 5), 1
+            )
+        return random_source.randint(self.requests[0], self.requests[-1])
 
-    def _target(self, aim: str, dice: Random, base: Scenario) -> Any:
-        if aim == "task":
-            return dice.choice(self.services)
+    def _target(self, target_kind: str, random_source: Random, base: Scenario) -> Any:
+        if target_kind == "task":
+            return random_source.choice(self.services)
         named = {"own": base.nodes[0], "leader": "leader", "all": base.nodes}
-        return named.get(aim) or dice.choice(base.workers if aim == "worker" and base.workers else base.managers)
+        return named.get(target_kind) or random_source.choice(
+            base.workers if target_kind == "worker" and base.workers else base.managers
+        )
 
-    def run(self, words: Words, file: str) -> CommandRun:
-        return run_command(Scenario.of_words(words, file), words["seed"], self.command)
+    def run(self, data: Words, file: str) -> CommandRun:
+        return run_command(Scenario.of_words(data, file), data["seed"], self.command)
 
 
 def first_run(base: Scenario, seed: int, command: Sequence[str]) -> tuple[Scenario, Script, CommandRun]:
-    """The base with what the command means to change, and the run without generated faults."""
-    done = run_command(base, seed, command)
-    if cause_of(done):
-        return base, Script(tuple(command)), done
-    steady = done.result.history.entries.steady_at
-    origin = steady if steady is not None and steady <= done.started_at else 0
-    requests = tuple((at - origin) // 1000 for at in done.requests or [done.started_at])
-    running = {(one.service, one.slot or one.node) for one in done.result.cluster.containers()}
+    """Run the command without generated faults. Return the base plus the command's intent, the script and the run."""
+    command_run = run_command(base, seed, command)
+    if cause_of(command_run):
+        return base, Script(tuple(command)), command_run
+    steady = command_run.result.history.entries.steady_at
+    origin = steady if steady is not None and steady <= command_run.started_at else 0
+    requests = tuple((at - origin) // 1000 for at in command_run.requests or [command_run.started_at])
+    running = {
+        (container.service, container.slot or container.node) for container in command_run.result.cluster.containers()
+    }
     tasks = sorted(f"{name}.{slot}" for name, slot in running if name in base.services)
-    changed = [task for task in tasks if task.rpartition(".")[0] in done.intent["changes"]]
+    changed = [task for task in tasks if task.rpartition(".")[0] in command_run.intent["changes"]]
     script = Script(tuple(command), "steady + " if origin else "", requests, tuple(changed or tasks))
-    return base if any(one.is_fault for one in base.timeline) else with_intent(base, done), script, done
+    return (
+        base if any(entry.is_fault for entry in base.timeline) else with_intent(base, command_run),
+        script,
+        command_run,
+    )
 
 
 @dataclass
 class Confirmed:
-    """The smallest scenario of a failure, and how it behaved when it was repeated."""
+    """The minimized scenario of a failure, and the runs that repeated it."""
 
     words: Words
     runs: list[CommandRun]
@@ -118,38 +130,38 @@ class Confirmed:
 
     @property
     def failed(self) -> list[CommandRun]:
-        return [one for one in self.runs if cause_of(one) == self.cause]
+        return [run for run in self.runs if cause_of(run) == self.cause]
 
     @property
     def is_deterministic(self) -> bool:
-        return len({one.result.digest for one in self.runs}) == 1
+        return len({run.result.digest for run in self.runs}) == 1
 
 
-def cause_of(done: CommandRun) -> str:
-    return next((one.signature for one in violations_of(done)), "")
+def cause_of(command_run: CommandRun) -> str:
+    return next((violation.signature for violation in violations_of(command_run)), "")
 
 
-def violations_of(done: CommandRun) -> Iterator[Violation]:
-    """The command's own first. Whether the swarm recovers from the faults is not asked here."""
-    for verdict in reversed(done.result.verdicts):
+def violations_of(command_run: CommandRun) -> Iterator[Violation]:
+    """Yield the run's violations, the command's own first. The swarm's recovery from the faults is not judged."""
+    for verdict in reversed(command_run.result.verdicts):
         if verdict.state == "FAIL" and verdict.name not in ("convergence", "applications", "timeline"):
             yield from verdict.violations
 
 
-def confirmed(script: Script, words: Words, file: str, cause: str) -> Confirmed:
-    """Minimize the faults, and repeat what is left. If that does not always fail, try the scenario as it was found."""
+def confirmed(script: Script, data: Words, file: str, cause: str) -> Confirmed:
+    """Minimize the faults and repeat the result. If it does not always fail, also try the original scenario."""
 
-    def fails(less: Words) -> bool:
+    def fails(smaller: Words) -> bool:
         try:
-            return cause_of(script.run(less, file)) == cause
-        except SwarmsimError:  # what was left out is referred to
+            return cause_of(script.run(smaller, file)) == cause
+        except SwarmsimError:  # the scenario refers to something that was removed
             return False
 
-    # A run that hangs takes long, so its times stay as they are.
-    small, _ = minimal(words, fails, candidates=partial(timeline_cuts, rounds=cause != HANGS))
-    tried = []
-    for candidate in [small] if small == words else [small, words]:
-        tried.append(Confirmed(candidate, [script.run(candidate, file) for _ in range(REPEATS)], cause))
-        if len(tried[-1].failed) == REPEATS:
+    # A run that hangs is slow, so do not spend runs on rounding its times.
+    small, _ = minimal(data, fails, candidates=partial(timeline_cuts, rounds=cause != HANGS))
+    results = []
+    for candidate in [small] if small == data else [small, data]:
+        results.append(Confirmed(candidate, [script.run(candidate, file) for _ in range(REPEATS)], cause))
+        if len(results[-1].failed) == REPEATS:
             break
-    return max(tried, key=lambda one: len(one.failed))
+    return max(results, key=lambda result: len(result.failed))

@@ -1,7 +1,8 @@
-"""Many drawn scenarios, to find one that does not end well (docs/fuzzing.md#explore).
+"""Generates and runs one scenario per seed, to find those that fail (docs/fuzzing.md#explore).
 
-The scenario of a seed is the same everywhere (`draw`), and records come in the order of the seeds, so the list does not
-depend on how many processes there are, nor on whether the search was interrupted and went on.
+A seed always gives the same scenario, and records are yielded in seed order. The results therefore do not depend on the
+number of processes, or on whether the search was interrupted and resumed. The *base* is an optional user scenario whose
+cluster and services the generated scenarios reuse.
 """
 
 from __future__ import annotations
@@ -51,7 +52,7 @@ if TYPE_CHECKING:
 
 Words = dict[str, Any]
 
-#: How timelines are drawn, seed by seed. `GROUP`: of managers alone.
+#: The generator for each seed, in rotation. `RAFT_ONLY` stands for a Raft-only cluster.
 GROUP = None
 TIMELINES = (
     GROUP, Exercises, GROUP, Outage, Comeback, Rush, GROUP, Outage,
@@ -59,34 +60,34 @@ TIMELINES = (
     Rollouts, Exercises, GROUP, Lifecycles, Exercises, Rush, GROUP, Outage,
     Tolerances, Lifecycles, GROUP, AfterElection, GROUP, InSequence, GROUP, Lifecycles,
 )  # fmt: skip
-#: The places in `TIMELINES` at which a generated Raft-only cluster gets `Takeovers` instead of `Phases`.
+#: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
 TAKEOVERS = (0, 6, 10, 18, 22, 28, 30)
 #: Milliseconds without any disturbance that a third of the scenarios get if an orchestrator is loaded.
 LONG_QUIET = 1_200_000
-#: Of one run in so many the report is made, too: it may crash on what nobody thought of.
+#: The text report is also built for every fifth run, to find unusual runs that crash it.
 REPORTED = 5
 # Kinds of violation for a run that could not be finished.
 REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
-#: This would take a minute each time it is repeated.
+#: Timeouts are not minimized, because each repetition would take a minute.
 TIMED_OUT = "run-timed-out"
 
 
 @dataclass(kw_only=True)
 class GeneratedRun(RunRecord):
-    """The generated scenario of one seed. `spec` names only the file of its base, which `drawn` needs as well.
+    """The record of the generated scenario for one seed. `spec` names only the base's file, not the scenario itself.
 
     `lines` has the text of each violation, and `unused` the methods of components that were not called.
     """
 
     judgement: Judgement = Judgement()  # noqa: RUF009
-    situations: tuple[tuple[str, int], ...] = ()  # each that its invariants name, and how often it was reached
+    situations: tuple[tuple[str, int], ...] = ()  # how often each situation that the invariants count was reached
 
     @classmethod
-    def of_judgement(cls, file: str, seed: int, judgement: Judgement, **own: Any) -> GeneratedRun:
-        """Messages are rendered here, so that a record from a log is equal to a fresh one."""
+    def of_judgement(cls, file: str, seed: int, judgement: Judgement, **extra: Any) -> GeneratedRun:
+        """Create a record. Messages are rendered now, so that a record from a log equals a fresh one."""
         judgement = Judgement.from_json(judgement.to_json())
         lines = [problem.text for problem in judgement.violations]
-        return cls(RunSpec(file), seed, "FAIL" if lines else "PASS", lines, judgement=judgement, **own)
+        return cls(RunSpec(file), seed, "FAIL" if lines else "PASS", lines, judgement=judgement, **extra)
 
     @property
     def command(self) -> str:
@@ -95,19 +96,22 @@ class GeneratedRun(RunRecord):
 
     @property
     def cause(self) -> str:
-        """Equal for results that count as the same failure: they are grouped by it, and minimizing preserves it."""
+        """A signature that is equal for runs with the same failure.
+
+        Failures are grouped by it, and minimizing keeps it.
+        """
         return self.judgement.signature
 
     def fails(self, strict: bool) -> bool:
         return self.state != "PASS" or (strict and self.judgement.outcome.fails_if_strict)
 
     def to_json(self) -> dict[str, Any]:
-        about = {"seed": self.seed, "state": self.state, "wrong": self.lines}
-        return {**about, **self.judgement.to_json(), "situations": dict(self.situations)}
+        summary = {"seed": self.seed, "state": self.state, "wrong": self.lines}
+        return {**summary, **self.judgement.to_json(), "situations": dict(self.situations)}
 
 
 def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:
-    """With `checks: compare` or without. By default with, if a quirk is off: its loss shows in nothing else."""
+    """Turn `checks: compare` on or off. It defaults to on if a quirk is disabled, which no other check would notice."""
     if base is None or not (base.without or base.components):
         if wanted:
             raise SwarmsimError("--compare: nothing differs from SwarmKit; add --without RULE or --with-component NAME")
@@ -117,9 +121,9 @@ def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | N
     return base if wanted == base.compares else base.but(checks="compare" if wanted else None)
 
 
-def look(words: Words | None, file: str, seed: int) -> GeneratedRun:
-    """Draw the scenario of that seed and run it. `words`: of the base (`draw`)."""
-    base = None if words is None else Scenario.of_words(words, file)
+def look(data: Words | None, file: str, seed: int) -> GeneratedRun:
+    """Generate and run the scenario for a seed. `data` is the base scenario as plain data, if there is one."""
+    base = None if data is None else Scenario.of_words(data, file)
     try:
         with limited():
             scenario = drawn(seed, base)
@@ -128,27 +132,27 @@ def look(words: Words | None, file: str, seed: int) -> GeneratedRun:
     return judged(scenario, file)
 
 
-def look_with(script: Script, words: Words, file: str, seed: int) -> GeneratedRun:
-    """The same with a user's command, which has time limits of its own."""
+def look_with(script: Script, data: Words, file: str, seed: int) -> GeneratedRun:
+    """Generate faults for a seed, and run the user's command under them. The command has its own time limits."""
     from .scripts import violations_of
 
     try:
-        done = script.run(script.drawn(seed, Scenario.of_words(words, file)), file)
+        command_run = script.run(script.drawn(seed, Scenario.of_words(data, file)), file)
     except Exception as error:
         return _crashed(file, seed, error)
-    return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(done))))
+    return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(command_run))))
 
 
-def judged(words: Words, file: str) -> GeneratedRun:
-    """What is wrong with a drawn scenario. It is valid, so to refuse it is wrong, too."""
-    seed = words["seed"]
+def judged(data: Words, file: str) -> GeneratedRun:
+    """Run a generated scenario and return its record. The scenario is valid, so rejecting it is a failure too."""
+    seed = data["seed"]
     try:
         with limited():
-            # With a file of its own, the report need not search for options that turn the base into this scenario.
-            result = observed(Scenario.of_words(words, file).saved_as(f"explore-{seed}.yaml"), seed)
+            # Give it a file name, so that the report does not search for options that derive it from the base.
+            result = observed(Scenario.of_words(data, file).saved_as(f"explore-{seed}.yaml"), seed)
             if seed % REPORTED == 0:
                 lines(result)
-            uncalled = tuple(one for one in result.unused_in_run if one.kind == METHOD)
+            uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
             situations = tuple(result.observer.situations().items()) if result.observer else ()
             return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
     except Exception as error:
@@ -156,14 +160,14 @@ def judged(words: Words, file: str) -> GeneratedRun:
 
 
 def _crashed(file: str, seed: int, error: Exception) -> GeneratedRun:
-    """Errors are the same failure if they are of one class and were raised at one place."""
+    """Record an exception. Exceptions of the same class from the same line count as the same failure."""
     origin = error.__cause__ or error
     frame = traceback.extract_tb(origin.__traceback__)[-1]
     variant = f"{type(origin).__name__} at {Path(frame.filename).name}:{frame.lineno}"
     if isinstance(origin, TimeoutError):
         return _failure(file, seed, TIMED_OUT, f"the run did not end: {origin}")
     if isinstance(error, ScenarioError):
-        text = error.problems[0].text  # all such errors are raised at one place, so only their text tells them apart
+        text = error.problems[0].text  # all of these are raised on one line, so only their text differs
         return _failure(file, seed, REFUSED, f"a generated scenario was rejected: {text}", text)
     if isinstance(error, SwarmsimError):
         return _failure(file, seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
@@ -176,48 +180,52 @@ def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> G
 
 
 def observed(scenario: Scenario, seed: int) -> Result:
-    """A run with `checks: invariants`, whatever its file says."""
-    judged = copy(scenario)
-    judged.by_invariants = True
-    return run(judged, seed)
+    """Run a scenario with `checks: invariants`, whatever its file specifies."""
+    checked = copy(scenario)
+    checked.by_invariants = True
+    return run(checked, seed)
 
 
 def drawn(seed: int, base: Scenario | None) -> Words:
-    """The scenario of that seed."""
+    """Generate the scenario for a seed. If a preview run crashes, return the partial scenario that crashed it."""
     crashed: list[Words] = []
 
-    def look(words: Words) -> list[tuple[float, str, str]]:
+    def preview(data: Words) -> list[tuple[float, str, str]]:
         try:
-            trace = observed(Scenario.of_words(words, file_of(base)), seed).trace
+            trace = observed(Scenario.of_words(data, file_of(base)), seed).trace
         except Exception:
-            crashed.append(words)
+            crashed.append(data)
             raise
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
     timeline, phases = _timeline_of(seed, base)
     try:
-        return draw(seed, base, look, timeline is GROUP, timeline or InSequence, phases, _quiet_time(seed, base))
+        return draw(seed, base, preview, timeline is GROUP, timeline or InSequence, phases, _quiet_time(seed, base))
     except Exception:
         if not crashed:
             raise
-        return crashed[0]  # nothing more is needed
+        return crashed[0]  # this is enough to reproduce the crash
 
 
 def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | None, type[Phases]]:
-    """Seeds that would not exercise the user's components get a timeline that does."""
+    """Pick the swarm and Raft generators for a seed. Replace those that would not exercise the user's components."""
     timeline = TIMELINES[seed % len(TIMELINES)]
-    own = [] if base is None else changes_of(base)
-    of_raft = [kind for kind in own if issubclass(kind, RawNode)]
-    if own and not of_raft and timeline is GROUP:
+    components = [] if base is None else changes_of(base)
+    raft_components = [kind for kind in components if issubclass(kind, RawNode)]
+    if components and not raft_components and timeline is GROUP:
         return Churn, Phases
-    if own and of_raft == own and timeline in (Rollouts, Objects, Exercises, Lifecycles, Tolerances):
+    if (
+        components
+        and raft_components == components
+        and timeline in (Rollouts, Objects, Exercises, Lifecycles, Tolerances)
+    ):
         return GROUP, StaleLeader
     is_generated = base is None or not base.cluster.only
     return timeline, Takeovers if is_generated and seed % len(TIMELINES) in TAKEOVERS else Phases
 
 
 def _quiet_time(seed: int, base: Scenario | None) -> int:
-    """Only a long quiet period shows whether an orchestrator that acts every few minutes ever stops."""
+    """Return the extra idle time. Only a long one shows whether an orchestrator that acts rarely ever stops."""
     has_orchestrator = base is not None and any(issubclass(kind, Orchestrator) for kind in base.components)
     return LONG_QUIET if has_orchestrator and seed % 3 == 2 else 0
 
@@ -230,22 +238,22 @@ def search(
     limit: float | None = None,
     script: Script | None = None,
 ) -> Iterator[GeneratedRun]:
-    """The records in the order of the seeds, including those of runs that passed.
+    """Yield the record of every seed in order, including those that passed.
 
-    `log`: a file that keeps what was done, to go on from there. `limit`: seconds after which no more seeds are begun.
-    `script`: the user's command, which acts on the swarm in each run.
+    `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds. `script` is a
+    user's command that acts on the swarm in each run.
     """
-    words, file = None if base is None else base.words, file_of(base)
-    work = partial(look, words, file)
+    data, file = None if base is None else base.words, file_of(base)
+    work = partial(look, data, file)
     if script is None or base is None:
-        draw(0, base)  # a base of which nothing can be drawn is refused here
+        draw(0, base)  # fail early if no scenario can be generated from this base
     else:
         script.drawn(0, base)
         work = partial(look_with, script, base.words, file)
-    done = open_log(log, base) if isinstance(log, str) else log
-    known = done.get if done else None
-    found = InOrder(work, seeds, partial(_died, file), jobs, known, limit=limit, loads=_loads(base))
-    yield from done.keep(found) if done else found
+    run_log = open_log(log, base) if isinstance(log, str) else log
+    cached = run_log.get if run_log else None
+    records = InOrder(work, seeds, partial(_died, file), jobs, cached, limit=limit, loads=_loads(base))
+    yield from run_log.keep(records) if run_log else records
 
 
 def _died(file: str, seed: int) -> GeneratedRun:
@@ -259,7 +267,7 @@ def _loads(base: Scenario | None) -> list[Load]:
 
 
 def open_log(path: str, base: Scenario | None) -> Log[GeneratedRun]:
-    """The log of a search from this base. Only records of this version are decoded, so their keys may change."""
+    """Open the log of a search. Only records of this version are decoded, so their keys may change between versions."""
     return Log(
         path,
         "explore",
@@ -272,9 +280,9 @@ def open_log(path: str, base: Scenario | None) -> Log[GeneratedRun]:
 
 
 def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
-    unused = None if line.get("uncalled") is None else tuple(Unused(*one) for one in line["uncalled"])
-    own = {"situations": tuple(dict(line["situations"]).items()), "unused": unused}
-    return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **own)
+    unused = None if line.get("uncalled") is None else tuple(Unused(*fields) for fields in line["uncalled"])
+    extra = {"situations": tuple(dict(line["situations"]).items()), "unused": unused}
+    return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)
 
 
 __all__ = ["GeneratedRun", "comparing", "drawn", "judged", "look", "observed", "open_log", "search"]

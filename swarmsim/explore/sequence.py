@@ -1,4 +1,7 @@
-"""The timeline of a swarm: a few faults and commands, many of them right after an event that the ones before led to."""
+"""Generates a swarm's timeline as a short sequence of faults and commands, many of them triggered by events.
+
+To pick a trigger, the generator runs the timeline so far (a *preview*) and chooses one of the events that occurred.
+"""
 
 from __future__ import annotations
 
@@ -12,41 +15,41 @@ from ..scenario.selectors import NODE_OF_EVENT
 from .begin import Verb, Words
 from .entries import TRIES, Entries
 
-#: After the how-manieth event of its kind an entry begins at most.
+#: An entry waits for at most this many events of its trigger's type.
 MAX_COUNT = 6
-#: How many that begin after an event are crashes: what is half done then is what a protocol must get right.
+#: The probability that a triggered entry is a crash. Interrupted work is the hardest case for a protocol.
 CRASHES = 0.4
-#: What happened in a run of these words: seconds, kind and node of each event.
+#: Runs a scenario, and returns the time in seconds, the type and the node of each event.
 Look = Callable[[Words], Sequence[tuple[float, str, str]]]
 
 
 class InSequence(Entries):
-    """A swarm's: each must be possible after the ones before it."""
+    """The base class of the generators for swarms, where each entry must be valid after the previous ones."""
 
-    #: Steps that need more than every swarm has, and that this timeline prepares.
+    #: Extra steps that need objects which not every swarm has, and which this generator creates.
     more_verbs: ClassVar[tuple[Verb, ...]] = ()
-    #: The scenario without its timeline, as text and loaded, so that the services are not read for each entry.
+    #: Caches the scenario without its timeline, keyed by its `repr`, so that services are not parsed for each entry.
     _loaded: tuple[str, Scenario] | None = None
 
-    def fill(self, look: Look | None, file: str) -> None:
-        begun = now = self.end = self.begins()
+    def fill(self, preview: Look | None, file: str) -> None:
+        previous_start = now = self.end = self.begins()
         for _ in range(self.dice.randint(1, self.start.most)):
-            moment = None
-            if look is not None and self.words["timeline"] and self.dice.random() < self.start.after_an_event:
-                moment = self._moment(look(self.words), begun)
-            begins = max(now, moment[0]) if moment else now
-            entry = self._accepted(begins, moment[1] if moment else None, file)
+            trigger = None
+            if preview is not None and self.words["timeline"] and self.dice.random() < self.start.after_an_event:
+                trigger = self._moment(preview(self.words), previous_start)
+            start_at = max(now, trigger[0]) if trigger else now
+            entry = self._accepted(start_at, trigger[1] if trigger else None, file)
             if entry is None:
                 continue
-            begun = now = begins
+            previous_start = now = start_at
             self.add(entry, now)
             now += self.time(1, self.start.pace) if self.dice.random() < 0.7 else 0
         self.add_probe()
 
-    def _moment(self, seen: Sequence[tuple[float, str, str]], since: int) -> tuple[int, Words] | None:
-        """Right after an event since the last entry began: each kind is as likely as the others, however frequent."""
+    def _moment(self, events: Sequence[tuple[float, str, str]], since: int) -> tuple[int, Words] | None:
+        """Pick an event after `since`, and return its time and a trigger for it. All event types are equally likely."""
         kinds: dict[str, list[float]] = {}
-        for at, kind, node in seen:
+        for at, kind, node in events:
             if at * 1000 > since and node:
                 kinds.setdefault(kind, []).append(at)
         if not kinds:
@@ -55,14 +58,14 @@ class InSequence(Entries):
         count = self.dice.randint(1, min(len(kinds[kind]), MAX_COUNT))
         return int(kinds[kind][count - 1] * 1000), {"at": f"{since}ms", "when": {"event": kind, "count": count}}
 
-    def _accepted(self, now: int, moment: Words | None, file: str) -> Words | None:
-        """An entry that is possible after the others; what the language refuses is drawn again."""
+    def _accepted(self, now: int, trigger: Words | None, file: str) -> Words | None:
+        """Generate an entry that is valid after the previous ones, or return None after `MAX_TRIES` attempts."""
         for _ in range(TRIES):
             verb = self.dice.choice(self.verbs)
-            if moment and self.dice.random() < CRASHES:
+            if trigger and self.dice.random() < CRASHES:
                 verb = Crash
-            entry = {**(moment or {"at": f"{now}ms"}), **self.entry(verb)}
-            if moment and verb.aims[verb.verb] == "nodes" and self.dice.random() < 0.7:
+            entry = {**(trigger or {"at": f"{now}ms"}), **self.entry(verb)}
+            if trigger and verb.aims[verb.verb] == "nodes" and self.dice.random() < 0.7:
                 entry[verb.verb] = NODE_OF_EVENT
             if self.budget.allows(entry, now) and self.is_possible(entry, file):
                 return entry

@@ -1,15 +1,14 @@
-"""A scenario that fails, made smaller as long as it fails in the same way under the same seed.
+"""Minimizes a failing scenario, as long as it keeps failing in the same way with the same seed.
 
-Delta debugging by hand's own method (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002,
-without its complements): leave something out, run again, keep that if it still fails; many things at a time first, then
-one by one, until nothing more can be left out. What is left need not be the smallest, but nothing of it is idle.
+This is delta debugging without complements (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input",
+2002): remove something, run again, and keep the change if the run still fails. Large parts are removed first, then
+single items. Finally, settings are dropped and times are rounded. The result may not be the smallest possible, but no
+single part of it can be removed.
 
-Then what is left is made plain: times are rounded, settings dropped.
-
-"In the same way" is: the verdict that failed first fails again, with a violation of the same kind, and
-the run has the same outcome, so that a violation does not turn into a service that cannot be satisfied. An entry
-without a `name` draws by its verb and ordinal (docs/scenarios.md#time), so the draws of those after one that is left
-out may move; whether it fails is seen from the run and never assumed.
+"The same way" means that the first failing verdict fails again with the same kind of violation, and that the run has
+the same outcome. So a violation cannot turn into an unsatisfiable service. The random stream of an entry without a
+`name` depends on its verb and position (docs/scenarios.md#time), so removing one entry can change later ones. Every
+candidate is therefore run.
 """
 
 from __future__ import annotations
@@ -31,10 +30,10 @@ if TYPE_CHECKING:
 Words = dict[str, Any]
 Failure = tuple[str, str, str]  # state, verdict, and the signature of its first violation
 
-#: A time alone, or after a moment: `steady + 1.234s`.
+#: A duration, optionally after an anchor: `steady + 1.234s`.
 _TIME = re.compile(r"(.*\+ )?([\d.]+[\d.a-z]*)")
 
-#: Runs at most: what is smaller by then is given.
+#: After this many runs, the smallest scenario so far is returned.
 MAX_RUNS = 1_000
 
 
@@ -45,7 +44,7 @@ class Shrunk(NamedTuple):
 
 
 def failure(result: Result) -> Failure | None:
-    """The first verdict that is FAIL, or else UNKNOWN."""
+    """Identify the first verdict that is FAIL, or else the first that is UNKNOWN. Return None if all passed."""
     for state in ("FAIL", "UNKNOWN"):
         for verdict in result.verdicts:
             if verdict.state == state:
@@ -60,10 +59,10 @@ def shrink(
     strict: bool = False,
     script: Sequence[str] = (),
 ) -> Shrunk | None:
-    """The scenario without what its failure does not need; None if it passes.
+    """Remove everything that the scenario's failure does not need. Return None if the scenario passes.
 
-    `told`: runs, entries that are left. `strict`: limitations and unjudged runs count as failures.
-    `script`: the user's command, which is run each time. Only the timeline is minimized then.
+    `told(runs, entries_left)` is called after each run. With `strict`, SwarmKit limitations and unjudged runs count as
+    failures. `script` is a user's command to run each time; only the timeline is minimized then.
     """
     from ..runner.run import run as run_alone
     from ..scenario.loader import Scenario
@@ -76,79 +75,79 @@ def shrink(
         return run_command(scenario, seed, script).result
 
     result = replace(run(scenario, seed), strict=strict)
-    wanted, outcome = failure(result), result.outcome
-    if wanted is None:
+    expected, outcome = failure(result), result.outcome
+    if expected is None:
         return None
 
-    def fails(words: Words) -> bool:
+    def fails(data: Words) -> bool:
         nonlocal result
         try:
-            again = replace(run(Scenario.of_words(words, scenario.file), seed), strict=strict)
-        except SwarmsimError:  # what was left out is referred to
+            rerun = replace(run(Scenario.of_words(data, scenario.file), seed), strict=strict)
+        except SwarmsimError:  # the scenario refers to something that was removed
             return False
-        if failure(again) == wanted and again.outcome is outcome:
-            result = again
-        return result is again
+        if failure(rerun) == expected and rerun.outcome is outcome:
+            result = rerun
+        return result is rerun
 
     start = scenario if script else result.scenario  # a replay may have adjusted it
-    words, runs = minimal({**start.words, "seed": seed}, fails, told, timeline_cuts if script else None)
-    return Shrunk(words, result, runs)
+    data, runs = minimal({**start.words, "seed": seed}, fails, told, timeline_cuts if script else None)
+    return Shrunk(data, result, runs)
 
 
 def minimal(
-    words: Words,
+    data: Words,
     fails: Callable[[Words], bool],
-    told: Callable[[int, int], None] | None = None,
+    progress: Callable[[int, int], None] | None = None,
     candidates: Callable[[Words], Iterator[Words]] | None = None,
 ) -> tuple[Words, int]:
-    """Words that fail and of which nothing can be left out, and how many runs it took."""
+    """Return a failing scenario from which nothing more can be removed, and the number of runs that it took."""
     runs, before = 1, None
-    while before is not words:
-        before, needed = words, 0  # what was needed just now is tried again in the next round only
-        while (less := next(islice((candidates or cuts)(words), needed, None), None)) is not None and runs < MAX_RUNS:
+    while before is not data:
+        before, skip = data, 0  # candidates that passed are skipped until the next round
+        while (smaller := next(islice((candidates or cuts)(data), skip, None), None)) is not None and runs < MAX_RUNS:
             runs += 1
-            if fails(less):
-                needed = 0 if _entries(less) < _entries(words) else needed
-                words = less
+            if fails(smaller):
+                skip = 0 if _entries(smaller) < _entries(data) else skip
+                data = smaller
             else:
-                needed += 1
-            if told is not None:
-                told(runs, _entries(words))
-    return words, runs
+                skip += 1
+            if progress is not None:
+                progress(runs, _entries(data))
+    return data, runs
 
 
-def _entries(words: Words) -> int:
-    return len(words.get("timeline") or [])
+def _entries(data: Words) -> int:
+    return len(data.get("timeline") or [])
 
 
-# ---- what may be left out --------------------------------------------------------------------------------
+# ---- candidates ------------------------------------------------------------------------------------------
 
 
-def cuts(words: Words) -> Iterator[Words]:
-    """Scenarios that are a little smaller than this, the boldest first."""
+def cuts(data: Words) -> Iterator[Words]:
+    """Yield smaller versions of a scenario, starting with the largest reductions."""
     for key in ("timeline", "expect"):
-        for shorter in _fewer(words.get(key) or []):
-            yield {**words, key: shorter}
+        for shorter in _fewer(data.get(key) or []):
+            yield {**data, key: shorter}
     for key in ("services", "networks", "volumes", "secrets", "configs"):
-        for less in _less(words.get(key) or {}):
-            yield {**words, key: less}
-    for cluster in _smaller_clusters(words["cluster"]):
-        yield {**words, "cluster": cluster}
-    yield from _plainer(words)
+        for smaller in _less(data.get(key) or {}):
+            yield {**data, key: smaller}
+    for cluster in _smaller_clusters(data["cluster"]):
+        yield {**data, "cluster": cluster}
+    yield from _plainer(data)
 
 
-def timeline_cuts(words: Words, rounds: bool = True) -> Iterator[Words]:
-    """With fewer entries, or rounder times. A user's command needs the rest of the scenario as it is."""
-    timeline = words.get("timeline") or []
+def timeline_cuts(data: Words, rounds: bool = True) -> Iterator[Words]:
+    """Yield versions with fewer entries or rounded times. A user's command needs the rest to stay unchanged."""
+    timeline = data.get("timeline") or []
     for shorter in _fewer(timeline):
-        yield {**words, "timeline": shorter}
+        yield {**data, "timeline": shorter}
     for i, entry in enumerate(timeline if rounds else ()):
-        for one in _rounder(entry):
-            yield {**words, "timeline": [*timeline[:i], one, *timeline[i + 1 :]]}
+        for rounded in _rounder(entry):
+            yield {**data, "timeline": [*timeline[:i], rounded, *timeline[i + 1 :]]}
 
 
 def _fewer(items: list[Any]) -> Iterator[list[Any]]:
-    """Without one half and the other, then quarters, down to one."""
+    """Yield the list without each half, then without each quarter, and so on down to single items."""
     size = (len(items) + 1) // 2
     while size:
         for start in range(0, len(items), size):
@@ -162,8 +161,8 @@ def _less(items: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
 
 
 def _smaller_clusters(cluster: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
-    for key, least in (("workers", 0), ("managers", 1)):
-        for count in _lower(cluster.get(key), least):
+    for key, minimum in (("workers", 0), ("managers", 1)):
+        for count in _lower(cluster.get(key), minimum):
             yield {**cluster, key: count}
     for nodes in _less(cluster.get("nodes") or {}):
         yield {**cluster, "nodes": nodes}
@@ -172,55 +171,55 @@ def _smaller_clusters(cluster: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
             yield {k: v for k, v in cluster.items() if k != key}
 
 
-def _lower(count: Any, least: int) -> list[int]:
-    if not isinstance(count, int) or count <= least:
+def _lower(count: Any, minimum: int) -> list[int]:
+    if not isinstance(count, int) or count <= minimum:
         return []
-    return list(dict.fromkeys([least, (count + least) // 2, count - 1]))
+    return list(dict.fromkeys([minimum, (count + minimum) // 2, count - 1]))
 
 
-def _plainer(words: Words) -> Iterator[Words]:
-    """With fewer settings of services and entries, and rounder times."""
-    for name, service in (words.get("services") or {}).items():
-        for less in _without_settings(service, ("image",)):
-            yield {**words, "services": {**words["services"], name: less}}
-    timeline = words.get("timeline") or []
+def _plainer(data: Words) -> Iterator[Words]:
+    """Yield versions with fewer settings in services and entries, or with rounded times."""
+    for name, service in (data.get("services") or {}).items():
+        for smaller in _without_settings(service, ("image",)):
+            yield {**data, "services": {**data["services"], name: smaller}}
+    timeline = data.get("timeline") or []
     for i, entry in enumerate(timeline):
         verb = next(key for key in entry if key != "at")
-        for one in (*_without_settings(entry, ("at", verb, "for", "name")), *_rounder(entry)):
-            yield {**words, "timeline": [*timeline[:i], one, *timeline[i + 1 :]]}
+        for simpler in (*_without_settings(entry, ("at", verb, "for", "name")), *_rounder(entry)):
+            yield {**data, "timeline": [*timeline[:i], simpler, *timeline[i + 1 :]]}
 
 
-def _without_settings(words: Any, needed: tuple[str, ...]) -> Iterator[dict[str, Any]]:
-    """Without one key each, also within mappings."""
-    if not isinstance(words, Mapping):
+def _without_settings(data: Any, needed: tuple[str, ...]) -> Iterator[dict[str, Any]]:
+    """Yield copies that each lack one key, including keys of nested mappings."""
+    if not isinstance(data, Mapping):
         return
-    for key, value in words.items():
+    for key, value in data.items():
         if key not in needed:
-            yield {k: v for k, v in words.items() if k != key}
-            for less in _without_settings(value, ()):
-                if less:
-                    yield {**words, key: less}
+            yield {k: v for k, v in data.items() if k != key}
+            for smaller in _without_settings(value, ()):
+                if smaller:
+                    yield {**data, key: smaller}
 
 
 def _rounder(entry: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
-    """With one of its times rounded to one digit, or two."""
+    """Yield copies of an entry with one time rounded to one or two significant digits."""
     for key in ("at", "for"):
-        found = _TIME.fullmatch(str(entry.get(key, "")))
-        if found is None:
+        match = _TIME.fullmatch(str(entry.get(key, "")))
+        if match is None:
             continue
-        time = parse_duration(found[2])
+        time = parse_duration(match[2])
         places = len(str(time))
         if places > 2 and time % 10 ** (places - 2):
             for digits in (1, 2):
-                yield {**entry, key: (found[1] or "") + format_duration(round(time, digits - places))}
+                yield {**entry, key: (match[1] or "") + format_duration(round(time, digits - places))}
 
 
-def left(words: Words, smaller: Words) -> str:
-    """`2 of 6 entries, 1 of 3 expectations, 1 of 3 services, 2 of 11 nodes are left`."""
+def left(data: Words, smaller: Words) -> str:
+    """Return a text such as `2 of 6 entries, 1 of 3 expectations, 1 of 3 services, 2 of 11 nodes are left`."""
     counts = {"entries": "timeline", "expectations": "expect", "services": "services"}
-    pairs = [(what, len(words.get(key) or ()), len(smaller.get(key) or ())) for what, key in counts.items()]
-    pairs.append(("nodes", _nodes(words["cluster"]), _nodes(smaller["cluster"])))
-    return ", ".join(f"{now} of {was} {what}" for what, was, now in pairs if was) + " are left"
+    pairs = [(label, len(data.get(key) or ()), len(smaller.get(key) or ())) for label, key in counts.items()]
+    pairs.append(("nodes", _nodes(data["cluster"]), _nodes(smaller["cluster"])))
+    return ", ".join(f"{after} of {before} {label}" for label, before, after in pairs if before) + " are left"
 
 
 def _nodes(cluster: Mapping[str, Any]) -> int:

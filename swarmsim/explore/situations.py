@@ -1,4 +1,7 @@
-"""Which situations of the invariants a search has reached (docs/fuzzing.md#what-a-search-exercised)."""
+"""Counts the situations that a search has reached (docs/fuzzing.md#what-a-search-exercised).
+
+A *situation* is a case that an invariant checks. If no run reaches it, the search has not tested that case.
+"""
 
 from __future__ import annotations
 
@@ -20,10 +23,10 @@ LISTED = 5
 
 
 class Situations:
-    """Adds up the counts of many runs. A situation applies if an invariant of any run has named it."""
+    """The totals over many runs. A situation is included once an invariant of any run has reported a count for it."""
 
     def __init__(self) -> None:
-        self.runs: Counter[str] = Counter()  # that reached it
+        self.runs: Counter[str] = Counter()  # the number of runs that reached each situation
         self.times: Counter[str] = Counter()
 
     def add(self, counts: Iterable[tuple[str, int]]) -> None:
@@ -31,25 +34,25 @@ class Situations:
             self.runs[name] += bool(count)
             self.times[name] += count
 
-    def lines(self, own: Iterable[str] = (), left_out: Iterable[str] = ()) -> list[str]:
-        """`own`: the names of the user's invariants, whose situations come first and are never left out."""
+    def lines(self, user_invariants: Iterable[str] = (), left_out: Iterable[str] = ()) -> list[str]:
+        """Format the summary. Unreached situations of `user_invariants` come first and are never cut off."""
         names = self.runs.keys() - set(left_out)
         if not names:
             return []
-        prefixes = tuple(f"{name}: " for name in own)
-        missed = sorted(name for name in names if not self.runs[name])
-        shown = [name for name in missed if name.startswith(prefixes)]
-        shown += [name for name in missed if name not in shown][:LISTED]
-        head = f"situations: {len(names) - len(missed)} of {len(names)} reached"
-        more = [f"  and {len(missed) - len(shown)} more, which --json lists"] if len(missed) > len(shown) else []
-        return [head + ("; not reached:" if missed else ""), *(f"  {name}" for name in shown), *more]
+        prefixes = tuple(f"{name}: " for name in user_invariants)
+        unreached = sorted(name for name in names if not self.runs[name])
+        shown = [name for name in unreached if name.startswith(prefixes)]
+        shown += [name for name in unreached if name not in shown][:LISTED]
+        head = f"situations: {len(names) - len(unreached)} of {len(names)} reached"
+        more = [f"  and {len(unreached) - len(shown)} more, which --json lists"] if len(unreached) > len(shown) else []
+        return [head + ("; not reached:" if unreached else ""), *(f"  {name}" for name in shown), *more]
 
     def to_json(self) -> dict[str, Any]:
         return {name: {"runs": self.runs[name], "times": self.times[name]} for name in sorted(self.runs)}
 
 
 def unrelated_to(base: Scenario | None) -> tuple[str, ...]:
-    """Raft's situations, if the search tests components and none of them takes part in Raft."""
+    """Return Raft's situations if the search tests only components that have no part in Raft."""
     if base is None or base.without or base.cluster.only:
         return ()
     changes = changes_of(base)

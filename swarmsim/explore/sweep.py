@@ -1,7 +1,7 @@
-"""One scenario under many seeds, in parallel: a measure of each run, in the order of the seeds.
+"""Runs one scenario with many seeds in parallel, and returns one measured value per seed.
 
-A worker process gets the scenario as its words and builds it once, then runs seed after seed; back comes what was
-measured, never a trace. The result does not depend on how many workers there are.
+A worker process receives the scenario as plain data, builds it once, and runs one seed after another. It returns only
+the measured values, never a trace. The result does not depend on the number of workers.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 Factory = Callable[[], Measure[T]]
-Progress = Callable[[int, int], None]  # runs done, of how many
+Progress = Callable[[int, int], None]  # called with the number of finished runs and the total
 
-#: Runs that a worker does at a stretch: enough to forget the cost of asking it, few enough to see progress.
+#: Seeds per job: enough to make the overhead of a job negligible, and few enough to show progress.
 CHUNK = 25
 
 
@@ -36,10 +36,10 @@ def sweep(
     workers: int | None = None,
     progress: Progress | None = None,
 ) -> list[T]:
-    """The measure of a run under each seed, in their order.
+    """Run the scenario with each seed, and return the measured values in the order of the seeds.
 
-    `pool`: an executor of processes to use again and again (`workers_pool`); else one is made of `workers` processes
-    (default: as many as there are processors); with `workers=1` all is done in this process.
+    `pool` is an executor to reuse, such as one from `workers_pool`. Otherwise `workers` processes are started, by
+    default one per processor. With `workers=1`, everything runs in this process.
     """
     work = partial(_measured, scenario.words, scenario.file, measure)
     load = partial(type(scenario).of_words, scenario.words, scenario.file)
@@ -55,19 +55,19 @@ def spread(
     progress: Progress | None = None,
     loads: Sequence[Load] = (),
 ) -> list[T]:
-    """What `work` finds for each seed, in their order; it gets some of them at a time."""
+    """Call `work` on chunks of the seeds in parallel, and return one value per seed, in order."""
     from ..batch.in_order import InOrder
     from ..batch.processes import processors
 
     chunks = [seeds[i : i + CHUNK] for i in range(0, len(seeds), CHUNK)]
-    here = pool is None and min(workers or processors(), len(chunks)) <= 1
+    in_process = pool is None and min(workers or processors(), len(chunks)) <= 1
     jobs = workers if pool is None else getattr(pool, "_max_workers", None)
-    found: list[T] = []
-    for values in map(work, chunks) if here else InOrder(work, chunks, _died, jobs, loads=loads, pool=pool):
-        found += values
+    results: list[T] = []
+    for values in map(work, chunks) if in_process else InOrder(work, chunks, _died, jobs, loads=loads, pool=pool):
+        results += values
         if progress is not None:
-            progress(len(found), len(seeds))
-    return found
+            progress(len(results), len(seeds))
+    return results
 
 
 def _died(seeds: Sequence[int]) -> list[Any]:
@@ -76,7 +76,7 @@ def _died(seeds: Sequence[int]) -> list[Any]:
 
 
 def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]:
-    """Processes for several sweeps, one after the other."""
+    """Return a pool of processes that several sweeps can use in turn."""
     from ..batch.processes import pool_of, processors
 
     return pool_of(workers or processors())
@@ -84,25 +84,25 @@ def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]
 
 # ---- in a worker -----------------------------------------------------------------------------------------
 
-_built: dict[str, Any] = {}  # the scenario that this process built last, and the words of it
+_built: dict[str, Any] = {}  # the scenario that this process built last, and its source data
 
 
-def _measured(words: dict[str, Any], file: str, measure: Factory[T], seeds: Sequence[int]) -> list[T]:
+def _measured(data: dict[str, Any], file: str, measure: Factory[T], seeds: Sequence[int]) -> list[T]:
     from ..runner.run import run
 
-    scenario = _scenario(words, file)
-    found = []
+    scenario = _scenario(data, file)
+    results = []
     for seed in seeds:
-        one = measure()
-        run(scenario, seed, until=one.hear)
-        found.append(one.value())
-    return found
+        instance = measure()
+        run(scenario, seed, until=instance.hear)
+        results.append(instance.value())
+    return results
 
 
-def _scenario(words: dict[str, Any], file: str) -> Scenario:
+def _scenario(data: dict[str, Any], file: str) -> Scenario:
     from ..scenario.loader import Scenario
 
-    if _built.get("words") != words or _built.get("file") != file:
-        _built.update(words=words, file=file, scenario=Scenario.of_words(words, file))
+    if _built.get("words") != data or _built.get("file") != file:
+        _built.update(words=data, file=file, scenario=Scenario.of_words(data, file))
     scenario: Scenario = _built["scenario"]
     return scenario

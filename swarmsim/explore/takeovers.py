@@ -1,7 +1,7 @@
-"""The timeline of a Raft-only cluster in which one server after another takes over from a leader that is cut off.
+"""Generates timelines for Raft-only clusters in which one server after another replaces a partitioned leader.
 
-Most of Raft's rules matter only in the few round trips around a change of leader, which `phases` seldom hits. Here
-every round has one, and both the old leader and the new one get requests in the middle of it.
+Most of Raft's rules matter only in the few round trips around a leader change, which `phases` rarely hits. Here every
+round has a leader change, and both the old and the new leader get requests in the middle of it.
 """
 
 from __future__ import annotations
@@ -10,9 +10,9 @@ from .begin import Words
 from .budget import KINDS
 from .phases import Phases
 
-#: Milliseconds that a message takes one way.
+#: The one-way latency of a message, in milliseconds.
 HOP = 50
-#: How many takeovers a scenario has.
+#: The range for the number of takeovers in a scenario.
 ROUNDS = (3, 7)
 #: A scenario uses one of these sets of requests, so that the same kind of request often comes twice in a row.
 REQUESTS = (
@@ -25,7 +25,7 @@ REQUESTS = (
 
 
 class Takeovers(Phases):
-    """For a generated cluster, whose settings it changes. It only guesses who leads; a wrong guess does no harm."""
+    """Changes the cluster's settings, so it needs a generated cluster. It only guesses who leads, which is harmless."""
 
     requests: tuple[str, ...] = ()
     members: tuple[str, ...] = ()
@@ -41,7 +41,7 @@ class Takeovers(Phases):
         self.add_probe()
 
     def _tune_cluster(self) -> None:
-        """With CheckQuorum, followers ignore a rival for as long as they have heard their leader lately."""
+        """Set the latency, and usually disable CheckQuorum, which makes followers with a leader ignore a rival."""
         cluster, names = self.words["cluster"], self.start.managers
         raft = {key: value for key, value in cluster.get("raft", {}).items() if key not in ("spare", "fsync")}
         spare = names[3:] if "change_members" in self.requests else []
@@ -50,7 +50,7 @@ class Takeovers(Phases):
         self.members = tuple(name for name in names if name not in spare)
 
     def _takeover(self, old: str, now: int) -> tuple[str, int]:
-        """Returns the rival, and when the next round may begin."""
+        """Add one takeover. Return the new leader, and the time at which the next round may start."""
         others = [name for name in self.members if name != old]
         rival, voter = self.dice.sample(others, 2)
         self._ask(old, now)
@@ -60,39 +60,39 @@ class Takeovers(Phases):
         self._put(cut, self._cut(old, rival) | {"for": f"{healed - cut}ms"})
         self._ask(old, cut + self._hops(0, 2))
         self._put(campaign, {"campaign": rival})
-        if self.dice.random() < 0.3:  # a voter restarts, and is asked again in the same term
+        if self.dice.random() < 0.3:  # a voter restarts, and gets another vote request in the same term
             self._put(campaign + self._hops(1.2, 2), {"crash": voter, "how": "process", "for": f"{HOP}ms"})
             self._put(campaign + self._hops(2, 8), {"campaign": self.dice.choice([old, *others])})
         self._ask(rival, campaign + self._hops(2, 4))
         self._ask(self.dice.choice((old, rival)), campaign + self._hops(4, 12))
-        if "read" in self.requests:  # each may have a commit index that is out of date
+        if "read" in self.requests:  # either one may have an outdated commit index
             self._put(campaign + self._hops(2, 3), {"read": rival})
             self._put(healed - self._hops(0, 2), {"read": old})
         return rival, healed + self.time(HOP, 60 * HOP)
 
     def _cut(self, old: str, rival: str) -> Words:
-        """The leader is cut off alone or with company, in one direction, or only from its rival; or it crashes."""
-        company = [name for name in self.start.managers if name not in (old, rival)]
-        spare = [name for name in company if name not in self.members]
-        cuts: list[Words] = [
+        """Return a crash or a partition of the leader: alone, with others, in one direction, or only from its rival."""
+        others = [name for name in self.start.managers if name not in (old, rival)]
+        spare = [name for name in others if name not in self.members]
+        faults: list[Words] = [
             {"partition": old},
             {"partition": old},
             {"partition": old, "direction": "out"},
-            {"partition": [old, *(spare or company[2:])]},
+            {"partition": [old, *(spare or others[2:])]},
             {"partition": old, "peers": rival},
             {"crash": old, "how": "process"},
         ]
-        return self.dice.choice(cuts)
+        return self.dice.choice(faults)
 
     def _ask(self, node: str, now: int) -> None:
-        """Up to two requests, nearly at once."""
+        """Send up to two requests at almost the same time."""
         for _ in range(self.dice.choice((0, 1, 1, 2))):
             verb = self.dice.choice(self.requests)
-            more = {"propose": {"entries": self.dice.randint(1, 3)}, "change_members": self._change()}
-            self._put(now + self._hops(0, 0.5), {verb: node, **more.get(verb, {})})
+            settings = {"propose": {"entries": self.dice.randint(1, 3)}, "change_members": self._change()}
+            self._put(now + self._hops(0, 0.5), {verb: node, **settings.get(verb, {})})
 
     def _change(self) -> Words:
-        """One member comes or goes, or several do."""
+        """Return the settings that add or drop one member, or several."""
         names = self.dice.sample(self.start.managers, len(self.start.managers))
         spare = [name for name in names if name not in self.members]
         add = spare or names[:1]
@@ -100,12 +100,12 @@ class Takeovers(Phases):
         changes: list[Words] = [{"add": add[0]}, {"add": add[0]}, {"drop": names[0]}, {"add": add, "drop": drop[:2]}]
         return self.dice.choice(changes)
 
-    def _hops(self, least: float, most: float) -> int:
-        return int(HOP * self.dice.uniform(least, most))
+    def _hops(self, low: float, high: float) -> int:
+        return int(HOP * self.dice.uniform(low, high))
 
-    def _put(self, now: int, words: Words) -> None:
-        entry = {"at": f"{now}ms", **words}
-        if KINDS[next(iter(words))] in self.verbs and self.budget.allows(entry, now):
+    def _put(self, now: int, action: Words) -> None:
+        entry = {"at": f"{now}ms", **action}
+        if KINDS[next(iter(action))] in self.verbs and self.budget.allows(entry, now):
             self.add(entry, now)
 
 

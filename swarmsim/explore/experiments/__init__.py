@@ -1,11 +1,12 @@
-"""Published experiments, done again by this simulator; one file each, with the numbers that were published.
+"""Reproduces published experiments. Each has its own module, which includes the published numbers.
 
     swarmsim experiment V4                       # or: EXPERIMENTS["V4"].samples(runs=100), .table(samples)
 
-`V1` to `V6` are about Raft. They run the swarm's own Raft member, driver, network and disk; a scenario file sets the
-rules, the clocks, the latency and the logs (`raft:`, `only: raft`; docs/scenarios.md#cluster). Those with gossip run
-the swarm's own gossip machines (`gossip_cluster`). To add one: its file, its scenario in `scenarios/experiments` if it
-has one, and its line in `EXPERIMENTS`.
+Read `base.py` first. `V1` to `V6` are about Raft. They run the swarm's own Raft member, driver, network and disk. A
+scenario file sets the rules, clocks, latency and logs (`raft:`, `only: raft`; docs/scenarios.md#cluster). The gossip
+experiments run the swarm's own gossip code on a `gossip_cluster`.
+
+To add an experiment, add its module, a line in `EXPERIMENTS`, and its scenario, if any, in `scenarios/experiments`.
 """
 
 from .base import Curve, Demand, Experiment, Samples, Table, Trial
@@ -21,7 +22,6 @@ from .refloated import Refloated
 from .split_votes import SplitVotes
 from .wan import Wan
 
-#: `V1` to `V6` are about Raft.
 EXPERIMENTS: dict[str, Experiment] = {
     experiment.id: experiment
     for experiment in (

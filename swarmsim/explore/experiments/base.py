@@ -1,9 +1,9 @@
-"""What all published experiments share: a template, samples, and a table of ours beside theirs.
+"""Defines the base class of the experiments, which compare simulated results with published ones.
 
-An experiment is a scenario file in `scenarios/experiments` whose words are varied in Python (`Scenario.but`), run under
-many seeds; or, where the scenario language has no words for it, a function of the seed (`Trial`). `samples` gives what
-was measured, curve by curve, for tables and figures alike; `table` sets it beside what was published and says which of
-the demands hold.
+An experiment consists of *curves*: sets of runs that differ only in their seed. Most curves vary a scenario file in
+`scenarios/experiments` with `Scenario.but`. If the scenario language cannot express a curve, it is a function of the
+seed instead. `samples` returns the measurements for each curve, for both tables and figures. `table` compares them with
+the published values.
 """
 
 from __future__ import annotations
@@ -22,19 +22,19 @@ from ...scenario import shipped
 from ...scenario.loader import Scenario, load
 from ..sweep import Factory, Progress, spread, sweep, workers_pool
 
-#: The templates.
+#: The scenario files that the experiments vary.
 FOLDER = shipped.FOLDER / "scenarios" / "experiments"
 WIDTH = 100
 
-#: Curve after curve gets seeds of its own, so that chance does not strike all of them alike.
+#: Each curve gets its own range of seeds, so that the curves' random errors are independent.
 SEEDS_APART = 1_000_000
 
-Samples = Mapping[str, Sequence[Any]]  # curve -> what was measured in each run
-Told = Callable[[str, int, int], None]  # curve, runs done, of how many
+Samples = Mapping[str, Sequence[Any]]  # by curve name: the measurement of each run
+Told = Callable[[str, int, int], None]  # called with the curve's name, finished runs and total runs
 
 
 class Demand(NamedTuple):
-    """What must hold for the experiment to count as reproduced."""
+    """A condition that must hold for the experiment to count as reproduced."""
 
     text: str
     held: bool
@@ -42,7 +42,7 @@ class Demand(NamedTuple):
 
 @dataclass(frozen=True)
 class Table:
-    """Ours beside theirs. `notes`: what a reader must know to judge it, such as which numbers were fitted."""
+    """Simulated and published results side by side. `notes` lists caveats, such as which numbers were fitted."""
 
     title: str
     head: tuple[str, ...]
@@ -64,19 +64,19 @@ class Table:
 
 
 class Curve(NamedTuple):
-    """One set of runs: a scenario and what is measured of it."""
+    """A set of runs, given by a scenario and a measure."""
 
     name: str
     scenario: Scenario
     measure: Factory[Any]
-    share: float = 1.0  # of the runs that are asked for: some curves were published with fewer trials
+    share: float = 1.0  # the fraction of the requested runs to do; some published curves have fewer trials
 
     def sample(self, seeds: Sequence[int], pool: Executor | None, progress: Progress | None) -> list[Any]:
         return sweep(self.scenario, seeds, self.measure, pool=pool, workers=1, progress=progress)
 
 
 class Trial(NamedTuple):
-    """One set of runs that no scenario can describe: `run` gives what is measured under a seed."""
+    """A set of runs that no scenario can describe. `run` returns the measurement for a seed."""
 
     name: str
     run: Callable[[int], Any]
@@ -91,7 +91,7 @@ def _each(run: Callable[[int], Any], seeds: Sequence[int]) -> list[Any]:
 
 
 class Experiment(ABC):
-    """One published experiment. `runs`: of each curve, unless the user says another number."""
+    """One published experiment. `runs` is the default number of runs per curve."""
 
     id: str
     title: str
@@ -103,12 +103,11 @@ class Experiment(ABC):
 
     @cached_property
     def curves(self) -> Sequence[Curve | Trial]:
-        """What is run."""
         return self._curves()
 
     @abstractmethod
     def table(self, samples: Samples) -> Table:
-        """Ours beside theirs."""
+        """Compare the samples with the published results."""
 
     def samples(
         self,
@@ -118,41 +117,44 @@ class Experiment(ABC):
         workers: int | None = None,
         told: Told | None = None,
     ) -> dict[str, list[Any]]:
-        """What was measured, in the order of the seeds. `only`: names of curves. `workers`: processes, as `sweep`'s."""
+        """Run the curves, or just those named in `only`, and return their measurements in seed order.
+
+        `workers` is the number of processes, as in `sweep`. `told` is called to report progress.
+        """
         if workers == 1:
             return self._samples(runs, only, None, told)
         with workers_pool(workers) as pool:
             return self._samples(runs, only, pool, told)
 
     def _samples(
-        self, runs: int | None, only: Sequence[str], pool: Executor | None, told: Told | None
+        self, runs: int | None, only: Sequence[str], pool: Executor | None, on_progress: Told | None
     ) -> dict[str, list[Any]]:
-        found: dict[str, list[Any]] = {}
+        samples: dict[str, list[Any]] = {}
         for i, curve in enumerate(self.curves):
             if only and curve.name not in only:
                 continue
             first, number = 1 + i * SEEDS_APART, max(1, round((runs or self.runs) * curve.share))
             seeds = range(first, first + number)
-            found[curve.name] = curve.sample(seeds, pool, _progress(curve.name, told))
-        return found
+            samples[curve.name] = curve.sample(seeds, pool, _progress(curve.name, on_progress))
+        return samples
 
 
-def _progress(curve: str, told: Told | None) -> Callable[[int, int], None] | None:
-    return None if told is None else lambda done, of: told(curve, done, of)
+def _progress(curve: str, on_progress: Told | None) -> Callable[[int, int], None] | None:
+    return None if on_progress is None else lambda done, total: on_progress(curve, done, total)
 
 
 @cache
 def template(name: str) -> Scenario:
-    """A file of `scenarios/experiments`."""
+    """Load a scenario from `scenarios/experiments`."""
     path = FOLDER / f"{name}.yaml"
     if not path.exists():
         raise SwarmsimError(f"{path}: no such file; it is available only in a clone of the project")
     return load(path)
 
 
-def off_by(ours: float, theirs: float) -> str:
-    """`+1.2%`."""
-    return f"{ours / theirs - 1:+.1%}"
+def off_by(measured: float, published: float) -> str:
+    """Format the relative difference, such as `+1.2%`."""
+    return f"{measured / published - 1:+.1%}"
 
 
 __all__ = ["Curve", "Demand", "Experiment", "Samples", "Table", "Trial", "off_by", "template"]

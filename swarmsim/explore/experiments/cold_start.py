@@ -1,7 +1,7 @@
-"""Elections in which all timers start together and nobody leads: how AvailSim and "Raft Refloated" begin each trial.
+"""Measures elections from a cold start, with no leader and all timers starting together.
 
-The group is switched off at 0 s and on again a millisecond later, but for those that have failed. What is measured is
-the time from then to the first leader, and whether more than one term was needed.
+AvailSim and "Raft Refloated" start each trial this way. All servers are switched off at 0 s, and all but the failed
+ones are switched on a millisecond later. The measure is the time from then to the first leader, and the terms needed.
 """
 
 from __future__ import annotations
@@ -15,14 +15,14 @@ from ...trace.recorder import Recorded
 
 
 class Election(NamedTuple):
-    """`terms`: how many were begun, from the first candidate's to the winner's; 1: no vote was split."""
+    """The duration of an election, and the number of terms it needed. One term means that no vote was split."""
 
     took: Micros
     terms: int
 
 
 class FirstElection:
-    """The measure: from the power-on to the first leader."""
+    """A measure of the time from power-on to the first leader."""
 
     def __init__(self) -> None:
         self.started: Micros = 0
@@ -46,7 +46,7 @@ class FirstElection:
 
 
 def timeline(failed: Sequence[str] = ()) -> list[dict[str, Any]]:
-    """All off and on again; those that have failed stay off."""
+    """Return a timeline that power-cycles all servers, and leaves the failed ones off."""
     entries: list[dict[str, Any]] = [{"at": "0s", "crash": "managers", "for": "1ms", "name": "power-cut"}]
     if failed:
         entries.append({"at": "0s", "crash": list(failed), "name": "failure"})
@@ -54,5 +54,5 @@ def timeline(failed: Sequence[str] = ()) -> list[dict[str, Any]]:
 
 
 def last_servers(servers: int, failed: int) -> list[str]:
-    """`m5`, `m4`: the names of those that fail."""
+    """Return the names of the last `failed` servers, such as `m5` and `m4`."""
     return [f"m{servers - i}" for i in range(failed)]

@@ -1,8 +1,9 @@
-"""V6: how long a swarm is without a leader when the leader's process is killed, against a real cluster's failovers.
+"""Experiment V6: measures how long a swarm has no leader after the leader's process is killed.
 
-Twenty failovers of a real SwarmKit cluster of three managers and a worker (moby/swarmkit at 3e72cb6, on loopback), from
-killing the leader's process at a random moment to a follower's answer that names another leader. The derived quantiles
-follow from its constants alone (a tick of 1 s, timeouts of 10 to 19 ticks, the lease): nothing is fitted.
+The reference is twenty failovers of a real SwarmKit cluster with three managers and a worker (moby/swarmkit at 3e72cb6,
+on loopback). Each was measured from killing the leader at a random time until a follower reported another leader. The
+`DERIVED` quantiles follow from SwarmKit's constants alone: a tick of 1 s, timeouts of 10 to 19 ticks, and the lease.
+Nothing is fitted.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from ..measure import Span
 from .base import Curve, Demand, Experiment, Samples, Table, template
 from .figure_16 import hears_leader
 
-#: Seconds.
+#: The real cluster's failover times, in seconds.
 RECORDED = (
     9.0, 9.3, 9.6, 9.7, 10.0, 10.3, 10.3, 11.3, 11.3, 12.9, 13.2, 13.5, 13.5, 13.8, 15.4, 15.5, 17.4, 19.8, 24.4, 27.7,
 )  # fmt: skip
@@ -26,7 +27,7 @@ MIN_CHANCE = 0.05
 
 
 class Derived(NamedTuple):
-    """Seconds, of swarms with so many managers."""
+    """The expected failover times in seconds, for a swarm with this number of managers."""
 
     managers: int
     mean: float
@@ -62,40 +63,40 @@ class Failover(Experiment):
         ]
 
     def times(self, samples: Samples, managers: int) -> list[float]:
-        """In seconds, ascending."""
-        return sorted(took / 1e6 for took in samples[f"{managers} managers"])
+        """Return the sorted failover times in seconds."""
+        return sorted(elapsed / 1e6 for elapsed in samples[f"{managers} managers"])
 
     def table(self, samples: Samples) -> Table:
-        ours = self.times(samples, 3)
-        distance = kolmogorov_smirnov(ours, RECORDED)
-        chance = chance_of(distance, len(ours), len(RECORDED))
-        wanted = DERIVED[0].p50
+        measured = self.times(samples, 3)
+        distance = kolmogorov_smirnov(measured, RECORDED)
+        p_value = chance_of(distance, len(measured), len(RECORDED))
+        expected_median = DERIVED[0].p50
         return Table(
             self.title,
             ("theirs", "runs", "p10", "p50", "p90", "p99", "mean"),
             (
                 *(_derived(d, self.times(samples, d.managers)) for d in DERIVED),
-                _recorded(ours),
+                _recorded(measured),
             ),
             (
                 Demand(
-                    f"3 managers: median within {MEDIAN_TOLERANCE} s of {wanted}",
-                    abs(quantile(ours, 0.5) - wanted) <= MEDIAN_TOLERANCE,
+                    f"3 managers: median within {MEDIAN_TOLERANCE} s of {expected_median}",
+                    abs(quantile(measured, 0.5) - expected_median) <= MEDIAN_TOLERANCE,
                 ),
                 Demand(
-                    f"the recorded times are not rejected: distance {distance:.2f}, p-value {chance:.2f}",
-                    chance > MIN_CHANCE,
+                    f"the recorded times are not rejected: distance {distance:.2f}, p-value {p_value:.2f}",
+                    p_value > MIN_CHANCE,
                 ),
             ),
         )
 
 
-def _derived(d: Derived, ours: list[float]) -> tuple[str, ...]:
-    theirs = (d.p10, d.p50, d.p90, d.p99)
-    pairs = [f"{quantile(ours, p):.1f}/{x}" for p, x in zip((0.1, 0.5, 0.9, 0.99), theirs, strict=True)]
-    return (f"derived, {d.name}", str(len(ours)), *pairs, f"{mean(ours):.1f}/{d.mean}")
+def _derived(d: Derived, measured: list[float]) -> tuple[str, ...]:
+    published = (d.p10, d.p50, d.p90, d.p99)
+    pairs = [f"{quantile(measured, p):.1f}/{x}" for p, x in zip((0.1, 0.5, 0.9, 0.99), published, strict=True)]
+    return (f"derived, {d.name}", str(len(measured)), *pairs, f"{mean(measured):.1f}/{d.mean}")
 
 
-def _recorded(ours: list[float]) -> tuple[str, ...]:
-    pairs = [f"{quantile(ours, p):.1f}/{quantile(RECORDED, p)}" for p in (0.1, 0.5, 0.9)]
-    return ("recorded, 3 managers", str(len(ours)), *pairs, "", f"{mean(ours):.1f}/{mean(RECORDED):.1f}")
+def _recorded(measured: list[float]) -> tuple[str, ...]:
+    pairs = [f"{quantile(measured, p):.1f}/{quantile(RECORDED, p)}" for p in (0.1, 0.5, 0.9)]
+    return ("recorded, 3 managers", str(len(measured)), *pairs, "", f"{mean(measured):.1f}/{mean(RECORDED):.1f}")

@@ -1,9 +1,10 @@
-"""V4: Figure 16 of the Raft paper: how long a group is without a leader, ten ranges of election timeouts.
+"""Experiment V4: reproduces Figure 16 of the Raft paper, the time without a leader for ten ranges of timeouts.
 
-Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", section 9.3, measured on LogCabin. Five
-servers; the leader crashes at any moment between two heartbeats, half the shortest timeout apart; of the four survivors
-two cannot win, for their logs are shorter, and the last heartbeat reached all of them at the same moment, which the
-authors forced, too; measured until another server hears the new leader's first heartbeat.
+See Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", section 9.3, measured on LogCabin.
+There are five servers, and the heartbeat interval is half the shortest timeout. The leader crashes at a random time
+between two heartbeats. Two of the four survivors cannot win, because their logs are shorter. As in the paper, the last
+heartbeat reaches all of them at the same time. The time is measured until another server receives the new leader's
+first heartbeat.
 
 The raw data is in github.com/heidi-ann/ocaml-raft-data (`usableFormat.csv`).
 """
@@ -21,12 +22,12 @@ from .base import Curve, Demand, Experiment, Samples, Table, template
 from .published_quantiles import DISTANCE, Published, head, row
 
 MEDIAN_TOLERANCE = 0.10
-TIED = "150-150"  # nothing but latency and disks tells the servers apart
-TIED_MEDIAN = 5_000  # at least, in ms: real timers jitter, ours do not, and a tie may last for ever
-TIED_LIMIT = 60_000  # ms after which such a run is given up
-TIED_SHARE = 0.02  # of the runs that are asked for: its runs are long
+TIED = "150-150"  # only latency and disk times can break a tie
+TIED_MEDIAN = 5_000  # the minimum in ms; our timers have no jitter, so a tie may last forever
+TIED_LIMIT = 60_000  # ms after which a tied run is stopped
+TIED_SHARE = 0.02  # this curve gets fewer runs, because they are long
 NARROW, NARROW_MEDIAN = "150-155", (250, 320)
-#: Curves whose medians must agree: all but the two that hang on how real clocks jitter.
+#: The curves whose medians must match: all but the two that depend on the jitter of real clocks.
 FIRM = ("150-155", "150-175", "150-200", "150-300", "12-24", "25-50", "50-100", "100-200")
 SHOWN = (0.1, 0.5, 0.9, 0.99)
 
@@ -52,7 +53,7 @@ PUBLISHED: dict[str, Published] = {
 
 
 def hears_leader(event: Any) -> bool:
-    """A follower that knows whom it follows."""
+    """Return whether a `BecameFollower` event names a leader."""
     return bool(event.leader)
 
 
@@ -67,12 +68,12 @@ class Figure16(Experiment):
 
     def _curve(self, timeouts: str) -> Curve:
         low, high = (1000 * int(ms) for ms in timeouts.split("-"))
-        beat = low // 2
+        heartbeat = low // 2
         scenario = template("raft-figure-16").but(
-            cluster={"raft": {"election": f"{low}us..{high}us", "heartbeat": f"{beat}us"}},
+            cluster={"raft": {"election": f"{low}us..{high}us", "heartbeat": f"{heartbeat}us"}},
             timeline=[
                 {"at": "0s", "partition": "m1", "direction": "in", "name": "deaf"},
-                {"at": f"{2 * beat}us..{3 * beat - 1}us", "crash": "m1"},
+                {"at": f"{2 * heartbeat}us..{3 * heartbeat - 1}us", "crash": "m1"},
             ],
             expect=None,
             duration=f"{TIED_LIMIT}ms" if timeouts == TIED else "1h",
@@ -81,13 +82,13 @@ class Figure16(Experiment):
         return Curve(timeouts, scenario, measure, TIED_SHARE if timeouts == TIED else 1.0)
 
     def times(self, samples: Samples, timeouts: str) -> list[float]:
-        """In milliseconds, ascending; a tie that was not broken counts as its limit."""
-        return sorted(TIED_LIMIT if took is None else took / 1000 for took in samples[timeouts])
+        """Return the sorted times in milliseconds. An unbroken tie counts as `TIED_LIMIT`."""
+        return sorted(TIED_LIMIT if elapsed is None else elapsed / 1000 for elapsed in samples[timeouts])
 
     def table(self, samples: Samples) -> Table:
-        ours = {timeouts: self.times(samples, timeouts) for timeouts in PUBLISHED}
-        rows = [row(timeouts, times, PUBLISHED[timeouts], SHOWN) for timeouts, times in ours.items()]
-        return Table(self.title, head("timeouts", SHOWN), tuple(rows), _demands(ours), NOTES)
+        measured = {timeouts: self.times(samples, timeouts) for timeouts in PUBLISHED}
+        rows = [row(timeouts, times, PUBLISHED[timeouts], SHOWN) for timeouts, times in measured.items()]
+        return Table(self.title, head("timeouts", SHOWN), tuple(rows), _demands(measured), NOTES)
 
 
 NOTES = (
@@ -105,18 +106,18 @@ NOTES = (
 )
 
 
-def _demands(ours: Mapping[str, Sequence[float]]) -> tuple[Demand, ...]:
-    off = {t: quantile(ours[t], 0.5) / PUBLISHED[t].at(0.5) - 1 for t in FIRM}
+def _demands(measured: Mapping[str, Sequence[float]]) -> tuple[Demand, ...]:
+    errors = {t: quantile(measured[t], 0.5) / PUBLISHED[t].at(0.5) - 1 for t in FIRM}
     low, high = NARROW_MEDIAN
     return (
         Demand(
             f"the medians of {len(FIRM)} curves within {MEDIAN_TOLERANCE:.0%}",
-            all(abs(x) <= MEDIAN_TOLERANCE for x in off.values()),
+            all(abs(x) <= MEDIAN_TOLERANCE for x in errors.values()),
         ),
-        Demand(f"{NARROW}: median from {low} to {high} ms", low <= quantile(ours[NARROW], 0.5) <= high),
-        Demand(f"{TIED}: median above {TIED_MEDIAN / 1000:g} s", quantile(ours[TIED], 0.5) > TIED_MEDIAN),
+        Demand(f"{NARROW}: median from {low} to {high} ms", low <= quantile(measured[NARROW], 0.5) <= high),
+        Demand(f"{TIED}: median above {TIED_MEDIAN / 1000:g} s", quantile(measured[TIED], 0.5) > TIED_MEDIAN),
         Demand(
             "as stated in the paper: with 12-24 ms, the mean is 35 ms, within 10%",
-            abs(mean(ours["12-24"]) / 35 - 1) <= 0.1,
+            abs(mean(measured["12-24"]) / 35 - 1) <= 0.1,
         ),
     )

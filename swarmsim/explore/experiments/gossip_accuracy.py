@@ -1,8 +1,8 @@
-"""Lifeguard against plain SWIM: how often a healthy node is declared dead because others are slow.
+"""Compares Lifeguard with plain SWIM: how often a healthy node is declared dead because other nodes are slow.
 
-Some nodes are cut off from their messages for a while: what they send and what is sent to them arrives at the end of it
-(an *anomaly*, in the paper). They miss the answers of healthy nodes, suspect them, and declare them dead. Each of
-Lifeguard's three additions is tried alone, then all together. Of the published figures only the totals are at hand.
+For a while, all messages to and from some nodes are held back, and delivered at the end (the paper calls this an
+*anomaly*). These nodes miss the answers of healthy nodes, suspect them, and declare them dead. Each of Lifeguard's
+three additions is tried alone, then all together. Only the published totals are available for comparison.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .gossip_detection import LATENCY, PLAIN_SWIM
 NODES, SLOW = 128, 16
 ANOMALY = 32 * SECOND
 AFTERWARDS = 12 * SECOND
-#: "50 to 100 times" fewer false positives; a twentieth is asked for, since the set-up is not known in full.
+#: The paper reports "50 to 100 times" fewer false positives. We require 20 times, because its setup is not fully known.
 AT_MOST = 1 / 20
 
 SWIM, ALL = "plain SWIM", "Lifeguard: all three"
@@ -38,7 +38,7 @@ VARIANTS = {
 
 
 class Anomaly:
-    """A rule of the network: packets from and to the slow nodes arrive at its end."""
+    """A network rule that holds back all packets to and from the slow nodes until `end`."""
 
     entry, cause, port, protocol, hits = "anomaly", 0, 0, "", 0
 
@@ -57,7 +57,7 @@ class Anomaly:
 
 
 def wrongly_dead(nodes: int, slow: int, config: GossipConfig, seed: int) -> int:
-    """How often any node declared a healthy one dead."""
+    """Return how often any node declared a healthy node dead."""
     cluster = GossipCluster(nodes, seed, config, latency=LATENCY)
     cluster.run(SECOND)
     chosen = dict.fromkeys(rng.stream(seed, "slow").sample(cluster.names, slow))
@@ -79,21 +79,23 @@ class GossipAccuracy(Experiment):
         return [Trial(name, partial(wrongly_dead, NODES, SLOW, config)) for name, config in VARIANTS.items()]
 
     def table(self, samples: Samples) -> Table:
-        ours = {name: mean(samples[name]) for name in VARIANTS}
-        share = {name: found / max(ours[SWIM], 1) for name, found in ours.items()}
+        means = {name: mean(samples[name]) for name in VARIANTS}
+        ratio = {name: count / max(means[SWIM], 1) for name, count in means.items()}
         return Table(
             self.title,
             ("variant", "runs", "in a run", "of SWIM's", "theirs"),
             tuple(
-                (name, str(len(samples[name])), f"{ours[name]:.0f}", f"{share[name]:.1%}", THEIRS.get(name, ""))
+                (name, str(len(samples[name])), f"{means[name]:.0f}", f"{ratio[name]:.1%}", THEIRS.get(name, ""))
                 for name in VARIANTS
             ),
             (
                 Demand(
                     f"Lifeguard has at most {AT_MOST:.0%} of plain SWIM's false positives",
-                    ours[SWIM] > 0 and share[ALL] <= AT_MOST,
+                    means[SWIM] > 0 and ratio[ALL] <= AT_MOST,
                 ),
-                Demand("confirmed suspicions help most", ours[CONFIRMED] < min(ours[HEALTH], ours[TOLD]) < ours[SWIM]),
+                Demand(
+                    "confirmed suspicions help most", means[CONFIRMED] < min(means[HEALTH], means[TOLD]) < means[SWIM]
+                ),
             ),
         )
 

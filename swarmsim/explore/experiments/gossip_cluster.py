@@ -1,7 +1,7 @@
-"""A cluster that gossips and does nothing else: what experiments with gossip run on.
+"""Builds a cluster that runs only gossip, for the gossip experiments.
 
-Its nodes are the swarm's own gossip machines, on the simulator's own hosts and network. There is no swarm around them,
-so that a cluster can be formed in any way, with any settings of memberlist.
+Its nodes run the swarm's own gossip code on simulated hosts and a simulated network. There is no swarm around them, so
+the cluster can be formed in any way, with any memberlist settings.
 """
 
 from __future__ import annotations
@@ -21,10 +21,11 @@ NETWORK = "ingress"
 
 
 class GossipCluster:
-    """`n1` to `nN`: all know each other since time zero, or (`formed=False`) none runs yet.
+    """The nodes `n1` to `nN`. With `formed`, they all know each other from time zero; otherwise none is started.
 
-    `exact`: every probe is sent and every rumour played, as `probes: exact` does. `in_step`: all gossip and probe at
-    the same moments, as daemons that a test has started at once; else each has its own, as in a real swarm.
+    With `exact`, every probe and gossip message is really sent, as with `probes: exact`. With `in_step`, all nodes
+    gossip and probe at the same times, like daemons that a test starts together. Otherwise each has its own phase, as
+    in a real swarm.
     """
 
     def __init__(
@@ -52,7 +53,7 @@ class GossipCluster:
 
     # -- nodes --
     def start(self, name: str, peers: tuple[str, ...]) -> None:
-        """At time zero they know each other; later a node joins its peers."""
+        """Start gossip on a node. At time zero it already knows its peers; later it has to join them."""
         machine = Gossip(name, peers, self.config, self.network.exact, common=self.common)
         self.hosts[name].spawn("gossip", machine, {}, 0)
         self.network.sleepers[Address(name, "gossip")] = None
@@ -63,7 +64,7 @@ class GossipCluster:
         self.hosts[name].crash("power", 0)
 
     def tell(self, name: str, message: object) -> None:
-        """What the agent of that host says."""
+        """Send a message to a node's gossip machine, as its agent would."""
         self.hosts[name].wake("gossip", message)
 
     def state(self, name: str) -> State:
@@ -80,10 +81,10 @@ class GossipCluster:
         self.env.run(until=self.env.now + duration)
 
     def run_until(self, done: Callable[[], bool], limit: Micros, step: Micros = 10 * MILLISECOND) -> Micros | None:
-        """How long until `done` held, at the grain of `step`; None: it did not within `limit`."""
-        began = self.env.now
+        """Run in steps of `step` until `done()` is true. Return the time taken, or None if `limit` passes first."""
+        start = self.env.now
         while not done():
-            if self.env.now - began >= limit:
+            if self.env.now - start >= limit:
                 return None
             self.run(step)
-        return self.env.now - began
+        return self.env.now - start

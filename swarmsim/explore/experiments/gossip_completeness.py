@@ -1,7 +1,7 @@
-"""How often one piece of news misses somebody, and how long it takes to the last node otherwise.
+"""Measures how often a membership update misses a node, and otherwise how long it takes to reach the last one.
 
-Each node sends news of a member 4 * ceil(log10(n + 1)) times, each time to somebody drawn by chance. So the cluster is
-worst served just before that number grows: with 9, 99 and 999 nodes. What was missed comes at the next push/pull.
+Each node retransmits an update 4 * ceil(log10(n + 1)) times, each time to a random peer. Misses are therefore most
+likely just before that number grows: with 9, 99 and 999 nodes. A missed update arrives with the next push/pull.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from ..distributions import deviation_of_share, mean, quantile
 from .base import Demand, Experiment, Samples, Table, Trial
 from .gossip_cluster import GossipCluster
 
-LONG_ENOUGH = 5 * SECOND  # gossip has ended
+LONG_ENOUGH = 5 * SECOND  # gossip has ended by then
 STEP = 5 * MILLISECOND
 SIGMAS = 3
 TOLERANCE = 0.05
 
 
 class Expected(NamedTuple):
-    """Of the model: the share of runs in which somebody is missed, and the median time to the last node otherwise."""
+    """The model's fraction of runs in which a node is missed, and its median seconds to the last node otherwise."""
 
     nodes: int
     missed: float
@@ -49,20 +49,20 @@ EXPECTED = (
 
 
 def spread_news(nodes: int, seed: int) -> float | None:
-    """Seconds until the last node has heard that a suspected one is alive; None: somebody never does."""
+    """Return the seconds until all nodes know that a suspected node is alive, or None if one never learns it."""
     cluster = GossipCluster(nodes, seed)
     cluster.run(SECOND + rng.stream(seed, "moment").randrange(SECOND))
-    accused = cluster.names[0]
-    cluster.tell(accused, Packet((Suspect(accused, Incarnation(0, 1), "somebody"),)))
+    suspect = cluster.names[0]
+    cluster.tell(suspect, Packet((Suspect(suspect, Incarnation(0, 1), "somebody"),)))
     unaware = [cluster.state(name) for name in cluster.names[1:]]
 
     def all_know() -> bool:
-        while unaware and unaware[-1].members[accused].incarnation.number > 1:
+        while unaware and unaware[-1].members[suspect].incarnation.number > 1:
             unaware.pop()
         return not unaware
 
-    took = cluster.run_until(all_know, LONG_ENOUGH, STEP)
-    return None if took is None else took / SECOND
+    elapsed = cluster.run_until(all_know, LONG_ENOUGH, STEP)
+    return None if elapsed is None else elapsed / SECOND
 
 
 class GossipCompleteness(Experiment):
@@ -75,28 +75,28 @@ class GossipCompleteness(Experiment):
         return [Trial(e.name, partial(spread_news, e.nodes), e.share) for e in EXPECTED]
 
     def table(self, samples: Samples) -> Table:
-        rows, sigmas, off = [], [], []
+        rows, sigmas, errors = [], [], []
         for e in EXPECTED:
-            found = samples[e.name]
-            times = sorted(took for took in found if took is not None)
-            missed, middle = mean([took is None for took in found]), quantile(times, 0.5) if times else 0.0
-            sigmas.append(_sigmas(missed, len(found), e))
-            off.append(abs(middle / e.median - 1))
-            pairs = f"{missed:.2%}/{e.missed:.2%}", f"{middle:.2f}/{e.median:.2f}"
-            rows.append((e.name, str(len(found)), pairs[0], f"{sigmas[-1]:+.1f}", pairs[1]))
+            results = samples[e.name]
+            times = sorted(elapsed for elapsed in results if elapsed is not None)
+            missed, median = mean([elapsed is None for elapsed in results]), quantile(times, 0.5) if times else 0.0
+            sigmas.append(_sigmas(missed, len(results), e))
+            errors.append(abs(median / e.median - 1))
+            pairs = f"{missed:.2%}/{e.missed:.2%}", f"{median:.2f}/{e.median:.2f}"
+            rows.append((e.name, str(len(results)), pairs[0], f"{sigmas[-1]:+.1f}", pairs[1]))
         return Table(
             self.title,
             ("cluster (ours/theirs)", "runs", "missed", "sigmas", "median"),
             tuple(rows),
             (
                 Demand(f"rates within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
-                Demand(f"medians within {TOLERANCE:.0%}: {max(off):.1%}", max(off) <= TOLERANCE),
+                Demand(f"medians within {TOLERANCE:.0%}: {max(errors):.1%}", max(errors) <= TOLERANCE),
             ),
         )
 
 
-def _sigmas(ours: float, runs: int, theirs: Expected) -> float:
-    """How far they are apart, by the share in both samples together."""
-    together = (ours * runs + theirs.missed * theirs.runs) / (runs + theirs.runs)
-    spread = hypot(*(deviation_of_share(together, n) for n in (runs, theirs.runs)))
-    return (ours - theirs.missed) / spread if spread else 0.0
+def _sigmas(measured: float, runs: int, expected: Expected) -> float:
+    """Return the difference between the two miss rates, in standard deviations of their pooled rate."""
+    pooled = (measured * runs + expected.missed * expected.runs) / (runs + expected.runs)
+    spread = hypot(*(deviation_of_share(pooled, n) for n in (runs, expected.runs)))
+    return (measured - expected.missed) / spread if spread else 0.0

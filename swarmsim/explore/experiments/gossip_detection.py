@@ -1,8 +1,9 @@
-"""How long it takes until a crashed node is suspected, and dead to the first and the last of the others.
+"""Measures how long it takes until a crashed node is suspected, and declared dead by the first and the last peer.
 
-Lifeguard's suspicions end sooner the more members confirm them, so they may begin long and still end as soon as plain
-SWIM's, or sooner with other settings (`gossip-accuracy` shows what that is for). The figures beside ours are those of
-an independent model of memberlist's rules. On average a first probe comes after about a second, and takes another.
+In Lifeguard, a suspicion's timeout shrinks as more members confirm it. It can therefore start long and still expire as
+soon as plain SWIM's, or sooner with other settings (`gossip-accuracy` shows the benefit). The reference values come
+from an independent model of memberlist's rules. On average, the first probe starts after about a second and takes
+another.
 """
 
 from __future__ import annotations
@@ -22,14 +23,14 @@ from .gossip_cluster import GossipCluster
 
 LATENCY = 500  # microseconds
 LIMIT = 60 * SECOND
-TOLERANCE = 0.05  # of the medians
-MEAN_TOLERANCE = 0.15  # seconds, of the first suspicion
+TOLERANCE = 0.05  # for the medians
+MEAN_TOLERANCE = 0.15  # in seconds, for the first suspicion
 #: "45 % lower median detection latency" than SWIM (Lifeguard, first version); the model has 50 %.
 TUNED_SAVES = 0.45
 
 
 class Detected(NamedTuple):
-    """Seconds from the crash."""
+    """Seconds from the crash to the first suspicion, and until the first and the last peer declare the node dead."""
 
     suspected: float
     first: float
@@ -37,7 +38,7 @@ class Detected(NamedTuple):
 
 
 class Expected(NamedTuple):
-    """Of the model: the mean first suspicion, the medians until the first and the last node take it for dead."""
+    """The model's mean time to the first suspicion, and its median times to the first and the last declaration."""
 
     name: str
     nodes: int
@@ -48,7 +49,7 @@ class Expected(NamedTuple):
 
 
 def suspicions(alpha: int, beta: int, confirmations: int | None = None) -> GossipConfig:
-    """Lifeguard's names: `alpha` sets the shortest suspicion, which is `beta` times shorter than the longest."""
+    """Apply Lifeguard's parameters: `alpha` scales the shortest timeout, and the longest is `beta` times that."""
     return GossipConfig(suspicion_mult=alpha, suspicion_max_timeout_mult=beta, confirmations=confirmations)
 
 
@@ -69,17 +70,17 @@ EXPECTED = (
 
 def detect(nodes: int, config: GossipConfig, seed: int) -> Detected:
     cluster = GossipCluster(nodes, seed, config, latency=LATENCY)
-    dice = rng.stream(seed, "crash")
-    cluster.run(SECOND + dice.randrange(SECOND))
-    began, victim = cluster.now, dice.choice(cluster.names)
+    random_source = rng.stream(seed, "crash")
+    cluster.run(SECOND + random_source.randrange(SECOND))
+    crashed_at, victim = cluster.now, random_source.choice(cluster.names)
     cluster.crash(victim)
 
     def dead() -> list[int]:
-        return [at - began for _, at, _, event in cluster.trace.of(PeerDeclaredDead) if event.peer == victim]
+        return [at - crashed_at for _, at, _, event in cluster.trace.of(PeerDeclaredDead) if event.peer == victim]
 
-    took = cluster.run_until(lambda: len(dead()) == nodes - 1, LIMIT, 250 * MILLISECOND)
-    assert took is not None, f"some nodes still consider {victim} alive"
-    suspected = next(at for _, at, _, _ in cluster.trace.of(PeerSuspected)) - began
+    elapsed = cluster.run_until(lambda: len(dead()) == nodes - 1, LIMIT, 250 * MILLISECOND)
+    assert elapsed is not None, f"some nodes still consider {victim} alive"
+    suspected = next(at for _, at, _, _ in cluster.trace.of(PeerSuspected)) - crashed_at
     return Detected(suspected / SECOND, min(dead()) / SECOND, max(dead()) / SECOND)
 
 
@@ -93,19 +94,22 @@ class GossipDetection(Experiment):
         return [Trial(e.name, partial(detect, e.nodes, e.config)) for e in EXPECTED]
 
     def table(self, samples: Samples) -> Table:
-        found = {e: _summary(samples[e.name]) for e in EXPECTED}
-        late = max(abs(found[e].suspected - e.suspected) for e in EXPECTED)
-        off = max(abs(ours / theirs - 1) for e in EXPECTED for ours, theirs in _medians(found[e], e))
+        summaries = {e: _summary(samples[e.name]) for e in EXPECTED}
+        suspicion_error = max(abs(summaries[e].suspected - e.suspected) for e in EXPECTED)
+        median_error = max(
+            abs(measured / expected - 1) for e in EXPECTED for measured, expected in _medians(summaries[e], e)
+        )
         saved = 1 - median(samples[TUNED]) / median(samples[SWIM])
         return Table(
             self.title,
             ("cluster (alpha, beta)", "runs", "suspected", "first dead", "off by", "dead to all", "p99"),
-            tuple(_row(e, found[e], samples[e.name]) for e in EXPECTED),
+            tuple(_row(e, summaries[e], samples[e.name]) for e in EXPECTED),
             (
                 Demand(
-                    f"mean time to suspicion within {MEAN_TOLERANCE} s of theirs: {late:.2f}", late <= MEAN_TOLERANCE
+                    f"mean time to suspicion within {MEAN_TOLERANCE} s of theirs: {suspicion_error:.2f}",
+                    suspicion_error <= MEAN_TOLERANCE,
                 ),
-                Demand(f"medians within {TOLERANCE:.0%}: {off:.1%}", off <= TOLERANCE),
+                Demand(f"medians within {TOLERANCE:.0%}: {median_error:.1%}", median_error <= TOLERANCE),
                 Demand(
                     f"Lifeguard (2, 6) saves {TUNED_SAVES:.0%} of plain SWIM's median: {saved:.0%}",
                     saved >= TUNED_SAVES,
@@ -118,23 +122,25 @@ class GossipDetection(Experiment):
         )
 
 
-def _summary(found: Sequence[Detected]) -> Detected:
-    """The mean of the first suspicion, the medians of the others."""
+def _summary(results: Sequence[Detected]) -> Detected:
+    """Return the mean time to suspicion, and the medians of the other two times."""
     return Detected(
-        mean([one.suspected for one in found]), median(found), quantile(sorted(one.last for one in found), 0.5)
+        mean([times.suspected for times in results]),
+        median(results),
+        quantile(sorted(times.last for times in results), 0.5),
     )
 
 
-def median(found: Sequence[Detected]) -> float:
-    """Until the first node declares it dead."""
-    return quantile(sorted(one.first for one in found), 0.5)
+def median(results: Sequence[Detected]) -> float:
+    """Return the median time until the first peer declares the node dead."""
+    return quantile(sorted(times.first for times in results), 0.5)
 
 
-def _medians(ours: Detected, theirs: Expected) -> tuple[tuple[float, float], ...]:
-    return (ours.first, theirs.first), (ours.last, theirs.last)
+def _medians(measured: Detected, expected: Expected) -> tuple[tuple[float, float], ...]:
+    return (measured.first, expected.first), (measured.last, expected.last)
 
 
-def _row(e: Expected, ours: Detected, found: Sequence[Detected]) -> tuple[str, ...]:
-    pairs = [f"{a:.2f}/{b:.2f}" for a, b in ((ours.suspected, e.suspected), *_medians(ours, e))]
-    p99 = quantile(sorted(one.last for one in found), 0.99)
-    return (e.name, str(len(found)), pairs[0], pairs[1], off_by(ours.first, e.first), pairs[2], f"{p99:.1f}")
+def _row(e: Expected, measured: Detected, results: Sequence[Detected]) -> tuple[str, ...]:
+    pairs = [f"{a:.2f}/{b:.2f}" for a, b in ((measured.suspected, e.suspected), *_medians(measured, e))]
+    p99 = quantile(sorted(times.last for times in results), 0.99)
+    return (e.name, str(len(results)), pairs[0], pairs[1], off_by(measured.first, e.first), pairs[2], f"{p99:.1f}")

@@ -1,10 +1,10 @@
-"""How often a newcomer is missed: news of a member is sent a limited number of times, and may die out too early.
+"""Measures how often a new node is missed: its join is gossiped a limited number of times, and may die out early.
 
-Nodes join one after the other, each only the one before it, on a network without latency. After the last has joined:
-does gossip tell everybody of everybody, or is somebody missed until the next push/pull, half a minute later? The number
-of times doubles from nine nodes to ten, so the share falls there.
+Nodes join one at a time, each through the previous node only, on a network without latency. After the last join, either
+every node knows all others, or some node is missed until the next push/pull, half a minute later. The number of
+retransmissions doubles from nine nodes to ten, so the miss rate drops there.
 
-Docker's NetworkDB was measured so in its own tests, in virtual time, where all gossip at the same moments.
+Docker's own tests measure NetworkDB this way, in virtual time, with all nodes gossiping at the same times.
 """
 
 from __future__ import annotations
@@ -18,32 +18,32 @@ from ..distributions import deviation_of_share, mean
 from .base import Demand, Experiment, Samples, Table, Trial
 from .gossip_cluster import NETWORK, GossipCluster
 
-#: moby, commit 4f398d8bc4: percent of 300 formations of so many nodes.
+#: The percentage of 300 formations with a miss, by cluster size (moby, commit 4f398d8bc4).
 PUBLISHED = {6: 2.3, 7: 4.3, 8: 4.3, 9: 10.3, 10: 2.0, 11: 0.3, 12: 1.3, 13: 0.7, 14: 0.3}
 PUBLISHED_RUNS = 300
 SIGMAS = 3
 
-#: Gossip has ended long before, and the first push/pull comes 30 s after a start at the earliest.
+#: By then gossip has long ended, and the first push/pull is at least 30 s after a node's start.
 AFTER = 5 * SECOND
 JOIN_TIMEOUT = 5 * SECOND
 
 
-def is_somebody_missed(n: int, among_all: bool, seed: int) -> bool:
-    """`among_all`: each newcomer joins all that are there."""
+def is_somebody_missed(n: int, joins_all: bool, seed: int) -> bool:
+    """Form a cluster, and return whether some node is unknown to another. With `joins_all`, a node joins all others."""
     cluster = GossipCluster(n, seed, formed=False, exact=True, in_step=True)
     cluster.run(SECOND)
     for i, name in enumerate(cluster.names):
-        cluster.start(name, cluster.names[:i] if among_all else cluster.names[max(0, i - 1) : i])
+        cluster.start(name, cluster.names[:i] if joins_all else cluster.names[max(0, i - 1) : i])
         cluster.run(1)  # right after a tick
-        if not among_all:
+        if not joins_all:
             _announce(cluster, name)
-    if not among_all:
+    if not joins_all:
         cluster.run(AFTER)
     return any(len(cluster.state(name).live_others()) < n - 1 for name in cluster.names)
 
 
 def _announce(cluster: GossipCluster, name: str) -> None:
-    """Docker's `Join` returns when the node's first event has been sent as often as it may be."""
+    """Join the network. Like Docker's `Join`, return once the node's first event has used all its retransmissions."""
     state = cluster.state(name)
     cluster.tell(name, JoinNetwork(NETWORK))
     if state.members:
@@ -57,28 +57,30 @@ class GossipFormation(Experiment):
     runs = 600
 
     def _curves(self) -> list[Trial]:
-        alone = [Trial(f"{n} nodes", partial(is_somebody_missed, n, False)) for n in PUBLISHED]
-        return [*alone, Trial("14 nodes, each joins all", partial(is_somebody_missed, 14, True), share=0.1)]
+        chained = [Trial(f"{n} nodes", partial(is_somebody_missed, n, False)) for n in PUBLISHED]
+        return [*chained, Trial("14 nodes, each joins all", partial(is_somebody_missed, 14, True), share=0.1)]
 
     def table(self, samples: Samples) -> Table:
-        rows, far = [], []
+        rows, outliers = [], []
         for n, percent in PUBLISHED.items():
             missed = samples[f"{n} nodes"]
-            ours, theirs = mean(missed), percent / 100
-            sigmas = (ours - theirs) / hypot(*(deviation_of_share(theirs, n) for n in (PUBLISHED_RUNS, len(missed))))
-            far += [n] * (abs(sigmas) > SIGMAS)
-            rows.append((f"{n} nodes", str(len(missed)), f"{ours:.1%}", f"{theirs:.1%}", f"{sigmas:+.1f}"))
-        among_all = samples["14 nodes, each joins all"]
-        rows.append(("14 nodes, each joins all", str(len(among_all)), f"{mean(among_all):.1%}", "0.0%", ""))
+            measured, published = mean(missed), percent / 100
+            sigmas = (measured - published) / hypot(
+                *(deviation_of_share(published, n) for n in (PUBLISHED_RUNS, len(missed)))
+            )
+            outliers += [n] * (abs(sigmas) > SIGMAS)
+            rows.append((f"{n} nodes", str(len(missed)), f"{measured:.1%}", f"{published:.1%}", f"{sigmas:+.1f}"))
+        joins_all = samples["14 nodes, each joins all"]
+        rows.append(("14 nodes, each joins all", str(len(joins_all)), f"{mean(joins_all):.1%}", "0.0%", ""))
         nine, ten = mean(samples["9 nodes"]), mean(samples["10 nodes"])
         return Table(
             self.title,
             ("formation", "runs", "ours", "theirs", "sigmas"),
             tuple(rows),
             (
-                Demand(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not far),
+                Demand(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not outliers),
                 Demand("ten nodes are missed less often than nine", ten < nine),
-                Demand("a node that joins through all others is known to all at once", not any(among_all)),
+                Demand("a node that joins through all others is known to all at once", not any(joins_all)),
             ),
             ("sigmas: for both samples combined; 300 formations alone give an uncertainty of 3.4 points at 10.3%.",),
         )

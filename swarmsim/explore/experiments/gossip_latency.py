@@ -1,8 +1,8 @@
-"""How long it takes until the last node has heard of one change, in a calm cluster without latency.
+"""Measures how long one change takes to reach the last node, in an idle cluster without latency.
 
-Docker's NetworkDB was measured so in its own tests, in virtual time, where all nodes gossip at the same moments: news
-needs whole rounds of 200 ms. Real daemons have started at any moment, so each gossips at its own, and news travels
-faster; no measurement of that is published, only what an independent model of the rules gives.
+Docker's own tests measure NetworkDB this way, in virtual time. All nodes then gossip at the same times, so a change
+needs whole rounds of 200 ms. Real daemons start at random times and gossip out of phase, so changes spread faster. No
+measurement of that case is published, so it is compared with an independent model of the rules.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from .base import Demand, Experiment, Samples, Table, Trial
 from .gossip_cluster import NETWORK, GossipCluster
 
 TOLERANCE = 0.1
-#: What a mean may be off by chance where the tolerance is less.
+#: The smallest tolerance in seconds, which allows for sampling error in small means.
 GRAIN = 0.01
 LIMIT = 20 * SECOND
 
 
 class Expected(NamedTuple):
-    """Seconds until the last node knows, on average. `in_step`: all gossip at the same moments."""
+    """The mean seconds until a change reaches the last node. With `in_step`, all nodes gossip at the same times."""
 
     nodes: int
     change: str
@@ -55,7 +55,7 @@ EXPECTED = (
 
 
 def last_to_know(nodes: int, change: str, in_step: bool, seed: int) -> float:
-    """Seconds from the change until every node knows of it."""
+    """Return the seconds from the change until it has reached every node."""
     cluster = GossipCluster(nodes, seed, exact=in_step, in_step=in_step)
     writer = cluster.names[0]
     endpoint = EndpointRecord("task", "web.1", NETWORK, "web", "web", "10.0.0.2", "10.0.0.3")
@@ -64,29 +64,31 @@ def last_to_know(nodes: int, change: str, in_step: bool, seed: int) -> float:
         cluster.tell(writer, before)
     cluster.run(LIMIT)
     cluster.run(1 if in_step else rng.stream(seed, "moment").randrange(SECOND))  # right after a tick, or at any time
-    began = cluster.now
+    changed_at = cluster.now
     if change.startswith("network"):
         return _network(cluster, writer, joining=change == "network joined") / SECOND
     removed = change == "row deleted"
     cluster.tell(writer, RemoveEndpoint("task", NETWORK) if removed else AddEndpoint(endpoint))
     cluster.run(LIMIT)
-    heard = [at for _, at, _, _ in cluster.trace.of(EndpointDropped if removed else EndpointLearned) if at >= began]
-    assert len(heard) == nodes, f"{len(heard)} of {nodes} nodes know"
-    return (max(heard) - began) / SECOND
+    arrivals = [
+        at for _, at, _, _ in cluster.trace.of(EndpointDropped if removed else EndpointLearned) if at >= changed_at
+    ]
+    assert len(arrivals) == nodes, f"{len(arrivals)} of {nodes} nodes know"
+    return (max(arrivals) - changed_at) / SECOND
 
 
 def _network(cluster: GossipCluster, node: str, joining: bool) -> int:
-    """Until all others know that the node is on another network, or is not any more."""
+    """Make the node join or leave a network, and return the time until all other nodes know."""
     cluster.tell(node, JoinNetwork("more") if joining else LeaveNetwork("more"))
     others = [cluster.state(name).db for name in cluster.names if name != node]
 
     def all_know() -> bool:
-        found = [db.attachments["more"].find(node) if "more" in db.attachments else None for db in others]
-        return all(known is not None and known.leaving != joining for known in found)
+        attachments = [db.attachments["more"].find(node) if "more" in db.attachments else None for db in others]
+        return all(attachment is not None and attachment.leaving != joining for attachment in attachments)
 
-    took = cluster.run_until(all_know, LIMIT, 10 * MILLISECOND)
-    assert took is not None, f"some have not heard of {node}"
-    return took
+    elapsed = cluster.run_until(all_know, LIMIT, 10 * MILLISECOND)
+    assert elapsed is not None, f"some have not heard of {node}"
+    return elapsed
 
 
 class GossipLatency(Experiment):
@@ -99,24 +101,24 @@ class GossipLatency(Experiment):
         return [Trial(e.name, partial(last_to_know, e.nodes, e.change, e.in_step)) for e in EXPECTED]
 
     def table(self, samples: Samples) -> Table:
-        ours = {e: mean(samples[e.name]) for e in EXPECTED}
+        means = {e: mean(samples[e.name]) for e in EXPECTED}
         measured = [e for e in EXPECTED if e.measured]
         return Table(
             self.title,
             ("cluster and change", "runs", "ours", "measured", "model"),
             tuple(
-                (e.name, str(len(samples[e.name])), f"{ours[e]:.3f}", e.measured, f"{e.model:.3f}") for e in EXPECTED
+                (e.name, str(len(samples[e.name])), f"{means[e]:.3f}", e.measured, f"{e.model:.3f}") for e in EXPECTED
             ),
             (
                 Demand(
                     f"within {TOLERANCE:.0%} of the measurement",
-                    all(_near(ours[e], float(e.measured)) for e in measured),
+                    all(_near(means[e], float(e.measured)) for e in measured),
                 ),
-                Demand(f"within {TOLERANCE:.0%} of the model", all(_near(ours[e], e.model) for e in EXPECTED)),
+                Demand(f"within {TOLERANCE:.0%} of the model", all(_near(means[e], e.model) for e in EXPECTED)),
             ),
             ("in step: all nodes gossip at the same times, as in the measurement.",),
         )
 
 
-def _near(ours: float, theirs: float) -> bool:
-    return abs(ours - theirs) <= max(TOLERANCE * theirs, GRAIN)
+def _near(mean_time: float, expected: float) -> bool:
+    return abs(mean_time - expected) <= max(TOLERANCE * expected, GRAIN)

@@ -1,11 +1,12 @@
-"""V5: which variants of Raft stay live when servers are only partly connected: six topologies, five variants.
+"""Experiment V5: tests which variants of Raft stay live under partial connectivity (six topologies, five variants).
 
-Howard and Abraham, "Raft does not guarantee liveness in the face of network faults" (2020); Cloudflare, "A Byzantine
-failure in the real world" (2020); Omni-Paxos (EuroSys 2023). After a second most links are cut for good; sixty seconds
-later it is asked what became of the group. Timeouts 150 to 300 ms, a heartbeat every 50 ms, 5 ms one way.
+See Howard and Abraham, "Raft does not guarantee liveness in the face of network faults" (2020); Cloudflare, "A
+Byzantine failure in the real world" (2020); and Omni-Paxos (EuroSys 2023). After one second, most links are cut
+permanently. Sixty seconds later, the state of the cluster is classified. Timeouts are 150 to 300 ms, the heartbeat
+interval is 50 ms, and the one-way latency is 5 ms.
 
-The published analyses know no entry that a leader appends at the beginning of its term, so the matrix is run without
-that rule (`without: [empty-entry]`); and the column `SwarmKit` with etcd's core as a swarm runs it, entry and all.
+The published analyses omit the empty entry that a leader appends at the start of its term, so the matrix runs without
+that rule (`without: [empty-entry]`). The extra column `SwarmKit` runs etcd's Raft as a swarm does, with the entry.
 """
 
 from __future__ import annotations
@@ -30,8 +31,8 @@ from ...trace.recorder import Recorded
 from .base import Curve, Demand, Experiment, Samples, Table, template
 
 END: Micros = 61_000_000
-LATE: Micros = 30_000_000  # the last so many of the run
-OFTEN = 10  # elections in that time: a livelock
+LATE: Micros = 30_000_000  # this much of the end of the run is checked for a livelock
+OFTEN = 10  # this many elections in that window are a livelock
 
 STABLE, RECOVERS, LIVELOCK, DEADLOCK, NOBODY = "stable", "recovers", "livelock", "deadlock", "no leader"
 
@@ -45,7 +46,7 @@ TOPOLOGIES = {
 }
 
 _PLAIN = {"rules": "paper", "pre_vote": False, "check_quorum": False}
-#: Words of `raft:`, and rules that are off besides `empty-entry`; CheckQuorum comes with the lease unless that is off.
+#: The `raft:` settings and the disabled rules of each variant. CheckQuorum includes the lease unless that is disabled.
 VARIANTS: dict[str, tuple[dict[str, Any], list[str]]] = {
     "vanilla": (_PLAIN, ["empty-entry"]),
     "PreVote": ({**_PLAIN, "pre_vote": True}, ["empty-entry"]),
@@ -67,20 +68,20 @@ EXPECTED: dict[str, tuple[str, ...]] = {
     "quorum-loss": (RECOVERS, DEADLOCK, RECOVERS, RECOVERS, RECOVERS, RECOVERS),
     "constrained": (NOBODY,) * 6,
 }
-#: Published numbers of leaders elected within the minute, of those that never stop.
+#: The published number of leaders elected within the minute, for the cases that livelock.
 ELECTIONS = {("HA-1", "vanilla"): 103, ("Cloudflare", "vanilla"): 232, ("chained", "vanilla"): 231}
 ELECTIONS_TOLERANCE = 0.1
 
 
 class Fate(NamedTuple):
-    """What became of a group: how it ended, and how many leaders it had elected since the cut."""
+    """The final state of a cluster, and the number of leaders that it elected after the links were cut."""
 
     verdict: str
     elected: int
 
 
 class Liveness:
-    """The measure: hears the whole run. Who leads and who follows whom is known from the trace alone."""
+    """A measure that follows the whole run, and tracks leaders and followers from the trace alone."""
 
     def __init__(self, cut: Micros) -> None:
         self.cut = cut
@@ -111,7 +112,10 @@ class Liveness:
         return Fate(self._verdict(), len(self.elected))
 
     def _verdict(self) -> str:
-        """A leader that less than a quorum follows is of no use; if it keeps others from campaigning: a deadlock."""
+        """Classify the final state.
+
+        A leader without a quorum that keeps its followers from campaigning is a deadlock.
+        """
         if sum(at > END - LATE for at in self.elected) >= OFTEN:
             return LIVELOCK
         followers = Counter(self.follows.values())
@@ -128,9 +132,9 @@ class PartialConnectivity(Experiment):
 
     def _curves(self) -> list[Curve]:
         return [
-            self._curve(topology, variant, *words)
+            self._curve(topology, variant, *settings)
             for topology in TOPOLOGIES
-            for variant, words in {**VARIANTS, "with entry": WITH_ENTRY}.items()
+            for variant, settings in {**VARIANTS, "with entry": WITH_ENTRY}.items()
         ]
 
     def _curve(self, topology: str, variant: str, raft: dict[str, Any], without: list[str]) -> Curve:
@@ -139,13 +143,13 @@ class PartialConnectivity(Experiment):
         return Curve(f"{topology}, {variant}", scenario, partial(Liveness, _cut(base)))
 
     def table(self, samples: Samples) -> Table:
-        rows, wrong = [], []
+        rows, mismatches = [], []
         for topology, expected in EXPECTED.items():
             cells = []
             for variant, verdict in zip(VARIANTS, expected, strict=True):
-                fates: Sequence[Fate] = samples[f"{topology}, {variant}"]
-                cells.append(_cell(fates, verdict))
-                wrong += [f"{topology}, {variant}"] * any(fate.verdict != verdict for fate in fates)
+                results: Sequence[Fate] = samples[f"{topology}, {variant}"]
+                cells.append(_cell(results, verdict))
+                mismatches += [f"{topology}, {variant}"] * any(result.verdict != verdict for result in results)
             rows.append((topology, *cells))
         counts = [_near(samples, *key, published) for key, published in ELECTIONS.items()]
         return Table(
@@ -153,7 +157,7 @@ class PartialConnectivity(Experiment):
             ("topology", *VARIANTS),
             tuple(rows),
             (
-                Demand(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not wrong),
+                Demand(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not mismatches),
                 Demand(f"livelocks elect as often as published, within {ELECTIONS_TOLERANCE:.0%}", all(counts)),
             ),
             (
@@ -168,17 +172,17 @@ class PartialConnectivity(Experiment):
 
 
 def _cut(scenario: Scenario) -> Micros:
-    """When the links are cut: the moment of the entry `cut`."""
+    """Return the time of the timeline entry named `cut`."""
     entry = next(e for e in scenario.timeline if e.name == "cut")
     return entry.at.low
 
 
 def links_left(scenario: Scenario) -> list[tuple[str, str]]:
-    """Who can still talk to whom: the pairs of servers that are on and that no entry of the timeline cuts apart."""
+    """Return the pairs of running servers that no timeline entry separates."""
     faults: list[tuple[str, Any]] = [(entry.verb, entry.what) for entry in scenario.timeline]
-    gone = {fault.crash for verb, fault in faults if verb == "crash"}
+    crashed = {fault.crash for verb, fault in faults if verb == "crash"}
     cut = {pair for verb, fault in faults if verb == "partition" for pair in _pairs(fault, scenario.managers)}
-    names = sorted(name for name in scenario.managers if name not in gone)
+    names = sorted(name for name in scenario.managers if name not in crashed)
     return [(a, b) for a in names for b in names if a < b and frozenset((a, b)) not in cut]
 
 
@@ -187,12 +191,12 @@ def _pairs(partition: Any, names: Sequence[str]) -> list[frozenset[str]]:
     return [frozenset((partition.partition, peer)) for peer in ([peers] if isinstance(peers, str) else peers)]
 
 
-def _cell(fates: Sequence[Fate], expected: str) -> str:
-    """`livelock (103)`: the verdicts of all seeds, and the median of elections."""
-    found = list(Counter(fate.verdict for fate in fates))
-    middle = sorted(fate.elected for fate in fates)[len(fates) // 2]
-    marked = "/".join(v if v == expected else f"!{v}" for v in found)
-    return f"{marked} ({middle})" if middle else marked
+def _cell(results: Sequence[Fate], expected: str) -> str:
+    """Format the verdicts of all seeds and the median number of elections, such as `livelock (103)`."""
+    verdicts = list(Counter(result.verdict for result in results))
+    median = sorted(result.elected for result in results)[len(results) // 2]
+    marked = "/".join(v if v == expected else f"!{v}" for v in verdicts)
+    return f"{marked} ({median})" if median else marked
 
 
 def _with_entry(samples: Samples) -> str:
@@ -200,5 +204,5 @@ def _with_entry(samples: Samples) -> str:
 
 
 def _near(samples: Samples, topology: str, variant: str, published: int) -> bool:
-    fates: Sequence[Fate] = samples[f"{topology}, {variant}"]
-    return abs(sum(f.elected for f in fates) / len(fates) / published - 1) <= ELECTIONS_TOLERANCE
+    results: Sequence[Fate] = samples[f"{topology}, {variant}"]
+    return abs(sum(f.elected for f in results) / len(results) / published - 1) <= ELECTIONS_TOLERANCE

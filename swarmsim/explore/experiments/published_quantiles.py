@@ -1,4 +1,4 @@
-"""A curve of which quantiles were published, and how near ours comes to it."""
+"""Compares a measured distribution with one for which only quantiles were published."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from typing import NamedTuple
 from ..distributions import distance_at, mean, quantile
 from .base import off_by
 
-#: The quantiles that the published data is summed up in, in the order of the tables.
+#: The quantiles that summarize the published data, in table order.
 QUANTILES = (0.0, 0.01, 0.05, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1.0)
 
 DISTANCE = "distance: a lower bound of the Kolmogorov-Smirnov statistic, computed from the published quantiles."
 
 
 class Published(NamedTuple):
-    """`values` at `QUANTILES` of `trials` trials, in milliseconds; the last is the maximum."""
+    """A published distribution. `values` has the milliseconds at each of `QUANTILES`; the last is the maximum."""
 
     trials: int
     values: tuple[float, ...]
@@ -24,18 +24,24 @@ class Published(NamedTuple):
     def at(self, p: float) -> float:
         return self.values[QUANTILES.index(p)]
 
-    def distance(self, ours: Sequence[float]) -> float:
-        """A lower bound of the Kolmogorov-Smirnov statistic. The extremes are left out: they are single trials."""
+    def distance(self, measured: Sequence[float]) -> float:
+        """Return a lower bound of the Kolmogorov-Smirnov statistic.
+
+        The extremes are single trials, so they are ignored.
+        """
         inner = dict(list(zip(QUANTILES, self.values, strict=True))[1:-1])
-        return distance_at(ours, inner, self.trials)
+        return distance_at(measured, inner, self.trials)
 
 
-def row(name: str, ours: Sequence[float], theirs: Published, shown: Sequence[float]) -> tuple[str, ...]:
-    """Ours/theirs at some quantiles, means, how far the median is off, the distance. `ours` ascending."""
-    pairs = [f"{quantile(ours, p):.0f}/{theirs.at(p):.0f}" for p in shown]
-    means = f"{mean(ours):.0f}/{theirs.mean:.0f}"
-    median = off_by(quantile(ours, 0.5), theirs.at(0.5))
-    return (name, str(len(ours)), *pairs, means, median, f"{theirs.distance(ours):.3f}")
+def row(name: str, measured: Sequence[float], published: Published, shown: Sequence[float]) -> tuple[str, ...]:
+    """Return a table row: measured/published quantiles and means, the median's error, and the distance.
+
+    `measured` must be sorted.
+    """
+    pairs = [f"{quantile(measured, p):.0f}/{published.at(p):.0f}" for p in shown]
+    means = f"{mean(measured):.0f}/{published.mean:.0f}"
+    median = off_by(quantile(measured, 0.5), published.at(0.5))
+    return (name, str(len(measured)), *pairs, means, median, f"{published.distance(measured):.3f}")
 
 
 def head(name: str, shown: Sequence[float]) -> tuple[str, ...]:

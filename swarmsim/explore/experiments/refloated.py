@@ -1,13 +1,18 @@
-"""V3: "Raft Refloated": how candidates should set their timers, nine ranges of timeouts times four variants.
+"""Experiment V3: reproduces "Raft Refloated", with nine ranges of timeouts and four kinds of candidate timer.
 
-Howard, Schwarzkopf, Madhavapeddy, Crowcroft, "Raft Refloated: Do We Have Consensus?" (OSR 49(1), 2015). Five servers,
-all of them alive, four of which can win; all timers start together, and how long ago the leader's last heartbeat would
-have been when it crashed, half the shortest timeout at most, is taken off afterwards. Packets take N(5, 3) ms. Times
-are cut to whole milliseconds.
+See Howard, Schwarzkopf, Madhavapeddy and Crowcroft, "Raft Refloated: Do We Have Consensus?" (OSR 49(1), 2015). All five
+servers are alive, and four can win. All timers start together. Afterwards, the time from the leader's last heartbeat to
+its crash is subtracted: a random value up to half the shortest timeout. Packets take N(5, 3) ms, and times are
+truncated to whole milliseconds.
 
-Variants differ in a candidate's timeout: `original`: drawn as a follower's; `fixed`: from 23 to 46 ms; `expo`: as a
-follower's, doubled for each election in a row that a majority refused; `combo`: both. Left out: what the authors tried
-with fewer or more servers that can win, 27 curves of whose data no quantiles are at hand.
+The variants differ in a candidate's timeout:
+
+- `original`: the same range as a follower's.
+- `fixed`: 23 to 46 ms.
+- `expo`: a follower's timeout, doubled for each consecutive election that a majority refused.
+- `combo`: both `fixed` and `expo`.
+
+The authors' 27 curves with fewer or more servers that can win are omitted, because we have no quantiles for them.
 """
 
 from __future__ import annotations
@@ -30,7 +35,7 @@ VARIANTS: dict[str, dict[str, Any]] = {
     "combo": {"candidate": CANDIDATE, "backoff": True},
 }
 
-FARTHEST = 0.07  # distance that is still "the same experiment"
+FARTHEST = 0.07  # the largest Kolmogorov-Smirnov distance that counts as a match
 MIDDLE, MIDDLE_TOLERANCE = (0.1, 0.5, 0.9), 0.06
 SIGMAS = 3
 SHOWN = (0.1, 0.5, 0.9, 0.95)
@@ -104,69 +109,75 @@ class Refloated(Experiment):
         return Curve(name(variant, timeouts), scenario, cold_start.FirstElection)
 
     def times(self, samples: Samples, variant: str, timeouts: str) -> list[int]:
-        """As published: since the leader would have crashed, in whole milliseconds, ascending."""
-        dice = rng.stream(1, "heartbeat", variant, timeouts)
+        """Return the sorted times as the paper defines them: whole milliseconds since the leader's crash."""
+        random_source = rng.stream(1, "heartbeat", variant, timeouts)
         half = int(timeouts.split("-", maxsplit=1)[0]) * 500
-        return sorted(int((e.took - dice.random() * half) / 1000) for e in samples[name(variant, timeouts)])
+        return sorted(int((e.took - random_source.random() * half) / 1000) for e in samples[name(variant, timeouts)])
 
     def table(self, samples: Samples) -> Table:
-        ours = {(v, t): self.times(samples, v, t) for v, ranges in PUBLISHED.items() for t in ranges}
-        rows = [row(name(v, t), times, PUBLISHED[v][t], SHOWN) for (v, t), times in ours.items()]
-        near = [PUBLISHED[v][t].distance(times) < FARTHEST for (v, t), times in ours.items()]
-        middles = [m for (v, t), times in ours.items() for m in _middles(name(v, t), times, PUBLISHED[v][t])]
-        far = [m for m in middles if m[1] > MIDDLE_TOLERANCE]
-        likely = sum(chance_of_far(times, p, PUBLISHED[v][t].trials) for (v, t), times in ours.items() for p in MIDDLE)
+        measured = {(v, t): self.times(samples, v, t) for v, ranges in PUBLISHED.items() for t in ranges}
+        rows = [row(name(v, t), times, PUBLISHED[v][t], SHOWN) for (v, t), times in measured.items()]
+        matches = [PUBLISHED[v][t].distance(times) < FARTHEST for (v, t), times in measured.items()]
+        checks = [m for (v, t), times in measured.items() for m in _middles(name(v, t), times, PUBLISHED[v][t])]
+        outliers = [m for m in checks if m[1] > MIDDLE_TOLERANCE]
+        expected = sum(
+            chance_of_far(times, p, PUBLISHED[v][t].trials) for (v, t), times in measured.items() for p in MIDDLE
+        )
         return Table(
             self.title,
             head("variant, timeouts", SHOWN),
             tuple(rows),
             (
-                Demand(f"all {len(near)} curves within a distance of {FARTHEST}", all(near)),
+                Demand(f"all {len(matches)} curves within a distance of {FARTHEST}", all(matches)),
                 Demand(
-                    f"p10, p50 and p90 within {MIDDLE_TOLERANCE:.0%}: {len(middles) - len(far)} of {len(middles)}",
-                    not far,
+                    f"p10, p50 and p90 within {MIDDLE_TOLERANCE:.0%}: {len(checks) - len(outliers)} of {len(checks)}",
+                    not outliers,
                 ),
                 Demand(
                     f"the others are within the sampling error of a thousand trials ({SIGMAS} sigmas)",
-                    all(possible for _, _, possible in far),
+                    all(possible for _, _, possible in outliers),
                 ),
             ),
             (
                 DISTANCE,
                 (
-                    f"in a sample of a thousand of our trials, on average {likely:.1f} of the {len(middles)} "
+                    f"in a sample of a thousand of our trials, on average {expected:.1f} of the {len(checks)} "
                     f"quantiles would differ from ours by more than {MIDDLE_TOLERANCE:.0%}; in their data, "
                     "these do:"
                 ),
-                *(f"  {text}" for text, _, _ in far),
+                *(f"  {text}" for text, _, _ in outliers),
             ),
         )
 
 
-def _middles(curve: str, ours: Sequence[float], theirs: Published) -> list[tuple[str, float, bool]]:
-    """For p10, p50, p90: what it is, how far off, and whether `theirs` could be so of trials drawn from `ours`."""
+def _middles(curve: str, measured: Sequence[float], reference: Published) -> list[tuple[str, float, bool]]:
+    """Return a description, the relative error, and whether it can be sampling error, for p10, p50 and p90."""
     out = []
     for p in MIDDLE:
-        mine, published = quantile(ours, p), theirs.at(p)
-        sigmas = _sigmas(ours, published, p, theirs.trials)
-        text = f"{curve} p{p * 100:.0f}: {mine:g} against {published:g}, {sigmas:.1f} sigmas"
-        out.append((text, abs(mine / published - 1), sigmas <= SIGMAS))
+        value, published = quantile(measured, p), reference.at(p)
+        sigmas = _sigmas(measured, published, p, reference.trials)
+        text = f"{curve} p{p * 100:.0f}: {value:g} against {published:g}, {sigmas:.1f} sigmas"
+        out.append((text, abs(value / published - 1), sigmas <= SIGMAS))
     return out
 
 
-def _sigmas(ours: Sequence[float], published: float, p: float, trials: int) -> float:
-    """How unlikely it is that the p-quantile of so many trials of ours is `published`, a whole millisecond."""
-    below, up_to = share_below(ours, published), share_up_to(ours, published)
-    off = max(below - p, p - up_to, 0.0)
-    spread = deviation_of_share(p, trials) ** 2 + deviation_of_share(p, len(ours)) ** 2
-    return float(off / spread**0.5)
+def _sigmas(measured: Sequence[float], published: float, p: float, trials: int) -> float:
+    """Return how many sigmas `published`, a whole millisecond, is from the `p` quantile of a sample of `trials`."""
+    below, up_to = share_below(measured, published), share_up_to(measured, published)
+    error = max(below - p, p - up_to, 0.0)
+    variance = deviation_of_share(p, trials) ** 2 + deviation_of_share(p, len(measured)) ** 2
+    return float(error / variance**0.5)
 
 
-def chance_of_far(ours: Sequence[float], p: float, trials: int) -> float:
-    """The chance that the p-quantile of so many trials that are drawn from ours is off by more than the tolerance.
+def chance_of_far(measured: Sequence[float], p: float, trials: int) -> float:
+    """Return the probability that the `p` quantile of a sample of `trials` from `measured` is outside the tolerance.
 
-    It is too low if more than p of them are below the bound, too high if no more than p are up to it.
+    The quantile is too low if more than `p` of the sample is below the lower bound. It is too high if at most `p` of
+    the sample is at or below the upper bound.
     """
-    mine, spread = quantile(ours, p), deviation_of_share(p, trials)
-    below, up_to = share_below(ours, mine / (1 + MIDDLE_TOLERANCE)), share_up_to(ours, mine / (1 - MIDDLE_TOLERANCE))
+    value, spread = quantile(measured, p), deviation_of_share(p, trials)
+    below, up_to = (
+        share_below(measured, value / (1 + MIDDLE_TOLERANCE)),
+        share_up_to(measured, value / (1 - MIDDLE_TOLERANCE)),
+    )
     return NormalDist(p, spread).cdf(below) + 1 - NormalDist(p, spread).cdf(up_to)

@@ -1,7 +1,8 @@
-"""V1: how often an election is split, against the formula of Ongaro's thesis, section 9.2.
+"""Experiment V1: compares the rate of split votes with the formula in section 9.2 of Ongaro's thesis.
 
-With a fixed latency of the share `l` of the timeouts' range, `s` of `n` servers available, and timeouts uniform over
-the range: the first election is split if the first c = s - floor(n/2) + 1 servers time out within l of each other.
+Suppose that `s` of `n` servers are available, timeouts are uniform over a range, and the latency is a fixed fraction
+`l` of that range. The first election is split if the first c = s - floor(n/2) + 1 servers time out within `l` of each
+other.
 """
 
 from __future__ import annotations
@@ -14,12 +15,12 @@ from ..distributions import deviation_of_share
 from . import cold_start
 from .base import Curve, Demand, Experiment, Samples, Table, template
 
-LOW, RANGE = 150_000, 150_000  # of the timeouts, in microseconds
+LOW, RANGE = 150_000, 150_000  # the shortest timeout and the width of the range, in microseconds
 SIGMAS = 3
 
 
 class Cell(NamedTuple):
-    """`low` and `high`: the latency, as shares of the timeouts' range."""
+    """One configuration. `low` and `high` bound the latency, as fractions of the timeout range."""
 
     servers: int
     failed: int
@@ -36,7 +37,7 @@ def fixed(servers: int, failed: int, latency: float) -> Cell:
     return Cell(servers, failed, latency, latency)
 
 
-#: The ten cells of the formula, among them those that the thesis names in its text.
+#: The ten configurations that are compared with the formula, including those that the thesis mentions.
 CELLS = (
     fixed(3, 1, 0.1),
     fixed(5, 1, 0.1),
@@ -49,14 +50,14 @@ CELLS = (
     fixed(9, 4, 0.1),
     fixed(9, 4, 0.2),
 )
-#: Latencies that vary, and what the thesis says of them: "about 16 %", "nearly 40 %".
+#: Configurations with variable latency. The thesis reports "about 16 %" and "nearly 40 %" for them.
 VARIED = {Cell(5, 1, 0.1, 0.2): 0.16, Cell(5, 2, 0.1, 0.2): 0.39}
 VARIED_TOLERANCE = 0.02
-VARIED_SHARE = 0.5  # of the runs of the others: 10,000, as in the thesis
+VARIED_SHARE = 0.5  # gives 10,000 runs, as in the thesis
 
 
 def split_chance(servers: int, available: int, latency: float) -> float:
-    """The formula: the chance that the first election has no winner."""
+    """Return the probability that the first election has no winner, according to the formula."""
     c = available - servers // 2 + 1
     return sum(comb(available, k) * latency**k * (1 - latency) ** (available - k) for k in range(c - 1, available + 1))
 
@@ -83,7 +84,7 @@ class SplitVotes(Experiment):
 
     def table(self, samples: Samples) -> Table:
         exact = [self._row(cell, samples[cell.name]) for cell in CELLS]
-        varied = [self._varied(cell, said, samples[cell.name]) for cell, said in VARIED.items()]
+        varied = [self._varied(cell, published, samples[cell.name]) for cell, published in VARIED.items()]
         return Table(
             self.title,
             ("servers, failures, latency in ranges", "runs", "ours", "theirs", "off by", "sigmas"),
@@ -97,18 +98,25 @@ class SplitVotes(Experiment):
         )
 
     def _row(self, cell: Cell, elections: Sequence[cold_start.Election]) -> tuple[tuple[str, ...], bool]:
-        n, ours = len(elections), split_share(elections)
-        theirs = split_chance(cell.servers, cell.servers - cell.failed, cell.low)
-        sigmas = (ours - theirs) / deviation_of_share(theirs, n)
-        cells = (cell.name, str(n), f"{ours:.2%}", f"{theirs:.2%}", f"{ours - theirs:+.2%}", f"{sigmas:+.1f}")
+        n, measured = len(elections), split_share(elections)
+        predicted = split_chance(cell.servers, cell.servers - cell.failed, cell.low)
+        sigmas = (measured - predicted) / deviation_of_share(predicted, n)
+        cells = (
+            cell.name,
+            str(n),
+            f"{measured:.2%}",
+            f"{predicted:.2%}",
+            f"{measured - predicted:+.2%}",
+            f"{sigmas:+.1f}",
+        )
         return cells, abs(sigmas) <= SIGMAS
 
     def _varied(
-        self, cell: Cell, said: float, elections: Sequence[cold_start.Election]
+        self, cell: Cell, published: float, elections: Sequence[cold_start.Election]
     ) -> tuple[tuple[str, ...], bool]:
-        n, ours = len(elections), split_share(elections)
-        cells = (cell.name, str(n), f"{ours:.2%}", f"~{said:.0%}", f"{ours - said:+.2%}", "")
-        return cells, abs(ours - said) <= VARIED_TOLERANCE
+        n, measured = len(elections), split_share(elections)
+        cells = (cell.name, str(n), f"{measured:.2%}", f"~{published:.0%}", f"{measured - published:+.2%}", "")
+        return cells, abs(measured - published) <= VARIED_TOLERANCE
 
 
 def split_share(elections: Sequence[cold_start.Election]) -> float:

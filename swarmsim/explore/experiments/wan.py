@@ -1,10 +1,10 @@
-"""V2: elections over a wide-area network, as AvailSim simulated them for Ongaro's thesis, section 9.3.
+"""Experiment V2: reproduces the AvailSim elections over a wide-area network in section 9.3 of Ongaro's thesis.
 
-Five servers, one-way latency uniform from 30 to 40 ms, timeouts from 300 to 600 ms, none, one or two servers gone; in
-one half of the curves all logs are alike, in the other each is longer than the next.
+There are five servers, of which up to two have failed. The one-way latency is uniform from 30 to 40 ms, and timeouts
+are 300 to 600 ms. In half of the curves all logs are equal, and in the other half each log is longer than the next.
 
-Of 10,000 trials, as many as were published, ten lie beyond the 99.9 % point: it comes out some percent off by chance
-alone. Ours are six times as many, so that what is left is mostly theirs.
+Each published curve has 10,000 trials. Only ten of them lie beyond the 99.9th percentile, so its sampling error is a
+few percent. We run six times as many trials, so that the remaining error is mostly in the published values.
 """
 
 from __future__ import annotations
@@ -20,13 +20,15 @@ from .base import Curve, Demand, Experiment, Samples, Table, off_by, template
 SERVERS = 5
 MEAN_TOLERANCE, TAIL_TOLERANCE = 0.04, 0.10
 TAIL = 0.999
-TRIALS = 10_000  # of each published curve
-DIFFERENT_LOGS = {"m2": 1, "m3": 2, "m4": 3, "m5": 4}  # entries that each lacks
+TRIALS = 10_000  # per published curve
+DIFFERENT_LOGS = {"m2": 1, "m3": 2, "m4": 3, "m5": 4}  # the number of entries that each server lacks
 
 
 class Published(NamedTuple):
-    """`mean` is read off the figures of the thesis. `tail`, 99.9 %, is what a model of AvailSim that has these means
-    gives; the thesis says 1.5 s and 3 s for one and two failures with equal logs.
+    """One published curve, with times in milliseconds.
+
+    `mean` is read from the figures of the thesis. `tail`, the 99.9th percentile, comes from a model of AvailSim that
+    has these means. The thesis gives 1.5 s and 3 s for one and two failures with equal logs.
     """
 
     failed: int
@@ -47,7 +49,7 @@ PUBLISHED = (
     Published(1, True, 550, 1602),
     Published(2, True, 715, 3008),
 )
-#: In the text: (failures, milliseconds within which 99.9 % of the elections end).
+#: The tails that the thesis states: the failed servers, and the milliseconds within which 99.9% of elections end.
 SAID = ((1, 1500), (2, 3000))
 
 
@@ -69,16 +71,16 @@ class Wan(Experiment):
 
     def table(self, samples: Samples) -> Table:
         times = {p: sorted(e.took / 1000 for e in samples[p.name]) for p in PUBLISHED}
-        means = [abs(mean(of) / p.mean - 1) <= MEAN_TOLERANCE for p, of in times.items()]
-        near = [abs(quantile(of, TAIL) / p.tail - 1) <= TAIL_TOLERANCE for p, of in times.items()]
-        sigmas = [tail_sigmas(of, p.tail) for p, of in times.items()]
+        means = [abs(mean(values) / p.mean - 1) <= MEAN_TOLERANCE for p, values in times.items()]
+        tails = [abs(quantile(values, TAIL) / p.tail - 1) <= TAIL_TOLERANCE for p, values in times.items()]
+        sigmas = [tail_sigmas(values, p.tail) for p, values in times.items()]
         return Table(
             self.title,
             ("curve", "runs", "mean", "theirs", "off by", "p50", "p99", "p99.9", "theirs", "off by"),
-            tuple(_row(p, of) for p, of in times.items()),
+            tuple(_row(p, values) for p, values in times.items()),
             (
                 Demand(f"all {len(means)} means within {MEAN_TOLERANCE:.0%}", all(means)),
-                Demand(f"all {len(near)} tails (p99.9) within {TAIL_TOLERANCE:.0%}", all(near)),
+                Demand(f"all {len(tails)} tails (p99.9) within {TAIL_TOLERANCE:.0%}", all(tails)),
             ),
             (
                 (
@@ -86,20 +88,20 @@ class Wan(Experiment):
                     f"is {max(sigmas):.1f} sigmas for a sample of that size."
                 ),
                 "their means are read off the thesis's figures; their tails are those of a model with these means. Of"
-                " the tails the text says " + " and ".join(f"{n} failed: {said / 1000:g} s" for n, said in SAID) + ".",
+                " the tails the text says " + " and ".join(f"{n} failed: {tail / 1000:g} s" for n, tail in SAID) + ".",
             ),
         )
 
 
-def tail_sigmas(ours: Sequence[float], tail: float) -> float:
-    """How unlikely it is that a thousandth of the published trials lay beyond `tail`, were they drawn from ours."""
-    beyond, expected = 1 - share_up_to(ours, tail), 1 - TAIL
-    spread = deviation_of_share(expected, TRIALS) ** 2 + deviation_of_share(expected, len(ours)) ** 2
-    return float(abs(beyond - expected) / spread**0.5)
+def tail_sigmas(measured: Sequence[float], tail: float) -> float:
+    """Return how many sigmas the published `tail` is from our 99.9th percentile, given both sample sizes."""
+    beyond, expected = 1 - share_up_to(measured, tail), 1 - TAIL
+    variance = deviation_of_share(expected, TRIALS) ** 2 + deviation_of_share(expected, len(measured)) ** 2
+    return float(abs(beyond - expected) / variance**0.5)
 
 
 def _row(p: Published, times: Sequence[float]) -> tuple[str, ...]:
-    ours, tail = mean(times), quantile(times, TAIL)
+    average, tail = mean(times), quantile(times, TAIL)
     middle = [f"{quantile(times, q):.0f}" for q in (0.5, 0.99)]
-    own = (f"{ours:.0f}", f"{p.mean}", off_by(ours, p.mean))
-    return (p.name, str(len(times)), *own, *middle, f"{tail:.0f}", f"{p.tail}", off_by(tail, p.tail))
+    mean_cells = (f"{average:.0f}", f"{p.mean}", off_by(average, p.mean))
+    return (p.name, str(len(times)), *mean_cells, *middle, f"{tail:.0f}", f"{p.tail}", off_by(tail, p.tail))
