@@ -1,23 +1,22 @@
-"""Rules switched off, to see what each is for: the registry, and what stands in a rule's place.
+"""Disables individual rules of Raft and SwarmKit, to show what each rule is for.
 
     from swarmsim.ablation import RULES, without
 
-    careless = without(Dispatcher, ["heartbeat-grace"])      # a class like Dispatcher, without that rule
+    modified = without(Dispatcher, ["heartbeat-grace"])      # a subclass of Dispatcher without that rule
     print(RULES["heartbeat-grace"].protects)
 
-A scenario says `without: [heartbeat-grace]`. A rule is a method, or a value, of one class; here stands, for each that
-can be switched off, a class that overrides it with what a program would do that had never heard of the rule. The
-components have no switch: `node` makes each machine of `without(its class, the scenario's rules)`, which takes the
-overrides of that class and of those that it derives from, and does the same with the machine's parts (`PARTS`).
+A scenario disables a rule with `without: [heartbeat-grace]`. Each rule is a method or attribute of one class, and this
+module has a subclass that overrides it with naive behaviour. The protocol code therefore needs no flags. Instead, the
+`node` package creates each machine from `without(machine_class, disabled_rules)`, which mixes in the overrides for
+that class and its base classes, and does the same for the machine's parts (`PARTS`).
 
-A component of the user's (`swarmsim.components`) is such a class, too, and takes its place in the same way: wherever
-a rule is named, a class may stand.
+A user's component (`swarmsim.components`) is also such a subclass, so a class can be passed instead of a rule name.
 
-The rules of Raft are `raft.ablation`'s. The last ones here are *quirks*: not rules, but what SwarmKit does against its
-own intentions, which upstream has mended or may mend. They are in force, as in the real one, until switched off.
+Raft's rules are in `raft.ablation`. The last entries here are *quirks*: unintended behaviours of SwarmKit that upstream
+has fixed or may fix. As in real SwarmKit, they apply unless they are disabled.
 
-For each there is a scenario in `scenarios/ablation` that shows it, and `tests/scenario/test_ablation.py` holds that the
-same file does not show it with the rule in force.
+Each rule has a scenario in `scenarios/ablation` that fails without it. `tests/scenario/test_ablation.py` checks that
+the same scenario does not show the failure when the rule is enabled.
 """
 
 from __future__ import annotations
@@ -51,16 +50,16 @@ from .raft.raft import RawNode
 
 T = TypeVar("T")
 
-#: What differs from SwarmKit: a rule that is off, by its name, or a component, by its class.
+#: A difference from SwarmKit: the name of a disabled rule, or the class of a user's component.
 Difference = str | type
 
-#: The parts of a machine that are made by class, by the attribute that names the class.
+#: For each machine class, the attributes that hold the classes of its replaceable parts.
 PARTS: Mapping[type, tuple[str, ...]] = {
     EventLoop: ("restart_supervisor", "updater"),
     Scheduler: ("node_set", "spread", "placement"),
 }
 
-#: What a class may derive from to take its place.
+#: The classes that can be replaced by a subclass.
 REPLACEABLE: tuple[type, ...] = (
     Placement,
     RestartSupervisor,
@@ -85,7 +84,7 @@ class RestartsAtOnce(RestartSupervisor):
 
 
 class OverlapsTasks(RestartSupervisor):
-    """A successor starts when its delay is over, whether its predecessor has stopped or not."""
+    """A supervisor that starts a replacement after the restart delay, even if the old task is still running."""
 
     def delay_start(
         self, old: Task | None, task_id: str, delay: Micros, now: Micros, cause: int, out: Outbox
@@ -94,14 +93,14 @@ class OverlapsTasks(RestartSupervisor):
 
 
 class RestartsForEver(RestartSupervisor):
-    """Nothing is counted, so no number of attempts is ever used up."""
+    """A supervisor that does not count restarts, so `max_attempts` is never reached."""
 
     def record(self, service: Service, key: Any, replacement: Task, created_at: Micros) -> None:
         return
 
 
 class NumbersFromOne(ReplicatedOrchestrator):
-    """New tasks take the first numbers, whoever has them."""
+    """An orchestrator that gives new tasks the lowest slot numbers, even if those slots are in use."""
 
     def _additions(
         self, service: Service, live: dict[int, Slot], dead: dict[int, Slot], count: int, cause: int, out: Outbox
@@ -110,7 +109,7 @@ class NumbersFromOne(ReplicatedOrchestrator):
 
 
 class ReplacesAll(Updater):
-    """Whatever changed of a service, all its tasks are outdated."""
+    """An updater that treats every task as outdated after any change to the service."""
 
     def _is_dirty(self, task: Task) -> bool:
         return True
@@ -123,7 +122,7 @@ class KeepsHistory(TaskReaper):
 
 # -- dispatcher --
 class WaitsOnePeriod(Dispatcher):
-    """A heartbeat is late when it is not there in time. Then no outcome is certain, so none is skipped."""
+    """A dispatcher without a grace period. Even healthy heartbeats may then be late, so none can be skipped."""
 
     def grace(self, period: Micros) -> Micros:
         return period
@@ -147,25 +146,28 @@ class DecidesAtOnce(Scheduler):
 
 class ForgivesNodes(NodeSet):
     def task_failed(self, task: Task, now: Micros) -> None:
-        """Not remembered."""
+        """Ignore the failure."""
 
 
 # -- leadership --
 class StopsNothing(Manager):
-    """Of what only writes to the store; the services, which nodes talk to, end with their streams."""
+    """A manager whose store-writing components keep running after it loses leadership.
+
+    The services that nodes connect to still stop, together with their streams.
+    """
 
     stop_order = ("dispatcher", "ca")
 
 
 # -- quirks --
 class StopsJobs(Manager):
-    """github:moby/swarmkit#3295."""
+    """A manager that stops its jobs orchestrator when it loses leadership (github:moby/swarmkit#3295)."""
 
     stop_order = (*STOP_ORDER, "jobs_orchestrator")
 
 
 class Levels(Spread):
-    """Each task of a batch goes to the node that ranks first at that moment."""
+    """A strategy that places each task of a batch on the node that currently ranks first."""
 
     def _on_leaf(self, leaf: Leaf, n: int) -> int:
         nodes = self._nodes_of(leaf)
@@ -180,18 +182,21 @@ class Levels(Spread):
 
 
 class Rule(NamedTuple):
-    """`override` is the class without it; `fails`, what then shows: a check, or what a scenario expects."""
+    """A rule or quirk that can be disabled."""
 
+    #: The subclass that lacks the rule.
     override: type
+    #: The rule's source in SwarmKit or the Raft literature.
     where: str
     protects: str
+    #: The check or expectation that fails without the rule.
     fails: str
-    exact: bool = False  # without it healthy heartbeats may fail, so all must be sent
+    exact: bool = False  # without the rule, healthy heartbeats may fail, so none can be skipped
     quirk: bool = False
 
     @property
     def said(self) -> str:
-        """What it is for, and where to read of it."""
+        """The rule's purpose and source, as one line of text."""
         return f"{'quirk: ' if self.quirk else ''}{self.protects} ({self.where})"
 
 
@@ -287,37 +292,42 @@ _OWN: dict[str, Rule] = {
     ),
 }
 
-#: Every rule that can be switched off, by name.
+#: Every rule that can be disabled, by name.
 RULES: dict[str, Rule] = {
     **{name: Rule(rule.override, rule.where, rule.protects, rule.breaks) for name, rule in RAFT_RULES.items()},
     **_OWN,
 }
 
 
-#: Rules whose loss does not show with SwarmKit's way of sending entries, and why not.
+#: Rules that can be disabled without a visible failure, given how SwarmKit sends entries, and the reason for each.
 NOT_SHOWN: dict[str, str] = {
     "commit-new-only": "a leader replicates from where the logs differ, so its first entry overwrites all leftovers",
 }
 
 
 def place_of(override: type) -> type | None:
-    """The class whose place it takes; None: it runs beside the others (`manager.orchestrator.beside`)."""
+    """Return the class that `override` replaces, or None if it is an additional orchestrator.
+
+    Additional orchestrators are described in `manager.orchestrator.beside`.
+    """
     return next((base for base in override.__mro__ if base in REPLACEABLE), None)
 
 
 def without(kind: T, differences: Iterable[Difference]) -> T:
-    """The class like `kind` that differs so, itself and in its parts; `kind` itself where none concerns it."""
+    """Return a subclass of `kind` with the differences applied to it and its parts, or `kind` if none applies."""
     return cast(T, _without(cast(type, kind), tuple(dict.fromkeys(differences))))
 
 
 @cache
 def _without(kind: type, differences: tuple[Difference, ...]) -> type:
-    overrides = [RULES[one].override if isinstance(one, str) else one for one in differences]
-    places = [(override, place_of(override)) for override in overrides]
-    bases = [override for override, place in places if place is not None and issubclass(kind, place)]
+    overrides = [
+        RULES[difference].override if isinstance(difference, str) else difference for difference in differences
+    ]
+    replacements = [(override, place_of(override)) for override in overrides]
+    bases = [override for override, replaced in replacements if replaced is not None and issubclass(kind, replaced)]
     parts: dict[str, Any] = {}
-    for whole, attributes in PARTS.items():
-        for attribute in attributes if issubclass(kind, whole) else ():
+    for machine_class, attributes in PARTS.items():
+        for attribute in attributes if issubclass(kind, machine_class) else ():
             part = getattr(kind, attribute)
             if _without(part, differences) is not part:
                 parts[attribute] = _without(part, differences)
@@ -331,16 +341,21 @@ def _without(kind: type, differences: tuple[Difference, ...]) -> type:
 
 
 def of_raft(differences: Iterable[Difference]) -> tuple[RaftDifference, ...]:
-    """Those of them that concern Raft."""
+    """Return only the differences that affect Raft."""
     return tuple(
-        [one for one in differences if (one in RAFT_RULES if isinstance(one, str) else issubclass(one, RawNode))]
+        [
+            difference
+            for difference in differences
+            if (difference in RAFT_RULES if isinstance(difference, str) else issubclass(difference, RawNode))
+        ]
     )
 
 
 def must_be_exact(differences: Iterable[Difference]) -> bool:
-    """Must every heartbeat be sent, for the healthy ones may fail?"""
+    """Return whether every heartbeat must be simulated, because these differences can make healthy ones fail."""
     return any(
-        RULES[one].exact if isinstance(one, str) else issubclass(one, RawNode | Dispatcher) for one in differences
+        RULES[difference].exact if isinstance(difference, str) else issubclass(difference, RawNode | Dispatcher)
+        for difference in differences
     )
 
 

@@ -1,4 +1,4 @@
-"""A bug of ours, said in one line. Imports nothing of ours: it must work when nothing else does."""
+"""Describes a bug in swarmsim in one line. It imports no other swarmsim module, so it works even if they are broken."""
 
 from __future__ import annotations
 
@@ -8,26 +8,33 @@ from collections.abc import Iterator
 from pathlib import Path
 
 PACKAGE = Path(__file__).parent
-OURS = f"{PACKAGE}{os.sep}"  # a clone may be called swarmsim, too, and hold all that is installed
+#: The prefix of swarmsim's source files. The folder name is not enough, because a clone named `swarmsim` may also
+#: contain the installed packages.
+OURS = f"{PACKAGE}{os.sep}"
 
 
 def bug_said(error: BaseException) -> str:
-    """What escaped, and the last of our lines that it came through."""
+    """Return the exception's type and message, and the last line of swarmsim's code in its traceback."""
     frames = [
-        f for one in _copies(error) for f in traceback.extract_tb(one.__traceback__) if f.filename.startswith(OURS)
+        frame
+        for copy in _copies(error)
+        for frame in traceback.extract_tb(copy.__traceback__)
+        if frame.filename.startswith(OURS)
     ]
-    where = ""
+    location = ""
     if frames:
-        where = f" at {Path(frames[-1].filename).relative_to(PACKAGE.parent).as_posix()}:{frames[-1].lineno}"
+        location = f" at {Path(frames[-1].filename).relative_to(PACKAGE.parent).as_posix()}:{frames[-1].lineno}"
     text = str(error).split("\n")[0]
-    return f"{type(error).__name__}{f': {text}' if text else ''}{where}"
+    return f"{type(error).__name__}{f': {text}' if text else ''}{location}"
 
 
 def _copies(error: BaseException) -> Iterator[BaseException]:
-    """The error, then what it is a copy of, back to the first: SimPy copies what escapes from a process, and only the
-    first one knows the line. An error of another kind, in whose handling this one came up, happened elsewhere.
+    """Yield the error, followed by the chain of exceptions that it was copied from.
+
+    SimPy copies an exception that escapes from a process, and only the original has the right traceback. The chain ends
+    at an exception with another type or other arguments, because that one was raised elsewhere.
     """
-    one: BaseException | None = error
-    while one is not None and (type(one), one.args) == (type(error), error.args):
-        yield one
-        one = one.__cause__ or one.__context__
+    current: BaseException | None = error
+    while current is not None and (type(current), current.args) == (type(error), error.args):
+        yield current
+        current = current.__cause__ or current.__context__

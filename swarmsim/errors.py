@@ -1,7 +1,8 @@
-"""The mistakes a user can make, apart from bugs of ours (assertions) and failed checks (results).
+"""Defines the errors for users' mistakes and refused requests, and helpers that format error messages.
 
-Three ways to stop are three exits (docs/running.md#exit-codes): a failed or undecided check is 1, a mistake of
-the user (everything in this file) is 2, and anything else that escapes is a bug in swarmsim, 3.
+The exit code depends on the kind of problem (docs/running.md#exit-codes): 1 for a failed or undecided check, which is
+a result and not an exception; 2 for a user's mistake (`SwarmsimError`); and 3 for any other uncaught exception, such
+as a failed assertion, which is a bug in swarmsim.
 """
 
 from __future__ import annotations
@@ -14,65 +15,65 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-#: What Docker's client says of an engine that is not there.
+#: The Docker client's message when it cannot reach the engine.
 NO_DAEMON = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
 
-#: What a service for managers says to who has another certificate (SwarmKit ca/auth.go).
+#: The error when a node without a manager's certificate calls a manager-only service (SwarmKit ca/auth.go).
 NOT_A_MANAGER = "Permission denied: remote certificate not part of OUs: [swarm-manager]"
 
 
-#: Characters that a terminal obeys and that XML forbids; line ends and tabs may stay.
+#: Characters that a terminal interprets or that XML forbids. Newlines and tabs are allowed.
 _CONTROL = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]")
 
 
 def printable(text: str) -> str:
-    """A user's text for a terminal, a figure or an XML file: control characters are spelt, `\\x1b`."""
-    return _CONTROL.sub(lambda found: found[0].encode("unicode_escape", "surrogatepass").decode("ascii"), text)
+    """Escape control characters, so that a user's text is safe in a terminal, a figure or an XML file."""
+    return _CONTROL.sub(lambda match: match[0].encode("unicode_escape", "surrogatepass").decode("ascii"), text)
 
 
 def spreadsheet_text(cell: str) -> str:
-    """A user's text for a CSV cell: an apostrophe goes before what a spreadsheet would evaluate as a formula.
+    """Escape a user's text for a CSV cell, by putting an apostrophe before anything that looks like a formula.
 
-    Some spreadsheets split cells at semicolons, so a formula could also begin after one.
+    Some spreadsheets split cells at semicolons, so a formula could also start after a semicolon.
     """
     return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell)
 
 
 def shell_word(text: str) -> str:
-    """One argument of a printed command. Control characters need `$'…'`, which bash and zsh read."""
+    """Quote one argument of a printed command. Control characters need `$'…'`, which bash and zsh support."""
     if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:
         return shlex.quote(text)
     escapes = {"\n": "\\n", "\t": "\\t", "\\": "\\\\", "'": "\\'"}
-    escapes |= {one: "".join(f"\\x{byte:02x}" for byte in _utf8(one)) for one in _CONTROL.findall(text)}
-    return "$'" + "".join(escapes.get(one, one) for one in text) + "'"
+    escapes |= {char: "".join(f"\\x{byte:02x}" for byte in _utf8(char)) for char in _CONTROL.findall(text)}
+    return "$'" + "".join(escapes.get(char, char) for char in text) + "'"
 
 
 def _utf8(character: str) -> bytes:
-    """Python keeps the bytes of a file name that are not UTF-8 as surrogates."""
+    """Encode a character. Python represents the bytes of a file name that are not valid UTF-8 as surrogates."""
     return character.encode("utf-8", "surrogateescape" if "\udc80" <= character <= "\udcff" else "surrogatepass")
 
 
 def shell_path(path: str) -> str:
-    """A file as an argument of a printed command, where a leading dash would make it an option."""
+    """Quote a path for a printed command, making sure that a leading dash is not read as an option."""
     return shell_word(f"./{path}" if path.startswith("-") and path != "-" else path)
 
 
-#: What an engine says whose manager waits for the unlock key (moby daemon/cluster/errors.go).
+#: The engine's error while its manager is waiting for the unlock key (moby daemon/cluster/errors.go).
 LOCKED = (
     'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.'
 )
-#: And one whose node's certificate is over.
+#: The engine's error when its node's certificate has expired.
 EXPIRED = "Swarm certificates have expired. To replace them, leave the swarm and join again."
 
 
 class SwarmsimError(Exception):
-    """A mistake that the user can mend: shown as one line, without a traceback, exit code 2."""
+    """A mistake that the user can fix. It is printed as one line without a traceback, and the exit code is 2."""
 
 
-def needs_extra(what: str, error: ModuleNotFoundError, extra: str) -> str:
-    """The message for a library that only an extra installs."""
+def needs_extra(feature: str, error: ModuleNotFoundError, extra: str) -> str:
+    """Return the error message for a missing library that is installed by the optional dependency group `extra`."""
     package = f"'/path/to/swarmsim[{extra}]'"
-    return f"{what} needs {error.name}; run pip install {package}, or with uv: uv tool install --force {package}"
+    return f"{feature} needs {error.name}; run pip install {package}, or with uv: uv tool install --force {package}"
 
 
 def import_pandas() -> Any:
@@ -85,9 +86,9 @@ def import_pandas() -> Any:
 
 @dataclass(frozen=True, order=True)
 class Problem:
-    """One thing that is wrong in a file: `FILE:LINE: what is wrong; what to write`.
+    """One mistake in a file, printed as `FILE:LINE: the mistake; how to fix it`.
 
-    `line` is 1-based; 0 means that the problem belongs to the file as a whole.
+    `line` is 1-based. It is 0 if the problem concerns the whole file.
     """
 
     file: str
@@ -95,12 +96,12 @@ class Problem:
     text: str
 
     def __str__(self) -> str:
-        where = f"{self.file}:{self.line}" if self.line else self.file
-        return f"{where}: {self.text}"
+        location = f"{self.file}:{self.line}" if self.line else self.file
+        return f"{location}: {self.text}"
 
 
 def said(value: Any) -> str:
-    """A value as the user wrote it, in a few words."""
+    """Describe a value from a user's file briefly, for an error message."""
     if value is None:
         return "nothing"
     if isinstance(value, bool):
@@ -114,13 +115,13 @@ def said(value: Any) -> str:
 
 
 def quoted_number(value: Any) -> str:
-    """The error for a number that was put in quotes; "" for any other value."""
+    """Return the error message for a number that was written in quotes, or "" for any other value."""
     is_quoted = isinstance(value, str) and re.fullmatch(r"\d+(\.\d+)?", value)
     return f'"{value}" is a string; write {value} without quotes' if is_quoted else ""
 
 
 class ScenarioError(SwarmsimError):
-    """A scenario or stack file cannot be used. Holds every `Problem` found, in order of lines."""
+    """An invalid scenario or stack file. It lists every `Problem` in the file, ordered by line."""
 
     def __init__(self, problems: list[Problem]) -> None:
         assert problems, "a ScenarioError needs at least one problem"
@@ -129,16 +130,16 @@ class ScenarioError(SwarmsimError):
 
 
 class ApiError(Exception):
-    """A gRPC status that one machine answers another with: `rpc error: code = <code> desc = <text>`.
+    """A gRPC error status that one machine returns to another.
 
-    Not a user's mistake by itself: an operator's step that is refused is a fact of the run (the check
-    *timeline* judges it). SwarmKit: google.golang.org/grpc/status as used by manager/controlapi.
+    This is not necessarily a user's mistake: a refused step is part of the run, and the `timeline` check judges it.
+    Follows google.golang.org/grpc/status as used by SwarmKit's manager/controlapi.
 
-    What Docker prints depends on who refuses:
+    Docker's output depends on which layer refuses the request:
 
     - SwarmKit (`ApiError`): `Error response from daemon: rpc error: code = <code> desc = <text>`
-    - the engine itself (`EngineError`): `Error response from daemon: <text>`
-    - the client itself (`ClientError`): `<text>`
+    - the engine (`EngineError`): `Error response from daemon: <text>`
+    - the client (`ClientError`): `<text>`
     """
 
     def __init__(self, code: str, text: str) -> None:
@@ -148,12 +149,12 @@ class ApiError(Exception):
 
     @property
     def printed(self) -> str:
-        """What Docker's client prints when its command fails with this error."""
+        """The message that Docker's client prints when a command fails with this error."""
         return f"Error response from daemon: {self}"
 
 
 class EngineError(ApiError):
-    """An engine refuses a command by itself, without a status of gRPC (moby daemon/cluster/errors.go, helpers.go)."""
+    """An error from the engine itself, which has no gRPC status (moby daemon/cluster/errors.go, helpers.go)."""
 
     def __init__(self, text: str, code: str = "Unavailable") -> None:
         super().__init__(code, text)
@@ -161,7 +162,7 @@ class EngineError(ApiError):
 
 
 class ClientError(ApiError):
-    """Docker's client refuses a command by itself, or says what it thinks of an answer."""
+    """An error from Docker's client, which either refused a command or found a problem in the response."""
 
     def __init__(self, text: str, code: str = "Unknown") -> None:
         super().__init__(code, text)
@@ -173,7 +174,7 @@ class ClientError(ApiError):
 
 
 def dial_error(error: ApiError, host: str) -> ApiError:
-    """A call that found nobody at `host`, in the words of gRPC; any other error as it is."""
+    """Convert a failure to connect to `host` into gRPC's dial error. Other errors are returned unchanged."""
     if error.code != "Unavailable" or not error.text.endswith(("is not running", "refused the connection")):
         return error
     reason = f"dial tcp {host}:2377: connect: connection refused"
@@ -181,7 +182,7 @@ def dial_error(error: ApiError, host: str) -> ApiError:
 
 
 class LeadershipLost(ApiError):
-    """A proposal was cancelled because its manager lost leadership. It may commit all the same.
+    """The error for a proposal that was cancelled because its manager lost leadership. It may still be committed.
 
     SwarmKit manager/state/raft/raft.go, `ErrLostLeadership`.
     """
@@ -191,39 +192,40 @@ class LeadershipLost(ApiError):
 
 
 class Panic(AssertionError):
-    """Software found its own state impossible and ended its whole process, as Go's `panic` does.
+    """The equivalent of Go's `panic`: simulated software detected an impossible state, and its process ends.
 
-    The Raft core raises it where etcd/raft panics over a log that is not what was promised. On a host whose disk keeps
-    its promises and whose rules are all in force that is a bug of ours; else it is a fact of the run
-    (`sim.host.Host.panic`).
+    The Raft core raises it where etcd/raft panics over an inconsistent log. If the host's disk is reliable and no rule
+    is disabled, a panic is a bug in swarmsim. Otherwise it is an event of the run (`sim.host.Host.panic`).
     """
 
 
 class ComponentError(SwarmsimError):
-    """A component of the user's is wrong, or an error came out of it: the problem is in the user's own file."""
+    """An error in a user's component, which is invalid or raised an exception. It points to the user's source file."""
 
     def __init__(self, problem: Problem) -> None:
         super().__init__(problem)  # SimPy copies an exception from its arguments
         self.problem = problem
 
     @classmethod
-    def at(cls, thing: Any, text: str) -> ComponentError:
-        """`thing` is the class or the method that is to be mended."""
-        thing = inspect.unwrap(thing)
+    def at(cls, definition: Any, text: str) -> ComponentError:
+        """Create an error that points to the source line of `definition`, which is a class or a method."""
+        definition = inspect.unwrap(definition)
         try:
-            return cls(Problem(from_here(inspect.getsourcefile(thing) or ""), inspect.getsourcelines(thing)[1], text))
-        except (OSError, TypeError):  # it was written at a prompt
-            return cls(Problem(getattr(thing, "__qualname__", repr(thing)), 0, text))
+            return cls(
+                Problem(from_here(inspect.getsourcefile(definition) or ""), inspect.getsourcelines(definition)[1], text)
+            )
+        except (OSError, TypeError):  # defined at an interactive prompt
+            return cls(Problem(getattr(definition, "__qualname__", repr(definition)), 0, text))
 
 
 def from_here(file: str) -> str:
-    """A path as one would write it in the folder where the command runs."""
-    shown = relative(file, os.curdir)
-    return file if shown.startswith(os.pardir) else shown
+    """Return the path relative to the working directory, or unchanged if the file is outside that directory."""
+    path = relative(file, os.curdir)
+    return file if path.startswith(os.pardir) else path
 
 
 def relative(file: str, folder: str | os.PathLike[str]) -> str:
-    """The path from `folder` to `file`, with `/` on every platform; the absolute path if there is no relative one."""
+    """Return the path from `folder` to `file` with forward slashes, or the absolute path if none is relative."""
     try:
         path = os.path.relpath(file, folder)
     except ValueError:  # on Windows, they are on different drives

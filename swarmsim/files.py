@@ -1,6 +1,6 @@
-"""The user's files: which ones a command has read, what kind a file is, and how one is replaced atomically.
+"""Tracks the files that a command reads, recognizes swarmsim's output files, and replaces files atomically.
 
-Every reader of user input calls `note_input`, so `commands/output.py` can refuse to write over any of them.
+All code that reads user input calls `note_input`, so that `commands/output.py` can refuse to overwrite an input.
 """
 
 from __future__ import annotations
@@ -25,13 +25,12 @@ _trackers: ContextVar[tuple[dict[str, None], ...]] = ContextVar("trackers", defa
 
 
 def is_yaml(name: str) -> bool:
-    """By its extension, in upper or lower case."""
     return name.lower().endswith((".yaml", ".yml"))
 
 
 @contextmanager
 def tracking_inputs() -> Iterator[Collection[str]]:
-    """Yields the paths that are read inside the block, in order. A command is one such block, and blocks may nest."""
+    """Collect the paths that are read inside the block, in order. Each command is one block, and blocks may nest."""
     paths: dict[str, None] = {}
     token = _trackers.set((*_trackers.get(), paths))
     try:
@@ -41,28 +40,31 @@ def tracking_inputs() -> Iterator[Collection[str]]:
 
 
 def note_input(path: str | os.PathLike[str]) -> None:
-    """Record that the running command reads this file. The file need not exist, and `-` is the standard input."""
+    """Record that the current command reads this file. The file need not exist, and `-` means standard input."""
     for paths in _trackers.get():
         paths[os.fspath(path)] = None
 
 
 def input_at(path: str) -> str | None:
-    """The input that is the same file as `path`, under any name. Imported modules count, so components do."""
+    """Return the name of the input that is the same file as `path`, or None.
+
+    Imported modules count as inputs, which protects the source files of users' components.
+    """
     modules = (getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values()))
-    wanted = os.stat(path)
+    target_stat = os.stat(path)
     for name in itertools.chain(*_trackers.get(), modules):
         with suppress(OSError, ValueError, TypeError):
-            if os.path.samestat(wanted, os.fstat(0) if name == "-" else os.stat(name or "")):
+            if os.path.samestat(target_stat, os.fstat(0) if name == "-" else os.stat(name or "")):
                 return str(name)
     return None
 
 
 def encoding_of(start: bytes) -> str:
-    """The encoding of a text file with these first bytes. PowerShell redirects output as UTF-16."""
+    """Return the encoding of a text file that starts with these bytes. PowerShell redirects output as UTF-16."""
     return "utf-16" if start.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
 
 
-#: The kinds of files that swarmsim writes besides scenarios, as messages name them.
+#: The kinds of files that swarmsim writes, other than scenarios, with their descriptions for error messages.
 KINDS = {
     "trace": "a trace written by --trace",
     "recording": "a recording written by --record",
@@ -81,7 +83,7 @@ _BEGINNINGS = {
 
 
 def output_kind(text: str) -> str | None:
-    """Which of `KINDS` a file with this beginning is, if any."""
+    """Return the key in `OUTPUT_KINDS` for a file that starts with `text`, or None if it is not such a file."""
     start = text[:4096].lstrip()
     return next((kind for kind, pattern in _BEGINNINGS.items() if re.match(pattern, start)), None)
 
@@ -91,7 +93,7 @@ def is_standard_output(path: str | None) -> bool:
 
 
 def is_stream(path: str | os.PathLike[str]) -> bool:
-    """Whether `path` is a pipe, a device, an open descriptor or GitHub's step summary.
+    """Return whether `path` is a pipe, a device, an open descriptor or GitHub's step summary.
 
     These are appended to and never replaced.
     """
@@ -106,7 +108,7 @@ _DESCRIPTORS = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/self/fd/")
 
 
 def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
-    """Write a file atomically: after an error or Ctrl-C, the earlier content is still there.
+    """Write a file atomically, so that an error or Ctrl-C leaves the previous content intact.
 
     A symbolic link is followed, and the permissions of an existing file are kept.
     """
@@ -119,7 +121,7 @@ def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
     temporary = target.with_name(f".swarmsim-{os.urandom(6).hex()}.tmp")
     try:
         with open(temporary, "xb") as out:
-            with suppress(OSError):  # there is no earlier file, or the file system has no permissions
+            with suppress(OSError):  # the file is new, or the file system does not support permissions
                 shutil.copymode(target, temporary)
             write_chunks(out, chunks)
             out.flush()
@@ -135,7 +137,10 @@ def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
 
 
 def _open_stream(path: str | os.PathLike[str]) -> BinaryIO:
-    """Reuse stdout or stderr: opened again, a redirected file would be overwritten by what is printed next."""
+    """Open a stream for appending, reusing stdout or stderr if it is the same file.
+
+    If a redirected file were opened a second time, later printed output would overwrite what we write.
+    """
     for descriptor in (1, 2):
         with suppress(OSError):
             if os.path.samestat(os.stat(path), os.fstat(descriptor)):

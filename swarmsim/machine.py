@@ -1,30 +1,34 @@
-"""The contract between software and the world. Everybody reads this page first.
+"""Defines the interface between protocol code and the simulated world. Read this file first.
 
-A *machine* is a piece of Docker's software (a Raft node, a scheduler, an agent): a plain object that takes
-stimuli and gives effects through an `Outbox`. It knows no SimPy, no clock but `out.now`, no dice but
-`out.rng`. One driver (`sim.driver`) owns each machine and makes its effects happen.
+A *machine* is one part of Docker (a Raft node, a scheduler, an agent), written as a state machine without I/O. It
+receives *stimuli* as method calls and requests *effects* through an `Outbox`. A machine does not use SimPy: its only
+clock is `out.now`, and its only randomness is `out.rng`. Each machine has a driver (`sim.driver`), which delivers the
+stimuli and performs the effects.
 
-Stimuli are method calls; each may return a generator (a handler that waits):
+The methods that receive stimuli are called *handlers*. A handler that needs to wait is a generator.
 
-    on_start(saved, out)          the machine begins; `saved` is what its disk holds (key -> value)
+    on_start(saved, out)          the machine starts; `saved` is the content of its disk (key -> value)
     on_message(src, message, out) a message arrived
-    on_call(call, out)            a request arrived: answer with `out.reply(call, x)` or `out.fail(call, err)`
-    on_timer(name, out)           a timer rang
-    on_lost(node, out)            connections to `node` were reset
+    on_call(call, out)            a request arrived; answer with `out.reply(call, x)` or `out.fail(call, err)`
+    on_timer(name, out)           a timer fired
+    on_lost(node, out)            the connections to `node` were reset
 
-Effects that do not wait happen at once, in order: `send`, `reply`, `fail`, `set_timer`, `cancel_timer`,
-`save`, `emit`, `start`, `spawn`, `halt`. Effects that wait are yielded, and the handler is resumed with the result:
+Some effects happen immediately and in order: `send`, `reply`, `fail`, `set_timer`, `cancel_timer`, `save`, `emit`,
+`start`, `spawn` and `halt`. The others take time. A handler yields them, and is resumed with the result:
 
     def on_call(self, call, out):
         service = yield out.update(lambda tx: tx.create(...))    # waits for the commit
-        out.reply(call, service)                                 # so this is sent after it
+        out.reply(call, service)                                 # sent only after the commit
 
-Two rules make it sound. *Order is meaning*: what stands after a `yield out.persist(...)` happens when the disk has it,
-so a crash in between loses the answer, as it should. *A handler runs alone until it waits*: while the main handler
-waits, the machine's inbox stays closed. A handler begun with `out.start(...)` waits beside the others. Exceptions come
-out of the `yield`: `ApiError` (also `LeadershipLost`) from `update` and `call`, `DiskFull` from `persist`.
+Machines can rely on two rules:
 
-A test drives a machine by hand with `RecordingOutbox`.
+- Effects happen in program order. The code after `yield out.persist(...)` runs only when the write is durable, so a
+  crash during the write also prevents the reply.
+- A handler is never interrupted until it waits, and the machine gets no new stimuli while its main handler waits. To
+  wait concurrently with other handlers, start a handler with `out.start(...)`.
+
+Errors are raised at the `yield`: `ApiError` (including `LeadershipLost`) by `update` and `call`, and `DiskFull` by
+`persist`. To test a machine without a simulation, call its handlers with a `RecordingOutbox`.
 """
 
 from __future__ import annotations
@@ -34,7 +38,7 @@ from enum import Enum
 from random import Random
 from typing import Any, NamedTuple
 
-from .api.values import Micros as Micros  # noqa: PLC0414 - for all who read this page
+from .api.values import Micros as Micros  # noqa: PLC0414  # re-exported for machines
 
 SECOND: Micros = 1_000_000
 MILLISECOND: Micros = 1_000
@@ -43,7 +47,7 @@ Handler = Generator[Any, Any, Any] | None
 
 
 class Address(NamedTuple):
-    """Where a machine lives: `m1/raft`, `w3/agent`. `node` is the host's name."""
+    """The address of a machine, such as `m1/raft` or `w3/agent`. `node` is the name of its host."""
 
     node: str
     machine: str
@@ -53,12 +57,16 @@ class Address(NamedTuple):
 
 
 class Transport(Enum):
-    """`STREAM`: gRPC over TCP with mutual TLS (in order, resent, may be reset). `DATAGRAM`: UDP (gossip).
+    """The way in which a message travels over the network.
 
-    A `STREAM` message uses a connection that the sender opened, a `REPLY` one that the receiver opened. A firewall
-    tells them apart: a reply comes from Docker's port and does not go to it. The answer to a call is always a reply.
-
-    `ASIDE`: no packet of a real swarm, but a word of the simulation. No fault befalls it, and it holds up nothing.
+    - `STREAM`: gRPC over TCP with mutual TLS (ordered, retransmitted, may be reset), on a connection that the sender
+      opened.
+    - `REPLY`: like `STREAM`, but on a connection that the receiver opened, as for every response to a call. A firewall
+      can
+      distinguish the two, because a reply comes from Docker's port instead of going to it.
+    - `DATAGRAM`: UDP, used by gossip.
+    - `OUT_OF_BAND`: the simulator's own signal, not a real packet. It is unaffected by faults and delays no other
+      message.
     """
 
     STREAM = "stream"
@@ -74,48 +82,50 @@ ASIDE = Transport.ASIDE
 
 
 class Call(NamedTuple):
-    """A request that awaits an answer. `deadline`: when the caller gives up (absolute micros).
-
-    `service` is the machine that was addressed: a manager's proxy serves calls for machines that do not run there.
-    `certificate`: the caller's (`ca.access.Credentials`), None if its node has none.
-    """
+    """An incoming request that the machine must answer."""
 
     src: Address
     id: int
     request: Any
+    #: The absolute time at which the caller gives up.
     deadline: Micros
+    #: The machine that was addressed. A manager's proxy also serves calls for machines that run on another host.
     service: str
+    #: The caller's `ca.access.Credentials`, or None if its node has no certificate.
     certificate: Any = None
 
 
 class DiskFull(Exception):
-    """No space left on the device: comes out of the `yield` of a `persist`."""
+    """The error that `yield out.persist(...)` raises when the disk has no space left."""
 
     def __init__(self) -> None:
         super().__init__("no space left on device")
 
 
 class Torn(NamedTuple):
-    """Stands on a disk for a value of which only the beginning was written when the power went."""
+    """A value on disk that was only partly written when the power failed."""
 
     value: Any
 
 
 class Garbled(NamedTuple):
-    """Stands on a disk for a value that is not what was written there any more."""
+    """A value on disk that was corrupted after it was written."""
 
     value: Any
 
 
-# Effects that wait. A handler yields them; drivers know how to perform them.
+# Effects that take time. A handler yields them, and its driver performs them.
 class Persist(NamedTuple):
-    """Write key -> value (None deletes) to this machine's disk and wait until it is durable."""
+    """An effect that writes to this machine's disk and waits until the write is durable. None deletes a key."""
 
     writes: Mapping[Any, Any]
 
 
 class Request(NamedTuple):
-    """Send a request and wait for the answer; raises `ApiError` (Unavailable, DeadlineExceeded, the callee's)."""
+    """An effect that sends a request and waits for the response.
+
+    Raises `ApiError`: Unavailable, DeadlineExceeded, or the callee's error.
+    """
 
     dst: Address
     request: Any
@@ -123,22 +133,22 @@ class Request(NamedTuple):
 
 
 class Update(NamedTuple):
-    """Run `change(tx)` as one store transaction and wait for its commit; the result is what `change` gave."""
+    """An effect that runs `change(tx)` as one store transaction, waits for the commit and returns its result."""
 
     change: Callable[[Any], Any]
 
 
 class Batch(NamedTuple):
-    """Run each of `changes` in order, packed into transactions of at most 200 changes (memory.go `Batch`).
+    """An effect that runs `changes` in order, in transactions of at most 200 changes (memory.go `Batch`).
 
-    The result is a list with, for each change, None or the exception that it raised.
+    The result is a list with one item per change: None, or the exception that the change raised.
     """
 
     changes: list[Callable[[Any], Any]]
 
 
 class Execute(NamedTuple):
-    """Ask the node's container engine (or another performer registered by `node.body`) to do something."""
+    """An effect that sends a command to the node's container engine, or to another executor set up by `node.body`."""
 
     command: Any
 
@@ -148,7 +158,7 @@ class Sleep(NamedTuple):
 
 
 class Machine:
-    """Base of all machines; a stimulus that a machine does not care for is ignored."""
+    """The base class of all machines. By default, starts, stops and lost connections are ignored."""
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         return None
@@ -166,30 +176,30 @@ class Machine:
         return None
 
     def on_stop(self, out: Outbox) -> None:
-        """Told just before the machine is halted in good order (not when its host crashes)."""
+        """Handle an orderly shutdown, just before the machine is halted. Not called when the host crashes."""
 
 
 class Outbox:
-    """What a machine may do. The driver's implementation is `sim.driver.DriverOutbox`."""
+    """The effects that a machine can request. In a simulation, the implementation is `sim.driver.DriverOutbox`."""
 
     now: Micros
     """The host's clock."""
     cause: int
-    """`seq` of the latest recorded event in the chain that led here; emitted events and messages carry it."""
+    """The `seq` of the trace event that led to the current effect. Emitted events and sent messages carry it."""
     rng: Random
     """This machine's own random stream."""
     address: Address
 
-    # -- effects that happen at once --
+    # -- effects that happen immediately --
     def send(self, dst: Address, message: Any, transport: Transport = STREAM) -> None:
-        """Send and forget. Nothing tells the sender that it was lost."""
+        """Send a message without waiting. The sender is not notified if the message is lost."""
         raise NotImplementedError
 
     def acknowledge(self, dst: Address, message: Any) -> None:
-        """Send a reply on the connection that `dst` opened. A Raft group by itself has no connections, so none."""
+        """Send a reply on the connection that `dst` opened. Raft-only clusters have no connections, and skip it."""
 
     def tell(self, machine: str, message: Any) -> None:
-        """Send to a machine of this host if it runs; else nothing happens."""
+        """Send a message to another machine on this host. Does nothing if that machine is not running."""
         raise NotImplementedError
 
     def reply(self, call: Call, response: Any) -> None:
@@ -199,61 +209,64 @@ class Outbox:
         raise NotImplementedError
 
     def set_timer(self, name: Any, delay: Micros, awaits: str | None = None) -> None:
-        """Ring `name` after `delay`; setting it again moves it. `awaits` names the node whose silence it measures."""
+        """Fire the timer `name` after `delay`, replacing any earlier timer with that name.
+
+        If the timer is a timeout for a message from another node, `awaits` is that node's name.
+        """
         raise NotImplementedError
 
     def cancel_timer(self, name: Any) -> None:
         raise NotImplementedError
 
     def emit(self, event: Any) -> int:
-        """Record a fact; returns its `seq`, which becomes `cause` for what follows in this handler."""
+        """Record an event in the trace and return its `seq`, which becomes the `cause` of later effects."""
         raise NotImplementedError
 
     def count(self, kind: str) -> None:
-        """Count something too frequent to record."""
+        """Increment the counter `kind`. Use this for events that are too frequent to record in the trace."""
         raise NotImplementedError
 
     def start(self, handler: Handler) -> None:
-        """Carry `handler` beside the others."""
+        """Run `handler` concurrently with the machine's other handlers."""
         raise NotImplementedError
 
     def spawn(self, name: str, machine: Machine, saved: Mapping[Any, Any] | None = None) -> None:
-        """Start another machine on this host (a manager's leader-only components)."""
+        """Start another machine on this host, such as one of a manager's leader-only components."""
         raise NotImplementedError
 
     def halt(self, name: str) -> None:
-        """Stop a machine of this host; handlers of it that wait are closed."""
+        """Stop a machine on this host, and close its waiting handlers."""
         raise NotImplementedError
 
     def save(self, writes: Mapping[Any, Any]) -> None:
-        """Write to this machine's disk without waiting: a small database whose syncs are not modelled in time."""
+        """Write to this machine's disk without waiting. This models a small database whose syncs take no time."""
         raise NotImplementedError
 
     def blame(self, node: str, since: Micros) -> None:
-        """Set `cause` to the event that silenced `node` (crash, fault, dropped message) since then, if any."""
+        """Set `cause` to the crash, fault or dropped message that silenced `node` after `since`, if there is one."""
         raise NotImplementedError
 
     def quiet(self, *nodes: str) -> bool:
-        """Are this host and `nodes` up, and all ways between them free of faults, so that an exchange must succeed?
+        """Return whether this host and `nodes` are up with no network faults between them, so that no message can fail.
 
-        Machines skip healthy heartbeats and probes while it is so; the network tells them `Disturbed` when it may
-        be so no longer. Always False in a run with `probes: exact`.
+        While this is true, machines skip heartbeats and probes. The network sends them `Disturbed` when it may have
+        become false. Always False in a run with `probes: exact`.
         """
         raise NotImplementedError
 
     def can_send(self, node: str) -> bool:
-        """False while the connection of this manager to the one on `node` is down, and a message has failed."""
+        """Return False while this manager's connection to the manager on `node` is down and a message has failed."""
         return True
 
     def unwell(self) -> Collection[str] | None:
-        """The hosts that `quiet` does not vouch for, of all that there are; None when it vouches for none."""
+        """Return all hosts for which `quiet` is false, or None if it is false for every host."""
         raise NotImplementedError
 
     def stream(self, name: str) -> Random:
-        """A fresh random stream of that name; two machines that ask for one name draw the same numbers."""
+        """Return a new random stream. Machines that pass the same name get the same numbers."""
         raise NotImplementedError
 
-    # -- effects that wait: yield what these return --
+    # -- effects that take time: yield the return value --
     def persist(self, writes: Mapping[Any, Any]) -> Persist:
         return Persist(writes)
 
@@ -274,13 +287,13 @@ class Outbox:
 
 
 class Disturbed(NamedTuple):
-    """Message to machines that sleep while all is quiet: a rule, a host or a queue has changed."""
+    """A message to machines that are skipping heartbeats: a network rule, a host or a queue has changed."""
 
-    node: str  # "" when it concerns all
+    node: str  # empty if all nodes are affected
 
 
 class RecordingOutbox(Outbox):
-    """A fake for tests of one machine: what it did, in order, in `effects`."""
+    """A fake `Outbox` for testing a single machine. It records effects, in order, instead of performing them."""
 
     def __init__(self, address: Address = Address("m1", "test"), now: Micros = 0, seed: int = 0) -> None:  # noqa: B008
         self.address = address
