@@ -1,17 +1,15 @@
-"""The Raft core with rules switched off, to see what each rule is for.
+"""Disables individual rules of the Raft core, to show what each rule is for.
 
-    from swarmsim.raft.ablation import RULES, core
+    from swarmsim.raft.ablation import RULES, node_class
 
-    careless = core(["one-vote"])            # a class like RawNode, without that rule
-    print(RULES["one-vote"].protects)        # what breaks, and which property of Figure 3 with it
+    modified = node_class(["one-vote"])      # a subclass of RawNode without that rule
+    print(RULES["one-vote"].protects)        # why the rule is needed
 
-A rule of the paper is one method of RawNode; here stands, for each that can be switched off, a class that overrides
-it with what a server would do that had never heard of the rule. The core itself has no switch. `RULES` says what
-each rule protects and what is lost without it; `tests/raft/test_ablation.py` holds a schedule for every one of them
-in which that happens, and in which the whole core keeps its promise.
+Each rule is one method of RawNode, and this module has a subclass that overrides it with naive behaviour, so the core
+needs no flags. `RULES` lists the purpose of each rule, and the property that fails without it (most are from Figure 3
+of the Raft paper). For each rule, `tests/raft/test_ablation.py` has a schedule that fails only if the rule is disabled.
 
-The first rules are Figure 2's, the next those of sections 5.4 to 8 and the thesis, the last keep the cluster alive
-rather than correct.
+The rules of Figure 2 come first, then those of sections 5.4 to 8 and Ongaro's thesis, and then the liveness rules.
 """
 
 from __future__ import annotations
@@ -43,7 +41,7 @@ from swarmsim.raft.state import FOLLOWER
 START = HardState()
 
 
-# -- Figure 2: state that survives, and terms --
+# -- Figure 2: persistent state and terms --
 class ForgetsVote(RawNode):
     __slots__ = ()
 
@@ -59,7 +57,7 @@ class ForgetsVote(RawNode):
 
 
 class ForgetsTerm(RawNode):
-    """Neither term nor vote: it begins in the term of its snapshot."""
+    """A server that loses its term and vote when it restarts, and starts in the term of its snapshot."""
 
     __slots__ = ()
 
@@ -76,7 +74,7 @@ class ForgetsTerm(RawNode):
 
 
 class ForgetsLog(RawNode):
-    """All but the snapshot."""
+    """A server that loses its log when it restarts, and keeps only its snapshot."""
 
     __slots__ = ()
 
@@ -100,7 +98,7 @@ class AnswersBeforeWriting(RawNode):
 
 
 class KeepsRoleInHigherTerm(RawNode):
-    """It takes over the term, but a leader or candidate stays what it is."""
+    """A server that adopts a higher term, but remains leader or candidate."""
 
     __slots__ = ()
 
@@ -135,7 +133,7 @@ class VotesForAnyLog(RawNode):
 
 
 class AppendsAnywhere(RawNode):
-    """It only refuses what would leave a hole, which no log can hold."""
+    """A server that skips the log matching check, and rejects only entries that would leave a gap."""
 
     __slots__ = ()
 
@@ -144,7 +142,7 @@ class AppendsAnywhere(RawNode):
 
 
 class AlwaysCuts(RawNode):
-    """AppendEntries rule 3 read carelessly: the log ends with what the message brings, however old it is."""
+    """A server that misreads AppendEntries rule 3: it truncates its log after every message, even a delayed one."""
 
     __slots__ = ()
 
@@ -153,7 +151,7 @@ class AlwaysCuts(RawNode):
 
 
 class CommitsWhatLeaderCommits(RawNode):
-    """min(leaderCommit, own last index): what lies beyond the new entries is taken for the leader's."""
+    """A server that commits up to min(leaderCommit, its last index), assuming that its whole log matches."""
 
     __slots__ = ()
 
@@ -162,7 +160,7 @@ class CommitsWhatLeaderCommits(RawNode):
 
 
 class HeartbeatsWithAnyCommit(RawNode):
-    """The leader tells its whole commit index, and a follower believes it as far as its log goes."""
+    """A server whose heartbeats carry the full commit index, which followers accept up to the end of their logs."""
 
     __slots__ = ()
 
@@ -182,7 +180,7 @@ class CommitsOldTerms(RawNode):
 
 
 class CountsNewMajority(RawNode):
-    """In a joint configuration C_new decides alone."""
+    """A server that needs only a majority of C_new in a joint configuration."""
 
     __slots__ = ()
 
@@ -202,7 +200,7 @@ class AnyNumber(Changer):
 
 
 class ChangesManyAtOnce(RawNode):
-    """Each server goes from C_old to C_new in one step, however many voters that changes."""
+    """A server that goes from C_old to C_new in one step, regardless of how many voters change."""
 
     __slots__ = ()
 
@@ -253,7 +251,7 @@ class ReadsBeforeOwnCommit(RawNode):
         return True
 
 
-# -- staying alive --
+# -- liveness --
 class FixedTimeouts(RawNode):
     __slots__ = ()
 
@@ -265,7 +263,7 @@ class BeginsTermWithNothing(RawNode):
     __slots__ = ()
 
     def open_term(self) -> None:
-        """No entry of its own: the leader waits for a client to send one."""
+        """Do not append an empty entry. The term has no entry until a client proposes one."""
 
 
 class NeverChecksQuorum(RawNode):
@@ -290,11 +288,14 @@ class VotesInLease(RawNode):
 
 
 class Rule(NamedTuple):
-    """`override` is the class without the rule, `breaks` the property that goes with it, `where` to read of it."""
+    """A rule of Raft that can be disabled."""
 
+    #: The subclass that lacks the rule.
     override: type[RawNode]
+    #: The rule's source in the paper, the thesis or etcd.
     where: str
     protects: str
+    #: The property that fails without the rule.
     breaks: str
 
 
@@ -465,17 +466,17 @@ RULES: dict[str, Rule] = {
         STABILITY,
     ),
 }
-"""Every rule that can be switched off, by name."""
+"""Every rule that can be disabled, by name."""
 
 
-#: A rule that is off, by its name, or a class that differs from RawNode.
+#: A difference from RawNode: the name of a disabled rule, or a subclass.
 Difference = str | type[RawNode]
 
 
 def core(differences: Iterable[Difference] = ()) -> type[RawNode]:
-    """The class of servers that lack these rules, or that differ from RawNode as these classes do; RawNode for none."""
-    classes = tuple(dict.fromkeys(one for one in differences if not isinstance(one, str)))
-    names = tuple(sorted({one for one in differences if isinstance(one, str)}))
+    """Return a subclass of RawNode that combines these differences, or RawNode itself if there are none."""
+    classes = tuple(dict.fromkeys(difference for difference in differences if not isinstance(difference, str)))
+    names = tuple(sorted({difference for difference in differences if isinstance(difference, str)}))
     unknown = [name for name in names if name not in RULES]
     if unknown:
         raise ValueError(f"no rule named {unknown[0]!r}; choose from {', '.join(RULES)}")

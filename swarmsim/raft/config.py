@@ -1,6 +1,6 @@
-"""What one server is told at birth, and SwarmKit's choice of it.
+"""Defines the options of a Raft server, and the values that SwarmKit uses.
 
-etcd raft.go, `Config`. Left out: asynchronous storage writes, which SwarmKit does not use.
+Follows `Config` in etcd's raft.go, without asynchronous storage writes, which SwarmKit does not use.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from swarmsim.raft.messages import NO_LIMIT, Snapshot
 
 
 class RandomStream(Protocol):
-    """The dice: `random.Random` has this shape. The election timeout is the only draw (Raft section 5.2)."""
+    """A source of randomness, such as `random.Random`. It is used only for election timeouts (Raft section 5.2)."""
 
     def randrange(self, n: int, /) -> int:
-        """An integer of range(n), each equally likely."""
+        """Return a uniformly distributed integer in range(n)."""
 
 
 class ReadOnly(Enum):
-    """How a leader makes sure that it still leads before it answers a read (thesis 6.4; etcd: `ReadOnlyOption`)."""
+    """The way in which a leader confirms its leadership before a read (thesis 6.4; etcd: `ReadOnlyOption`)."""
 
     SAFE = "safe"
     LEASE_BASED = "lease-based"
@@ -29,29 +29,31 @@ class ReadOnly(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """Options of one server, named as in etcd's `Config`; byte limits of 0 mean what the comments say."""
+    """The options of one server, named as in etcd's `Config`. Sizes are in bytes."""
 
     id: int
     rng: RandomStream
     election_tick: int = 10
-    election_tick_most: int = 0  # of a timeout's draw; 0: etcd's range, election_tick to twice that less one
+    election_tick_most: int = 0  # the longest election timeout; 0 means 2 * election_tick - 1, as in etcd
     heartbeat_tick: int = 1
-    max_size_per_msg: int = NO_LIMIT  # of the entries in one AppendEntries; 0: one entry per message
-    max_committed_size_per_ready: int = 0  # handed out for applying, not yet advanced; 0: as max_size_per_msg
-    max_uncommitted_size: int = 0  # payload in the leader's uncommitted tail; 0: no limit
-    max_inflight_msgs: int = 256  # AppendEntries on their way to one peer
-    max_inflight_bytes: int = 0  # payload of those; 0: no limit
+    max_size_per_msg: int = NO_LIMIT  # limits the entries in one AppendEntries; 0 means one entry per message
+    max_committed_size_per_ready: int = 0  # limits the entries being applied; 0 means max_size_per_msg
+    max_uncommitted_size: int = 0  # limits the payload of the leader's uncommitted entries; 0 means no limit
+    max_inflight_msgs: int = 256  # limits the unacknowledged AppendEntries to one peer
+    max_inflight_bytes: int = 0  # limits the payload of those messages; 0 means no limit
     check_quorum: bool = False
     pre_vote: bool = False
     read_only: ReadOnly = ReadOnly.SAFE
     disable_proposal_forwarding: bool = False
     disable_conf_change_validation: bool = False
     step_down_on_removal: bool = False
-    snapshot_source: Callable[[], Snapshot | None] | None = None  # the newest, None: not now; default: own latest
-    empty_probes: bool = False  # not etcd's: no entries until it is known where a peer's log agrees (thesis 3.5)
+    #: Returns the snapshot to send, or None if none is available now. The default is the log's latest snapshot.
+    snapshot_source: Callable[[], Snapshot | None] | None = None
+    #: If true, send no entries until the leader knows where the peer's log matches (thesis 3.5; not in etcd).
+    empty_probes: bool = False
 
     def __post_init__(self) -> None:
-        """etcd raft.go, `Config.validate`."""
+        """Validate the options (etcd raft.go, `Config.validate`)."""
         if self.id <= 0:
             raise ValueError(f"a server's id must be positive, got {self.id}")
         if self.heartbeat_tick < 1:
@@ -76,10 +78,10 @@ def swarmkit(
     heartbeat_tick: int = 1,
     snapshot_source: Callable[[], Snapshot | None] | None = None,
 ) -> Config:
-    """The configuration of a SwarmKit manager; its tick is one second.
+    """Return the configuration of a SwarmKit manager, whose tick is one second.
 
-    SwarmKit manager/state/raft/raft.go, `DefaultNodeConfig` and `NewNode`, which copies these and nothing else.
-    Proposal forwarding stays on in the core: it is SwarmKit's `ProcessRaftMessage` that drops a forwarded one.
+    Follows `DefaultNodeConfig` and `NewNode` in SwarmKit's manager/state/raft/raft.go, which set only these options.
+    Proposal forwarding stays enabled, because it is SwarmKit's `ProcessRaftMessage` that drops forwarded proposals.
     """
     return Config(
         id=id,

@@ -1,22 +1,22 @@
-"""The Raft core where other implementations differ from etcd's: what an experiment of theirs needs, to be done again.
+"""Imitates Raft implementations other than etcd's, so that their published experiments can be reproduced.
 
-    core = dialect("paper")                                          # a class like RawNode
-    core = dialect("refloated", candidate_ticks=(23_000, 46_000), backoff=True)
+    node_class = dialect("paper")                                    # a subclass of RawNode
+    node_class = dialect("refloated", candidate_ticks=(23_000, 46_000), backoff=True)
 
-All of them are Raft: what Figure 2 forbids, each forbids. They differ where the paper is silent or leaves a choice, and
-elections under contention are sensitive to that, most of all in when an election timer is armed again:
+All dialects obey Figure 2 of the Raft paper, and differ only where the paper leaves a choice. Contested elections are
+sensitive to these choices, especially to when the election timer is reset:
 
-|                                               | etcd (`RawNode`) | `Paper`              | `Refloated`           |
-|-----------------------------------------------|------------------|----------------------|-----------------------|
-| a follower sees a higher term                 | armed again      | goes on              | goes on               |
-| a candidate or leader sees one                | armed again      | a candidate's goes on| armed again           |
-| a candidate that is deposed by a vote request | may grant it     | may grant it         | does not              |
-| a majority refuses a candidate                | it steps down    | it goes on waiting   | it goes on waiting    |
-| an earlier term                               | mostly ignored   | answered             | answered              |
-| a pre-vote while a leader is heard            | granted, but for the lease | refused    | refused               |
+| situation                                   | etcd (`RawNode`)           | `PaperDialect`       | `RefloatedDialect` |
+|---------------------------------------------|----------------------------|----------------------|--------------------|
+| a follower sees a higher term               | resets its timer           | keeps its timer      | keeps its timer    |
+| a candidate or leader sees a higher term    | resets its timer           | a candidate keeps it | resets its timer   |
+| a vote request deposes a candidate          | may grant the vote         | may grant the vote   | refuses the vote   |
+| a majority refuses a candidate              | steps down                 | keeps waiting        | keeps waiting      |
+| a message has an earlier term               | usually ignored            | answered             | answered           |
+| a pre-vote arrives while a leader is active | granted, except in a lease | refused              | refused            |
 
-`Paper`: Figure 2 and the thesis as LogCabin and AvailSim have them (Ongaro's thesis, chapter 9 and 9.6). `Refloated`:
-the simulator of Howard and others, "Raft Refloated" (OSR 49(1), 2015), with its optional timers of candidates.
+`PaperDialect` follows LogCabin and AvailSim (Ongaro's thesis, chapter 9 and section 9.6). `RefloatedDialect` follows
+the simulator of Howard et al., "Raft Refloated" (OSR 49(1), 2015), including its optional timers for candidates.
 """
 
 from __future__ import annotations
@@ -44,29 +44,29 @@ FROM_LEADERS = (AppendEntries, Heartbeat, InstallSnapshot)
 
 
 class Paper(RawNode):
-    """Figure 2 and the thesis, as LogCabin has them."""
+    """Raft as described in Figure 2 and the thesis, and as implemented in LogCabin."""
 
     __slots__ = ()
 
-    # -- when the timer is armed again: on hearing the leader, on granting a vote, on becoming candidate --
+    # -- the timer is reset only by a leader's message, by granting a vote, and by becoming a candidate --
     def keeps_timer(self) -> bool:
-        """Does a server in its present role keep its timer when it sees a higher term? A leader has none to keep."""
+        """Return whether the election timer keeps running when the server sees a higher term. A leader has no timer."""
         return self.role is not LEADER
 
     def step_down_on_higher_term(self, m: Message) -> None:
-        kept = (self.election_elapsed, self.randomized_election_timeout) if self.keeps_timer() else None
+        timer = (self.election_elapsed, self.randomized_election_timeout) if self.keeps_timer() else None
         super().step_down_on_higher_term(m)
-        if kept is not None and not isinstance(m, FROM_LEADERS):
-            self.election_elapsed, self.randomized_election_timeout = kept
+        if timer is not None and not isinstance(m, FROM_LEADERS):
+            self.election_elapsed, self.randomized_election_timeout = timer
 
     def handle_request_vote(self, m: RequestVote) -> None:
-        """A vote that is granted arms the timer with a new draw (LogCabin RaftConsensus.cc, `handleRequestVote`)."""
-        granted = self.voted_for != m.src
+        """Choose a new timeout after granting a vote (LogCabin RaftConsensus.cc, `handleRequestVote`)."""
+        is_new_vote = self.voted_for != m.src
         super().handle_request_vote(m)
-        if granted and self.voted_for == m.src:
+        if is_new_vote and self.voted_for == m.src:
             self.randomized_election_timeout = self.draw_election_timeout()
 
-    # -- a candidate waits for votes until its timer ends, whatever others refuse --
+    # -- a candidate waits for its timeout, even if a majority refuses it --
     def handle_vote_response(self, m: RequestVoteResponse) -> None:
         if self.poll(m.src, m.vote_granted) is VoteResult.WON:
             self.become_leader()
@@ -78,17 +78,17 @@ class Paper(RawNode):
 
     # -- other terms --
     def hears_leader(self) -> bool:
-        """Has it heard from a leader within the baseline election timeout (thesis 9.6 and 4.2.3)?"""
+        """Return whether a leader's message arrived within the minimum election timeout (thesis 9.6 and 4.2.3)."""
         return self.leader_id != NONE and self.election_elapsed < self.config.election_tick
 
     def admit_later_term(self, m: Message) -> bool:
-        """Thesis 9.6: no pre-vote for anybody while a leader is heard, with or without CheckQuorum."""
+        """Ignore pre-votes while a leader is active, with or without CheckQuorum (thesis 9.6)."""
         if type(m) is PreVote and self.hears_leader():
             return False
         return super().admit_later_term(m)
 
     def answer_stale(self, m: Message) -> None:
-        """RequestVote and AppendEntries rule 1: "reply false if term < currentTerm", and with the own term."""
+        """Always "reply false if term < currentTerm", with our term (RequestVote and AppendEntries rule 1)."""
         kind = type(m)
         if kind is Heartbeat or kind is AppendEntries:
             self.send_after_append(AppendEntriesResponse(self.id, m.src, self.current_term, 0))
@@ -99,19 +99,21 @@ class Paper(RawNode):
 
 
 class Refloated(Paper):
-    """The simulator of "Raft Refloated" (github:heidi-ann/ocaml-raft, lib/simulator.ml, state.ml and config.ml)."""
+    """Raft as in the "Raft Refloated" simulator (github:heidi-ann/ocaml-raft, lib/{simulator,state,config}.ml)."""
 
     __slots__ = ("defeats",)
 
-    CANDIDATE_TICKS: ClassVar[tuple[int, int] | None] = None  # a candidate's timeout; None: drawn as a follower's
-    BACKOFF: ClassVar[bool] = False  # times two for each election in a row that a majority refused
+    #: The range of a candidate's timeout, or None to use the follower's range.
+    CANDIDATE_TICKS: ClassVar[tuple[int, int] | None] = None
+    #: Whether the timeout doubles for each consecutive election in which a majority refused the candidate.
+    BACKOFF: ClassVar[bool] = False
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         self.defeats = 0
         super().__init__(*args, **kwargs)
 
     def keeps_timer(self) -> bool:
-        """A candidate that steps down arms its timer as the follower it becomes."""
+        """Return True only for a follower. A candidate that steps down starts a new timer."""
         return self.role is FOLLOWER
 
     def become_follower(self, term: int, leader_id: int) -> None:
@@ -127,15 +129,15 @@ class Refloated(Paper):
         self.defeats = 0
 
     def draw_candidate_timeout(self) -> int:
-        least, most = self.CANDIDATE_TICKS or self.election_ticks()
-        drawn = least + self.config.rng.randrange(most - least + 1)
-        return drawn << self.defeats if self.BACKOFF else drawn
+        shortest, longest = self.CANDIDATE_TICKS or self.election_ticks()
+        timeout = shortest + self.config.rng.randrange(longest - shortest + 1)
+        return timeout << self.defeats if self.BACKOFF else timeout
 
     def admit_later_term(self, m: Message) -> bool:
-        """Only a follower grants votes: a candidate or leader whom the request deposes refuses it."""
-        asked = type(m) is RequestVote and self.role is not FOLLOWER
+        """Refuse a vote request that deposes this candidate or leader, because only followers grant votes."""
+        deposed_by_request = type(m) is RequestVote and self.role is not FOLLOWER
         admitted = super().admit_later_term(m)
-        if asked and admitted:
+        if deposed_by_request and admitted:
             self.send_after_append(RequestVoteResponse(self.id, m.src, self.current_term, False))
             return False
         return admitted
@@ -148,12 +150,12 @@ class Refloated(Paper):
 
 
 DIALECTS: dict[str, type[RawNode]] = {"swarmkit": RawNode, "paper": Paper, "refloated": Refloated}
-"""Every dialect by the name that a scenario calls it."""
+"""The dialects, by the names that scenarios use."""
 
 
 @cache
 def dialect(name: str, candidate_ticks: tuple[int, int] | None = None, backoff: bool = False) -> type[RawNode]:
-    """The class of servers that speak this dialect; the timers of candidates are for `refloated` only."""
+    """Return the server class for a dialect. `candidate_ticks` and `backoff` are supported only by `refloated`."""
     if name not in DIALECTS:
         raise ValueError(f"no dialect named {name!r}; there are {', '.join(DIALECTS)}")
     base = DIALECTS[name]

@@ -1,10 +1,10 @@
-"""Heartbeats, and the reads that they confirm (Raft section 5.2; thesis 6.4).
+"""Implements heartbeats, and the linearizable reads that they confirm (Raft section 5.2; Ongaro's thesis 6.4).
 
-etcd raft.go, `bcastHeartbeat`, `handleHeartbeat`; read_only.go as of v3.7: reads are numbered, a heartbeat names
-the newest number, and a read is confirmed when a quorum has answered its number or a later one. (v3.6 compares the
-caller's contexts instead and can confirm a retried read too early.) SwarmKit does not use reads.
+Follows `bcastHeartbeat` and `handleHeartbeat` in etcd's raft.go, and read_only.go as of v3.7. Reads are numbered, and
+each heartbeat carries the newest number. A read is confirmed when a quorum has echoed its number or a later one. (v3.6
+compares the callers' contexts instead, and can confirm a retried read too early.) SwarmKit does not use these reads.
 
-The leader's side of a heartbeat response is in `replication.py`, since it may resume sending entries.
+The leader handles heartbeat responses in `replication.py`, because a response may resume replication.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Heartbeats(Snapshots):
 
     # -- heartbeats --
     def broadcast_heartbeat(self) -> None:
-        """Tell every peer who leads, and how far its log is committed (etcd raft.go, `bcastHeartbeat`)."""
+        """Send each peer a heartbeat with its commit index (etcd raft.go, `bcastHeartbeat`)."""
         context = self.pending_reads[-1].number if self.pending_reads else 0
         id, term, messages = self.id, self.current_term, self.messages
         for peer, record in self.peers:
@@ -38,12 +38,12 @@ class Heartbeats(Snapshots):
             record.sent_commit = commit
 
     def heartbeat_commit(self, record: Progress) -> int:
-        """No commit index beyond what the peer is known to hold: its log may differ there (etcd: `sendHeartbeat`)."""
+        """Return the commit index for a peer, capped at the index where its log is known to match (`sendHeartbeat`)."""
         match, committed = record.match_index, self.log.commit_index
         return match if match < committed else committed
 
     def handle_heartbeat(self, m: Heartbeat) -> None:
-        """Followers: the leader is alive, and this much of our log is committed."""
+        """Reset the election timer, advance the commit index and respond."""
         self.election_elapsed = 0
         self.leader_id = m.src
         if m.leader_commit > self.log.commit_index:
@@ -52,20 +52,20 @@ class Heartbeats(Snapshots):
 
     # -- reads --
     def committed_in_own_term(self) -> bool:
-        """Thesis 6.4 step 1: until then a new leader does not know which entries are committed."""
+        """Return whether an entry of this term is committed, without which commitIndex may be stale (thesis 6.4)."""
         return self.log.term(self.log.commit_index) == self.current_term
 
     def handle_read_index(self, m: ReadIndex) -> None:
-        """Leaders, thesis 6.4."""
+        """Start a read on the leader, or postpone it until an entry of this term is committed (thesis 6.4, step 1)."""
         if self.committed_in_own_term():
             self.begin_read(m)
         else:
             self.postponed_reads.append(m)
 
     def begin_read(self, m: ReadIndex) -> None:
-        """Steps 2 and 3: note the commit index, then make sure by heartbeats that no newer leader exists."""
-        alone = self.conf.voters == (self.id,) and not self.conf.voters_outgoing
-        if alone or self.config.read_only is ReadOnly.LEASE_BASED:
+        """Save the commit index, and send heartbeats to confirm that there is no newer leader (steps 2 and 3)."""
+        is_only_voter = self.conf.voters == (self.id,) and not self.conf.voters_outgoing
+        if is_only_voter or self.config.read_only is ReadOnly.LEASE_BASED:
             self.answer_read(m, self.log.commit_index)
             return
         self.read_number += 1
@@ -74,7 +74,7 @@ class Heartbeats(Snapshots):
         self.broadcast_heartbeat()
 
     def acknowledge_reads(self, m: HeartbeatResponse) -> None:
-        """A peer still followed us when it saw this number: answer what a quorum has now seen."""
+        """Record the read number that a peer echoed, and answer the reads that a quorum has now confirmed."""
         self.read_acks[m.src] = max(self.read_acks.get(m.src, 0), m.context)
         confirmed = joint_committed(self.conf.voters, self.conf.voters_outgoing, self.read_acks)
         while self.pending_reads and self.pending_reads[0].number <= confirmed:
@@ -82,24 +82,24 @@ class Heartbeats(Snapshots):
             self.answer_read(read.message, read.index)
 
     def release_postponed_reads(self) -> None:
-        """The commit index moved, perhaps for the first time in this term."""
+        """Start the postponed reads, if an entry of this term has now been committed."""
         if self.postponed_reads and self.committed_in_own_term():
             waiting, self.postponed_reads = self.postponed_reads, []
             for m in waiting:
                 self.begin_read(m)
 
     def answer_read(self, m: ReadIndex, index: int) -> None:
-        """Our own question is answered in the next Ready, another's by a message."""
+        """Answer a local read in the next Ready, or a forwarded read with a message."""
         if m.src in (NONE, self.id):
             self.read_states.append(ReadState(index, m.request))
         else:
             self.send(ReadIndexResponse(self.id, m.src, self.current_term, index, m.request))
 
     def handle_read_index_response(self, m: ReadIndexResponse) -> None:
-        """Followers: the leader answered a question that we forwarded."""
+        """Deliver the leader's answer to a read that this follower forwarded."""
         self.read_states.append(ReadState(m.index, m.request))
 
     def forward_read_index(self, m: ReadIndex) -> None:
-        """Followers: ask the leader; without one the question is lost."""
+        """Forward a read to the leader, or drop it if no leader is known."""
         if self.leader_id != NONE:
             self.send(m._replace(src=m.src or self.id, dst=self.leader_id))

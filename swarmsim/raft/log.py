@@ -1,15 +1,15 @@
-"""The replicated log (Raft section 5.3) with the pointers into it, and its compacted prefix (Raft section 7).
+"""Implements the replicated log (Raft section 5.3) and its compaction (Raft section 7).
 
-etcd log.go, log_unstable.go and storage.go in one object: the log holds what is durable and what is not yet.
+Combines etcd's log.go, log_unstable.go and storage.go: one object holds both the durable entries and the *unstable*
+ones, which are not on disk yet. The driver, which does the I/O, writes and applies entries in the background:
 
-    first_index ..... unstable_from ..... handed_out_to ..... last_index
-    | durable        | being written     | not handed out yet |
+    first_index ..... unstable_from ..... next_to_write ..... last_index
+    | durable        | being written     | not given to the driver yet |
 
     last_applied <= applying <= commit_index
 
-What lies before `first_index` is compacted; of the entry at `first_index - 1` the term is still known.
-Departure: etcd keeps the durable part in the application's storage and reads it there. Here `stable_to` moves a
-pointer, and the driver writes what each Ready says; the views are the same.
+Entries before `first_index` are compacted, but the term of the entry at `first_index - 1` is still known. etcd reads
+durable entries from the application's storage. Here `stable_to` only moves a pointer, with the same visible result.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ from swarmsim.raft.messages import (
     encoded_size,
 )
 
-#: etcd log.go `commitTo`, word for word, for these words are what people search for.
+#: The exact message of `commitTo` in etcd's log.go, because users search for this text.
 TO_COMMIT = "tocommit({}) is out of range [lastIndex({})]. Was the raft log corrupted, truncated, or lost?"
 
 
 def limit_size(entries: list[Entry], max_size: int) -> list[Entry]:
-    """The longest prefix within `max_size` encoded bytes, but at least one entry (etcd util.go, `limitSize`)."""
+    """Return the longest prefix within `max_size` encoded bytes, but at least one entry (etcd util.go, `limitSize`)."""
     if len(entries) <= 1 or max_size >= NO_LIMIT:
         return entries
     total = 0
@@ -43,7 +43,7 @@ def limit_size(entries: list[Entry], max_size: int) -> list[Entry]:
 
 
 class RaftLog:
-    """Entries and the pointers into them. All indexes are Raft's, from 1."""
+    """The log entries and the pointers into them. Indexes start at 1."""
 
     __slots__ = (
         "_base_term",
@@ -69,10 +69,10 @@ class RaftLog:
         entries: Sequence[Entry] = (),
         max_applying_size: int = NO_LIMIT,
     ) -> None:
-        """Recover from what a disk holds: all of it is durable, and what the snapshot covers is committed.
+        """Recover the log from disk. All entries are durable, and those that the snapshot covers are dropped.
 
-        Entries that the snapshot covers are dropped. If the entry at the snapshot's index has another term, the
-        crash came between installing the snapshot and cutting the log: all entries go (Figure 13, rules 6 and 7).
+        If the entry at the snapshot's index has a different term, the server crashed after installing the snapshot and
+        before truncating the log. All entries are then dropped (Figure 13, rules 6 and 7).
         """
         self._base_term = snapshot.term if snapshot else 0
         self.first_index = snapshot.index + 1 if snapshot else 1
@@ -84,7 +84,7 @@ class RaftLog:
         self._entries = kept
         self.last_index = self.first_index + len(kept) - 1
         self.unstable_from = self.handed_out_to = self.last_index + 1
-        self.snapshot = snapshot  # the newest durable one
+        self.snapshot = snapshot  # the newest durable snapshot
         self.unstable_snapshot: Snapshot | None = None
         self.snapshot_handed_out = False
         self.commit_index = self.applying = self.last_applied = self.first_index - 1
@@ -92,24 +92,24 @@ class RaftLog:
         self.applying_size = 0
         self.applying_paused = False
 
-    # -- looking --
+    # -- reading --
     def term(self, index: int) -> int | None:
-        """Term of the entry at `index`, or None: it is compacted, or not there yet."""
+        """Return the term of the entry at `index`, or None if the entry is compacted or does not exist yet."""
         offset = index - self.first_index
         if offset >= 0:
             return self._entries[offset].term if index <= self.last_index else None
         return self._base_term if offset == -1 else None
 
     def last_term(self) -> int:
-        """Term of the last entry, or of the compacted prefix if there is none."""
+        """Return the term of the last entry, even if that entry is compacted."""
         return self._entries[-1].term if self._entries else self._base_term
 
     def matches(self, index: int, term: int) -> bool:
-        """Does the log hold that entry? (0, 0) matches every log that was never compacted."""
+        """Return whether the log contains this entry. (0, 0) matches every log that was never compacted."""
         return self.term(index) == term
 
     def slice(self, low: int, high: int, max_size: int = NO_LIMIT) -> list[Entry]:
-        """Entries of [low, high), as many as `max_size` allows, at least one."""
+        """Return the entries in [low, high), limited to `max_size` bytes but at least one entry."""
         assert low <= high, f"slice [{low}, {high}) ends before it begins"
         if low < self.first_index:
             raise Compacted(f"{low} is compacted, the log begins at {self.first_index}")
@@ -117,29 +117,29 @@ class RaftLog:
         return limit_size(self._entries[low - self.first_index : high - self.first_index], max_size)
 
     def entries_from(self, index: int, max_size: int = NO_LIMIT) -> list[Entry]:
-        """Entries from `index` to the end, as many as `max_size` allows."""
+        """Return the entries from `index` to the end of the log, limited to `max_size` bytes."""
         if index > self.last_index:
             return []
         return self.slice(index, self.last_index + 1, max_size)
 
     def find_conflict_by_term(self, index: int, term: int) -> tuple[int, int]:
-        """The last place at or before `index` whose term is not above `term`; term 0 if it is unknown.
+        """Return (index, term) of the last entry up to `index` whose term is at most `term`. An unknown term is 0.
 
-        Raft section 5.3, "the protocol can be optimized": both sides of a refusal use it, so that one probe per term
-        is enough (etcd log.go, `findConflictByTerm`).
+        Both the leader and the follower use this after a rejection, so that one probe per term is enough (Raft section
+        5.3, "the protocol can be optimized"; etcd log.go, `findConflictByTerm`).
         """
         while index > 0:
-            here = self.term(index)
-            if here is None:
+            entry_term = self.term(index)
+            if entry_term is None:
                 return index, 0
-            if here <= term:
-                return index, here
+            if entry_term <= term:
+                return index, entry_term
             index -= 1
         return 0, 0
 
-    # -- growing --
+    # -- appending and committing --
     def append(self, entries: Sequence[Entry]) -> int:
-        """Add entries, cutting what stands from their first index on; returns the last index."""
+        """Append entries, first truncating the log at their first index. Returns the new last index."""
         first = entries[0].index
         if first <= self.commit_index:
             raise Panic(f"entry {first} conflicts with committed entry [committed({self.commit_index})]")
@@ -155,34 +155,34 @@ class RaftLog:
         return self.last_index
 
     def first_new(self, entries: Sequence[Entry]) -> int:
-        """Position in `entries` of the first that the log does not hold, or their number (Figure 2, AE 3)."""
+        """Return the position of the first entry that the log lacks, or `len(entries)` (AppendEntries rule 3)."""
         for position, entry in enumerate(entries):
             if self.term(entry.index) != entry.term:
                 return position
         return len(entries)
 
     def commit_to(self, index: int) -> None:
-        """Raise the commit index, never lower it."""
+        """Raise the commit index to `index`. The commit index never decreases."""
         if index > self.commit_index:
             if index > self.last_index:
                 raise Panic(TO_COMMIT.format(index, self.last_index))
             self.commit_index = index
 
-    # -- becoming durable --
+    # -- writing to disk --
     def next_unstable(self) -> list[Entry]:
-        """Entries to write that were not handed out yet."""
+        """Return the entries that have not been given to the driver for writing yet."""
         return self._entries[self.handed_out_to - self.first_index :]
 
     def next_unstable_snapshot(self) -> Snapshot | None:
         return None if self.snapshot_handed_out else self.unstable_snapshot
 
     def accept_unstable(self) -> None:
-        """All that was unstable has been handed out for writing."""
+        """Record that the driver is now writing all unstable entries and the unstable snapshot."""
         self.handed_out_to = self.last_index + 1
         self.snapshot_handed_out = self.unstable_snapshot is not None
 
     def stable_to(self, index: int, term: int) -> None:
-        """Durable up to `index`, unless that entry was replaced meanwhile (etcd log_unstable.go, `stableTo`)."""
+        """Mark the log as durable up to `index`, unless that entry was replaced (etcd log_unstable.go, `stableTo`)."""
         if index < self.unstable_from or self.term(index) != term:
             return
         self.unstable_from = index + 1
@@ -194,35 +194,35 @@ class RaftLog:
             self.unstable_snapshot = None
             self.snapshot_handed_out = False
 
-    # -- being applied --
+    # -- applying --
     def has_next_committed(self) -> bool:
         return self.applying < self.commit_index and not self.applying_paused and self.unstable_snapshot is None
 
     def next_committed(self) -> list[Entry]:
-        """Committed entries to apply, within what is left of the limit (etcd log.go, `nextCommittedEnts`)."""
+        """Return the next committed entries to apply, within the size limit (etcd log.go, `nextCommittedEnts`)."""
         if not self.has_next_committed():
             return []
         return self.slice(self.applying + 1, self.commit_index + 1, self.max_applying_size - self.applying_size)
 
     def accept_applying(self, index: int, size: int) -> None:
-        """Entries up to `index` were handed out; wait for an acknowledgment if the limit cut them short."""
+        """Record that entries up to `index` are being applied. If the size limit was reached, pause until they are."""
         self.applying = index
         self.applying_size += size
         self.applying_paused = self.applying_size >= self.max_applying_size or index < self.commit_index
 
     def applied_to(self, index: int, size: int) -> None:
-        """Entries up to `index`, `size` bytes of them, are applied (Figure 2, lastApplied)."""
+        """Record that the entries up to `index`, of `size` bytes, have been applied (Figure 2, lastApplied)."""
         if not self.last_applied <= index <= self.commit_index:
-            known = f"prevApplied({self.last_applied}), committed({self.commit_index})"
-            raise Panic(f"applied({index}) is out of range [{known}]")
+            bounds = f"prevApplied({self.last_applied}), committed({self.commit_index})"
+            raise Panic(f"applied({index}) is out of range [{bounds}]")
         self.last_applied = index
         self.applying = max(self.applying, index)
         self.applying_size = max(0, self.applying_size - size)
         self.applying_paused = self.applying_size >= self.max_applying_size
 
-    # -- forgetting --
+    # -- snapshots and compaction --
     def restore(self, snapshot: Snapshot) -> None:
-        """Replace everything by a snapshot from the leader (Figure 13, rule 7)."""
+        """Replace the whole log with a snapshot from the leader (Figure 13, rule 7)."""
         self._entries.clear()
         self._base_term = snapshot.term
         self.first_index = self.unstable_from = self.handed_out_to = snapshot.index + 1
@@ -231,7 +231,7 @@ class RaftLog:
         self.snapshot_handed_out = False
 
     def keep_snapshot(self, snapshot: Snapshot) -> None:
-        """A newer snapshot of our own is durable (etcd storage.go, `CreateSnapshot`)."""
+        """Store a newer snapshot that this server has taken (etcd storage.go, `CreateSnapshot`)."""
         if self.snapshot is not None and snapshot.index <= self.snapshot.index:
             raise SnapshotOutOfDate(f"there is a snapshot at {self.snapshot.index}, newer than {snapshot.index}")
         self.snapshot = snapshot

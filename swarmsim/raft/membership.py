@@ -1,10 +1,11 @@
-"""Changing who belongs to the cluster (Raft section 6 and thesis chapter 4).
+"""Implements cluster membership changes (Raft section 6; chapter 4 of Ongaro's thesis).
 
-A change takes effect when its entry is *applied*, not when it is appended as in the paper: etcd's choice. The
-leader lets one change at a time into its log. `Changer` computes configurations and knows no server.
+As in etcd, a change takes effect when its entry is *applied*; in the paper, it takes effect when appended. The leader
+allows only one pending change at a time. C_old and C_new are the voters before and after a change, and a *joint*
+configuration needs a majority of both. SwarmKit changes only one server at a time, and never uses joint configurations.
 
-etcd confchange/confchange.go and confchange/restore.go; raft.go, `stepLeader` MsgProp. What a leader does once a
-configuration has changed is in `raft.py`, `RawNode.apply_conf_change`. SwarmKit uses one-server changes only.
+Follows etcd's confchange/confchange.go, confchange/restore.go, and `stepLeader` for MsgProp in raft.go. The leader's
+reaction to a new configuration is in `RawNode.apply_conf_change`.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from swarmsim.raft.state import Server
 
 
 class ConfChangeType(Enum):
-    """etcd: `raftpb.ConfChangeType`."""
+    """The kind of a single membership change (etcd: `raftpb.ConfChangeType`)."""
 
     ADD_NODE = "add"
     REMOVE_NODE = "remove"
@@ -28,7 +29,7 @@ class ConfChangeType(Enum):
 
 
 class ConfChangeTransition(Enum):
-    """Which protocol a change uses, and who ends a joint configuration (etcd: `ConfChangeTransition`)."""
+    """The choice of whether a change uses a joint configuration, and how that ends (etcd: `ConfChangeTransition`)."""
 
     AUTO = "auto"
     JOINT_IMPLICIT = "implicit"
@@ -41,7 +42,7 @@ class ConfChangeSingle(NamedTuple):
 
 
 class ConfChangeV2(NamedTuple):
-    """Any number of changes at once. Without changes it leaves the joint configuration."""
+    """Any number of simultaneous changes. An empty list of changes ends the joint configuration."""
 
     changes: tuple[ConfChangeSingle, ...] = ()
     transition: ConfChangeTransition = ConfChangeTransition.AUTO
@@ -55,7 +56,7 @@ class ConfChangeV2(NamedTuple):
 
 
 class ConfChange(NamedTuple):
-    """One change, the form that SwarmKit proposes. The core looks at neither `id` nor `context`."""
+    """A single change, in the form that SwarmKit proposes. The Raft core ignores `id` and `context`."""
 
     type: ConfChangeType
     node_id: int
@@ -67,7 +68,7 @@ LEAVE_JOINT = ConfChangeV2()
 
 
 def as_v2(change: ConfChange | ConfChangeV2 | None) -> ConfChangeV2:
-    """The change an entry carries; no data at all means to leave the joint configuration."""
+    """Convert an entry's data to a `ConfChangeV2`. An entry without data ends the joint configuration."""
     if change is None:
         return LEAVE_JOINT
     if isinstance(change, ConfChangeV2):
@@ -76,7 +77,7 @@ def as_v2(change: ConfChange | ConfChangeV2 | None) -> ConfChangeV2:
 
 
 class ConfChangeError(RaftError):
-    """A configuration cannot become what was asked. `reason` is for programs, the text for people."""
+    """The error for an impossible configuration change. `reason` is a machine-readable code."""
 
     def __init__(self, reason: str, text: str) -> None:
         self.reason = reason
@@ -87,9 +88,9 @@ Records = dict[int, Progress]
 
 
 class Changer:
-    """Configuration arithmetic: each operation gives the next configuration and its records, or raises.
+    """A calculator of configurations. Each operation returns the next configuration and its progress records.
 
-    `new_progress(next_index, is_learner)` makes the record of a newcomer. Nothing that was passed in changes.
+    `new_progress(next_index, is_learner)` creates the record of a new member. The arguments are never modified.
     """
 
     __slots__ = (
@@ -120,7 +121,7 @@ class Changer:
         self.next_index = max(last_index, 1)
 
     def result(self) -> tuple[ConfState, Records]:
-        """Sorted, and checked against the invariants of etcd's `checkInvariants`."""
+        """Return the sorted configuration and its records, after checking them like etcd's `checkInvariants`."""
         voters = self.incoming | self.outgoing
         assert not self.learners & voters, f"learners that vote: {sorted(self.learners & voters)}"
         assert self.learners_next <= self.outgoing, "a learner-to-be must be an outgoing voter"
@@ -128,17 +129,17 @@ class Changer:
         assert self.outgoing or not self.auto_leave, "auto_leave without a joint configuration"
         records = {id: self.records[id] for id in sorted(voters | self.learners)}
         incoming, outgoing, learners, learners_next = (
-            tuple(sorted(half)) for half in (self.incoming, self.outgoing, self.learners, self.learners_next)
+            tuple(sorted(ids)) for ids in (self.incoming, self.outgoing, self.learners, self.learners_next)
         )
         return ConfState(incoming, outgoing, learners, learners_next, self.auto_leave), records
 
     def simple(self, changes: Iterable[ConfChangeSingle]) -> tuple[ConfState, Records]:
-        """Raft thesis 4.1: at most one voter comes or goes, so old and new majorities overlap."""
+        """Add or remove at most one voter, so that the old and new majorities overlap (thesis 4.1)."""
         self.step(changes)
         return self.result()
 
     def step(self, changes: Iterable[ConfChangeSingle]) -> None:
-        """A simple change, with others to follow before anybody asks for the result."""
+        """Apply a simple change without computing the result, so that more changes can follow."""
         if self.outgoing:
             raise ConfChangeError("simple-in-joint", "can't apply simple config change in joint config")
         before = set(self.incoming)
@@ -147,11 +148,11 @@ class Changer:
             raise ConfChangeError("too-many-voters-changed", "more than one voter changed")
 
     def changes_one_voter(self, before: set[int], after: set[int]) -> bool:
-        """The rule that makes majorities overlap without a joint configuration."""
+        """Return whether at most one voter differs, which makes majorities overlap without a joint configuration."""
         return len(before ^ after) <= 1
 
     def enter_joint(self, auto_leave: bool, changes: Iterable[ConfChangeSingle]) -> tuple[ConfState, Records]:
-        """Raft section 6: from C_old to C_old,new."""
+        """Go from C_old to the joint configuration C_old,new (Raft section 6)."""
         if self.outgoing:
             raise ConfChangeError("already-joint", "config is already joint")
         if not self.incoming:
@@ -162,7 +163,7 @@ class Changer:
         return self.result()
 
     def leave_joint(self) -> tuple[ConfState, Records]:
-        """Raft section 6: from C_old,new to C_new."""
+        """Go from the joint configuration C_old,new to C_new (Raft section 6)."""
         if not self.outgoing:
             raise ConfChangeError("not-joint", "can't leave a non-joint config")
         for id in sorted(self.learners_next):
@@ -176,10 +177,10 @@ class Changer:
         return self.result()
 
     def _apply(self, changes: Iterable[ConfChangeSingle]) -> None:
-        """To C_new, in order (etcd: `Changer.apply`)."""
+        """Apply the changes to C_new, in order (etcd: `Changer.apply`)."""
         for kind, id in changes:
             if id == 0:
-                continue  # etcd: a change that the application has turned into nothing
+                continue  # in etcd, the application cancels a change by zeroing its id
             if kind is ConfChangeType.ADD_NODE:
                 self._make_voter(id)
             elif kind is ConfChangeType.ADD_LEARNER_NODE:
@@ -190,7 +191,7 @@ class Changer:
             raise ConfChangeError("no-voters-left", "removed all voters")
 
     def _make_voter(self, id: int) -> None:
-        """A newcomer, or a learner that is promoted (etcd: `makeVoter`)."""
+        """Add a new voter, or promote a learner (etcd: `makeVoter`)."""
         record = self.records.get(id)
         if record is None:
             self.records[id] = self.new_progress(self.next_index, False)
@@ -201,7 +202,7 @@ class Changer:
         self.incoming.add(id)
 
     def _make_learner(self, id: int) -> None:
-        """A newcomer without a vote, or a voter that is demoted (thesis 4.2.1; etcd: `makeLearner`)."""
+        """Add a new learner, or demote a voter (thesis 4.2.1; etcd: `makeLearner`)."""
         record = self.records.get(id)
         if record is None:
             self.records[id] = self.new_progress(self.next_index, True)
@@ -211,7 +212,7 @@ class Changer:
             return
         self._remove(id)
         self.records[id] = record
-        # Learners and voters must not overlap: an outgoing voter waits until the joint configuration is left.
+        # A server cannot be both learner and voter, so an outgoing voter waits until the joint configuration ends.
         if id in self.outgoing:
             self.learners_next.add(id)
         else:
@@ -219,7 +220,10 @@ class Changer:
             self.learners.add(id)
 
     def _remove(self, id: int) -> None:
-        """From C_new; one of C_old, too, keeps its record until the joint configuration is left (etcd: `remove`)."""
+        """Remove a server from C_new. If it is in C_old, its record stays until the joint configuration ends.
+
+        Follows etcd's `remove`.
+        """
         if id not in self.records:
             return
         self.incoming.discard(id)
@@ -232,39 +236,39 @@ class Changer:
 def restore_configuration(
     conf: ConfState, new_progress: Callable[[int, bool], Progress], last_index: int
 ) -> tuple[ConfState, Records]:
-    """Rebuild a stored configuration step by step, as it could have come about (etcd confchange/restore.go)."""
+    """Rebuild a stored configuration by replaying changes that lead to it (etcd confchange/restore.go)."""
     add, learn = ConfChangeType.ADD_NODE, ConfChangeType.ADD_LEARNER_NODE
     incoming = [ConfChangeSingle(add, id) for id in conf.voters]
     incoming += [ConfChangeSingle(learn, id) for id in (*conf.learners, *conf.learners_next)]
-    first = [ConfChangeSingle(add, id) for id in conf.voters_outgoing] if conf.voters_outgoing else incoming
+    initial = [ConfChangeSingle(add, id) for id in conf.voters_outgoing] if conf.voters_outgoing else incoming
     changer = Changer(ConfState(), {}, new_progress, last_index)
-    for change in first:
+    for change in initial:
         changer.step((change,))
     if not conf.voters_outgoing:
         return changer.result()
-    gone = [ConfChangeSingle(ConfChangeType.REMOVE_NODE, id) for id in conf.voters_outgoing]
-    return changer.enter_joint(conf.auto_leave, gone + incoming)
+    removals = [ConfChangeSingle(ConfChangeType.REMOVE_NODE, id) for id in conf.voters_outgoing]
+    return changer.enter_joint(conf.auto_leave, removals + incoming)
 
 
 class Membership(Server):
-    """Which changes the leader lets into its log, and installing a configuration on any server."""
+    """The rules for accepting membership changes on the leader, and for installing a configuration on any server."""
 
     __slots__ = ()
 
     def change_is_pending(self) -> bool:
-        """One change at a time (thesis 4.1; etcd: `pendingConfIndex`): an earlier one may not be applied yet."""
+        """Return whether an earlier change may not have been applied yet (thesis 4.1; etcd: `pendingConfIndex`)."""
         return self.pending_conf_index > self.log.last_applied
 
     def first_pending_conf_index(self) -> int:
-        """What a new leader waits for before it lets a change in: all that it inherited is applied.
+        """Return the index that a new leader must apply before it accepts a change: the end of its inherited log.
 
-        An inherited entry may be a change. It commits only below an entry of the leader's own term, so this is
-        the rule of Ongaro's 2015 correction (no change before an entry of the own term commits) as etcd has it.
+        Any inherited entry may be a change, and is committed only together with an entry of the new term. This is
+        etcd's form of Ongaro's 2015 correction: no change is allowed until an entry of the leader's term is committed.
         """
         return self.log.last_index
 
     def refusal_of(self, change: ConfChangeV2) -> str:
-        """Why a change may not be proposed now, or nothing (etcd raft.go, `stepLeader`, `failedCheck`)."""
+        """Return the reason why a change cannot be proposed now, or "" (etcd raft.go, `stepLeader`, `failedCheck`)."""
         joint = bool(self.conf.voters_outgoing)
         if self.change_is_pending():
             return f"possible unapplied conf change at index {self.pending_conf_index}"
@@ -275,7 +279,7 @@ class Membership(Server):
         return ""
 
     def admit(self, entry: Entry, index: int) -> Entry:
-        """A proposed entry as it enters the log at `index`: a change that is refused becomes an empty entry."""
+        """Return the entry to append at `index` for a proposal. A refused membership change becomes an empty entry."""
         if entry.type is EntryType.NORMAL:
             return entry
         if self.refusal_of(as_v2(entry.data)) and not self.config.disable_conf_change_validation:
@@ -284,7 +288,7 @@ class Membership(Server):
         return entry
 
     def next_configuration(self, change: ConfChangeV2) -> tuple[ConfState, Records]:
-        """Which of the three operations a change is (etcd raft.go, `applyConfChange`)."""
+        """Return the configuration and records that result from a change (etcd raft.go, `applyConfChange`)."""
         changer = Changer(self.conf, self.progress, self.new_progress, self.log.last_index)
         if change.leaves_joint():
             return changer.leave_joint()
@@ -293,12 +297,12 @@ class Membership(Server):
         return changer.simple(change.changes)
 
     def install_configuration(self, conf: ConfState, records: Records) -> None:
-        """The first step of etcd's `switchToConfig`, all there is to do on a server that does not lead."""
+        """Install a configuration. This is the part of etcd's `switchToConfig` that applies to every role."""
         self.conf = conf
         self.progress = records
         self.peers = [(id, record) for id, record in records.items() if id != self.id]
-        own = records.get(self.id)
-        self.is_learner = own is not None and own.is_learner
+        own_progress = records.get(self.id)
+        self.is_learner = own_progress is not None and own_progress.is_learner
 
     def restore_members(self, conf: ConfState) -> None:
         """Install the configuration of a snapshot."""

@@ -1,13 +1,13 @@
-"""The words of Raft: entries, snapshots, persistent state, and every message between servers.
+"""Defines Raft's data types: log entries, snapshots, persistent state, errors and the messages between servers.
 
-Each message is a NamedTuple: immutable, so that sender, network and receiver share one object. All begin with
-`src, dst, term`. The RPCs of the paper's Figure 2 and Figure 13 keep the paper's field names; what the paper
-lacks (PreVote, TimeoutNow, heartbeats of their own, ReadIndex) is named as in etcd (raftpb/raft.proto).
-Server id 0 means *none*; index 0 with term 0 is the empty prefix of every log.
+Messages are immutable NamedTuples, so the sender, the network and the receiver can share one object. All start with
+`src, dst, term`. The RPCs in Figures 2 and 13 of the Raft paper keep the paper's field names. The others (PreVote,
+TimeoutNow, Heartbeat, ReadIndex) are named as in etcd's raftpb/raft.proto. "Thesis" refers to Ongaro's dissertation.
+Server id 0 means "no server", and index 0 with term 0 is the empty prefix of every log.
 
-Two messages of different classes may compare equal, because tuples do; ask for the class first.
+Because messages are tuples, two messages of different classes may compare equal. Check the class first.
 
-Read next: `state.py`, what a server remembers.
+Read next: `state.py`, which defines a server's state.
 """
 
 from __future__ import annotations
@@ -17,38 +17,38 @@ from enum import IntEnum
 from typing import Any, NamedTuple
 
 NONE = 0
-"""The server id that means nobody (etcd: `None`)."""
+"""The id that means "no server" (etcd: `None`)."""
 
 NO_LIMIT = (1 << 64) - 1
-"""A byte limit that never limits (etcd: `noLimit`)."""
+"""The size limit that means "unlimited" (etcd: `noLimit`)."""
 
 
 class RaftError(Exception):
-    """A call or message that this server refuses; everything else is answered or silently ignored."""
+    """The base class of errors for refused calls and messages. All other input is answered or silently ignored."""
 
 
 class ProposalDropped(RaftError):
-    """The proposal was not appended and may be tried again (etcd: `ErrProposalDropped`)."""
+    """The error for a proposal that was not appended, and may be retried (etcd: `ErrProposalDropped`)."""
 
 
 class LocalMessage(RaftError):
-    """A message that only a server itself may make came from outside (etcd: `ErrStepLocalMsg`)."""
+    """The error for a local-only message that came from another server (etcd: `ErrStepLocalMsg`)."""
 
 
 class PeerNotFound(RaftError):
-    """A response from a server that is not in the configuration (etcd: `ErrStepPeerNotFound`)."""
+    """The error for a response from a server that is not in the configuration (etcd: `ErrStepPeerNotFound`)."""
 
 
 class Compacted(RaftError):
-    """The log no longer reaches back to that index (etcd: `ErrCompacted`)."""
+    """The error for an index that has been compacted out of the log (etcd: `ErrCompacted`)."""
 
 
 class SnapshotOutOfDate(RaftError):
-    """There is a newer snapshot already (etcd: `ErrSnapOutOfDate`)."""
+    """The error for a snapshot that is no newer than the existing one (etcd: `ErrSnapOutOfDate`)."""
 
 
 class EntryType(IntEnum):
-    """What an entry means to the server that applies it (etcd: `raftpb.EntryType`)."""
+    """The kind of a log entry, which determines how it is applied (etcd: `raftpb.EntryType`)."""
 
     NORMAL = 0
     CONF_CHANGE = 1
@@ -56,10 +56,10 @@ class EntryType(IntEnum):
 
 
 class Entry(NamedTuple):
-    """One entry of the log (Raft section 5.3). `data` is opaque; `size` is its length in bytes, 0 when there is none.
+    """A log entry (Raft section 5.3). `data` is opaque, and `size` is its length in bytes.
 
-    A proposed entry has neither term nor index: the leader gives it both. A CONF_CHANGE_V2 without data is the
-    empty change, "leave the joint configuration".
+    A proposed entry gets its term and index from the leader. A CONF_CHANGE_V2 entry without data means "leave the joint
+    configuration".
     """
 
     term: int = 0
@@ -70,7 +70,7 @@ class Entry(NamedTuple):
 
 
 def encoded_size(entries: Sequence[Entry]) -> int:
-    """Bytes of the entries in etcd's wire format; the limits per message and per Ready count these."""
+    """Return the entries' size in etcd's wire format, which counts toward the limits per message and per Ready."""
     total = 0
     for term, index, _, _, size in entries:
         total += 4 + (term.bit_length() + 6) // 7 + (index.bit_length() + 6) // 7
@@ -81,26 +81,25 @@ def encoded_size(entries: Sequence[Entry]) -> int:
 
 
 def payload_size(entries: Sequence[Entry]) -> int:
-    """Bytes of the entries' data; the uncommitted limit and the in-flight bytes count these."""
+    """Return the size of the entries' data, which counts toward the limits on uncommitted and in-flight bytes."""
     return sum([entry.size for entry in entries])
 
 
 class ConfState(NamedTuple):
-    """A configuration (Raft section 6). `voters_outgoing` (C_old) is non-empty while the configuration is joint.
-
-    Ids ascend in each tuple. `learners_next` are outgoing voters that become learners when the joint
-    configuration is left; `auto_leave` tells the leader to leave it by itself.
-    """
+    """A cluster configuration (Raft section 6). The ids in each tuple are sorted."""
 
     voters: tuple[int, ...] = ()
+    #: C_old while the configuration is joint, and empty otherwise.
     voters_outgoing: tuple[int, ...] = ()
     learners: tuple[int, ...] = ()
+    #: Outgoing voters that become learners when the joint configuration ends.
     learners_next: tuple[int, ...] = ()
+    #: Whether the leader ends the joint configuration automatically.
     auto_leave: bool = False
 
 
 class Snapshot(NamedTuple):
-    """The state machine at `index` (Raft section 7): lastIncludedIndex, lastIncludedTerm, the configuration there."""
+    """The state machine and configuration as of lastIncludedIndex and lastIncludedTerm (Raft section 7)."""
 
     index: int  # type: ignore[assignment]
     term: int
@@ -110,9 +109,9 @@ class Snapshot(NamedTuple):
 
 
 class HardState(NamedTuple):
-    """What must survive a crash besides log and snapshot: Figure 2's persistent state, and the commit index.
+    """The state that must survive a crash, apart from the log and snapshot: Figure 2's term and vote, and commitIndex.
 
-    Losing `commit_index` is harmless, so a change of it alone needs no flush (etcd: `MustSync`).
+    Losing `commit_index` is harmless, so changing only that field needs no flush (etcd: `MustSync`).
     """
 
     current_term: int = 0
@@ -121,7 +120,7 @@ class HardState(NamedTuple):
 
 
 class Propose(NamedTuple):
-    """A client's command on its way to the leader (etcd: MsgProp). Carries no term."""
+    """A client's command, sent to the leader (etcd: MsgProp). Its term is 0."""
 
     src: int
     dst: int
@@ -130,7 +129,7 @@ class Propose(NamedTuple):
 
 
 class AppendEntries(NamedTuple):
-    """Figure 2, AppendEntries RPC. Heartbeats are a message of their own, as in etcd."""
+    """The AppendEntries RPC of Figure 2. As in etcd, heartbeats are a separate message."""
 
     src: int
     dst: int
@@ -142,9 +141,10 @@ class AppendEntries(NamedTuple):
 
 
 class AppendEntriesResponse(NamedTuple):
-    """Success: the log matches up to `index`. Failure: `index` was refused; look at (`reject_hint`, `log_term`).
+    """The response to AppendEntries. On success, the logs match up to `index`. On failure, `index` was rejected.
 
-    The hint is Raft section 5.3's optimisation as etcd does it: the last place whose term is not above the refused one.
+    After a rejection, `reject_hint` and `log_term` identify the follower's last entry whose term is not above the
+    rejected term. This is etcd's version of the optimization in Raft section 5.3.
     """
 
     src: int
@@ -157,7 +157,7 @@ class AppendEntriesResponse(NamedTuple):
 
 
 class RequestVote(NamedTuple):
-    """Figure 2, RequestVote RPC. `transfer` marks a campaign that the leader asked for (thesis 3.10)."""
+    """The RequestVote RPC of Figure 2. `transfer` is set if the leader requested the election (thesis 3.10)."""
 
     src: int
     dst: int
@@ -168,7 +168,7 @@ class RequestVote(NamedTuple):
 
 
 class RequestVoteResponse(NamedTuple):
-    """A vote that is granted carries the request's term, a refusal the voter's own."""
+    """The response to RequestVote. A granted vote has the request's term, and a refusal has the voter's term."""
 
     src: int
     dst: int
@@ -177,7 +177,7 @@ class RequestVoteResponse(NamedTuple):
 
 
 class PreVote(NamedTuple):
-    """Would you vote for me in `term`, which I have not begun? (thesis 9.6; etcd: MsgPreVote)"""
+    """A poll of whether the sender would get a vote in the future `term` (thesis 9.6; etcd: MsgPreVote)."""
 
     src: int
     dst: int
@@ -188,7 +188,7 @@ class PreVote(NamedTuple):
 
 
 class PreVoteResponse(NamedTuple):
-    """As RequestVoteResponse, and binding on nobody."""
+    """The response to PreVote. It is like RequestVoteResponse, but does not commit the voter to anything."""
 
     src: int
     dst: int
@@ -197,7 +197,7 @@ class PreVoteResponse(NamedTuple):
 
 
 class Heartbeat(NamedTuple):
-    """The leader is there (etcd: MsgHeartbeat). `context` names the newest read it may confirm, 0 for none."""
+    """The leader's heartbeat (etcd: MsgHeartbeat). `context` is the number of the newest pending read, or 0."""
 
     src: int
     dst: int
@@ -214,7 +214,7 @@ class HeartbeatResponse(NamedTuple):
 
 
 class InstallSnapshot(NamedTuple):
-    """Figure 13, InstallSnapshot RPC, in one piece. It is answered with an AppendEntriesResponse."""
+    """The InstallSnapshot RPC of Figure 13, sent in a single chunk. The response is an AppendEntriesResponse."""
 
     src: int
     dst: int
@@ -223,7 +223,7 @@ class InstallSnapshot(NamedTuple):
 
 
 class TimeoutNow(NamedTuple):
-    """The leader asks its successor to campaign at once (thesis 3.10)."""
+    """The leader's request that its successor start an election immediately (thesis 3.10)."""
 
     src: int
     dst: int
@@ -231,7 +231,7 @@ class TimeoutNow(NamedTuple):
 
 
 class TransferLeader(NamedTuple):
-    """A wish that `src` become leader (etcd: MsgTransferLeader). Followers forward it."""
+    """A request to make `src` the leader (etcd: MsgTransferLeader). Followers forward it to the leader."""
 
     src: int
     dst: int
@@ -239,7 +239,7 @@ class TransferLeader(NamedTuple):
 
 
 class ForgetLeader(NamedTuple):
-    """Stop believing that there is a leader (etcd: MsgForgetLeader)."""
+    """A request that a follower forget its current leader (etcd: MsgForgetLeader)."""
 
     src: int
     dst: int
@@ -247,7 +247,7 @@ class ForgetLeader(NamedTuple):
 
 
 class ReadIndex(NamedTuple):
-    """Which index must be applied before `request` may be read? (thesis 6.4) Carries no term."""
+    """A request for the index that must be applied before `request` can be served (thesis 6.4). Its term is 0."""
 
     src: int
     dst: int
@@ -264,7 +264,7 @@ class ReadIndexResponse(NamedTuple):
 
 
 class Unreachable(NamedTuple):
-    """Local: the last message to `src` could not be delivered (etcd: MsgUnreachable)."""
+    """A local report that the last message to `src` could not be delivered (etcd: MsgUnreachable)."""
 
     src: int
     dst: int
@@ -272,7 +272,7 @@ class Unreachable(NamedTuple):
 
 
 class SnapshotStatus(NamedTuple):
-    """Local: the snapshot was, or could not be, delivered to `src` (etcd: MsgSnapStatus)."""
+    """A local report of whether a snapshot was delivered to `src` (etcd: MsgSnapStatus)."""
 
     src: int
     dst: int
@@ -281,7 +281,7 @@ class SnapshotStatus(NamedTuple):
 
 
 class Hup(NamedTuple):
-    """Local: start an election (etcd: MsgHup). `tick` and `campaign` call the handler without making one."""
+    """A local request to start an election (etcd: MsgHup). `tick` and `campaign` call the handler directly."""
 
     src: int
     dst: int
@@ -289,7 +289,7 @@ class Hup(NamedTuple):
 
 
 class Beat(NamedTuple):
-    """Local: send heartbeats (etcd: MsgBeat). `tick` calls the handler without making one."""
+    """A local request to send heartbeats (etcd: MsgBeat). `tick` calls the handler directly."""
 
     src: int
     dst: int
@@ -297,7 +297,7 @@ class Beat(NamedTuple):
 
 
 class CheckQuorum(NamedTuple):
-    """Local: was a quorum heard? (etcd: MsgCheckQuorum). `tick` calls the handler without making one."""
+    """A local request to check that a quorum is active (etcd: MsgCheckQuorum). `tick` calls the handler directly."""
 
     src: int
     dst: int
@@ -328,16 +328,16 @@ Message = (
 )
 
 LOCAL: frozenset[type] = frozenset({Hup, Beat, CheckQuorum, Unreachable, SnapshotStatus})
-"""Never accepted from another server (etcd: `IsLocalMsg`)."""
+"""The message types that are never accepted from another server (etcd: `IsLocalMsg`)."""
 
 RESPONSES: frozenset[type] = frozenset(
     {AppendEntriesResponse, RequestVoteResponse, PreVoteResponse, HeartbeatResponse, ReadIndexResponse}
 )
-"""Accepted from members only (etcd: `IsResponseMsg`)."""
+"""The message types that are accepted only from members (etcd: `IsResponseMsg`)."""
 
 
 class ReadState(NamedTuple):
-    """Once `index` is applied, the read that `request` names is linearizable (etcd: `ReadState`)."""
+    """A confirmed read: `request` is linearizable once `index` has been applied (etcd: `ReadState`)."""
 
     index: int  # type: ignore[assignment]
     request: Any

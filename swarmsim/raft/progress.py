@@ -1,12 +1,12 @@
-"""What a leader knows of each member: Figure 2's nextIndex[] and matchIndex[], and etcd's flow control.
+"""Tracks each member's replication progress on the leader: Figure 2's nextIndex and matchIndex, and flow control.
 
-etcd tracker/progress.go, tracker/state.go, tracker/inflights.go. A member is in one of three states:
+Follows etcd's tracker/progress.go, tracker/state.go and tracker/inflights.go. A member is in one of three states:
 
-    PROBE      where do our logs agree? At most one message with entries per heartbeat round trip.
-    REPLICATE  streaming: `next_index` runs ahead of the acknowledgments, limited by the in-flight window.
-    SNAPSHOT   its log is too far behind: wait until it has the snapshot.
+    PROBE      Finding where the logs agree. At most one message with entries is sent per heartbeat round trip.
+    REPLICATE  Streaming. `next_index` runs ahead of the acknowledgments, limited by the in-flight window.
+    SNAPSHOT   The member's log is too far behind. Replication waits until it has received a snapshot.
 
-Read next: `replication.py`, which uses this record.
+Read next: `replication.py`, which uses these records.
 """
 
 from __future__ import annotations
@@ -27,24 +27,24 @@ SNAPSHOT = ProgressState.SNAPSHOT
 
 
 class Inflights:
-    """The messages on their way to one member: (index of their last entry, bytes), oldest first."""
+    """The unacknowledged messages to one member, oldest first, as (index of the last entry, size in bytes)."""
 
     __slots__ = ("max_bytes", "max_count", "total_bytes", "window")
 
     def __init__(self, max_count: int, max_bytes: int = 0) -> None:
         self.max_count = max_count
-        self.max_bytes = max_bytes  # 0: no limit
+        self.max_bytes = max_bytes  # 0 means no limit
         self.window: deque[tuple[int, int]] = deque()
         self.total_bytes = 0
 
     def copy(self) -> Inflights:
-        twin = Inflights(self.max_count, self.max_bytes)
-        twin.window.extend(self.window)
-        twin.total_bytes = self.total_bytes
-        return twin
+        clone = Inflights(self.max_count, self.max_bytes)
+        clone.window.extend(self.window)
+        clone.total_bytes = self.total_bytes
+        return clone
 
     def full(self) -> bool:
-        """Asked before adding, so the last message may overshoot the bytes."""
+        """Return whether the window is full. This is checked before adding, so one message may exceed `max_bytes`."""
         if len(self.window) >= self.max_count:
             return True
         return self.max_bytes != 0 and self.total_bytes >= self.max_bytes
@@ -85,23 +85,23 @@ class Progress:
         self.next_index = next_index
         self.inflights = inflights
         self.is_learner = is_learner
-        self.recent_active = True  # a newcomer must not depose the leader before it could answer
+        self.recent_active = True  # a new member must not fail CheckQuorum before it can respond
         self.restart(0, next_index)
 
     def restart(self, match_index: int, next_index: int) -> None:
-        """Forget what was known in earlier terms; activity is for the caller."""
+        """Forget the progress from earlier terms. The caller sets `recent_active`."""
         self.match_index = match_index
         self.next_index = next_index
         self.sent_commit = 0
         self._enter(PROBE)
 
     def copy(self) -> Progress:
-        """A record to look at, or to change while a new configuration is tried out."""
-        twin = Progress.__new__(Progress)
+        """Return an independent copy, for inspection or for trying out a new configuration."""
+        clone = Progress.__new__(Progress)
         for name in Progress.__slots__:
-            setattr(twin, name, getattr(self, name))
-        twin.inflights = self.inflights.copy()
-        return twin
+            setattr(clone, name, getattr(self, name))
+        clone.inflights = self.inflights.copy()
+        return clone
 
     def _enter(self, state: ProgressState) -> None:
         self.paused = False
@@ -110,7 +110,7 @@ class Progress:
         self.inflights.clear()
 
     def become_probe(self) -> None:
-        """After a snapshot, go on behind it; else from what is known to match."""
+        """Start probing after the pending snapshot, if there is one, or else after `match_index`."""
         next_index = self.match_index + 1
         if self.state is SNAPSHOT:
             next_index = max(next_index, self.pending_snapshot + 1)
@@ -132,22 +132,25 @@ class Progress:
         return self.paused or self.state is SNAPSHOT
 
     def sent_entries(self, count: int, size: int) -> None:
-        """An AppendEntries with `count` entries left. An empty one does not pause a probe."""
+        """Record that an AppendEntries with `count` entries was sent. An empty message does not pause probing."""
         if self.state is REPLICATE:
             if count:
                 self.next_index += count
                 self.inflights.add(self.next_index - 1, size)
-            # A window that is full lets one more message out per heartbeat response, as a probe.
+            # While the window is full, each heartbeat response unpauses the member for one probe.
             self.paused = self.inflights.full()
         elif count:
             self.paused = True
 
     def can_bump_commit(self, commit_index: int) -> bool:
-        """Is telling the commit index news? Not if the last one told reaches everything that was sent."""
+        """Return whether sending `commit_index` could advance the member's commit index.
+
+        It cannot if the last commit index that was sent already covers all entries that were sent.
+        """
         return commit_index > self.sent_commit and self.sent_commit < self.next_index - 1
 
     def maybe_update(self, index: int) -> bool:
-        """The member acknowledged `index`: false if that is old news (Figure 2: update nextIndex, matchIndex)."""
+        """Update matchIndex and nextIndex after an acknowledgment (Figure 2). Returns False if it is stale."""
         if index <= self.match_index:
             return False
         self.match_index = index
@@ -156,13 +159,13 @@ class Progress:
         return True
 
     def maybe_decrement(self, rejected: int, hint: int) -> bool:
-        """The member refused `rejected`: false if that is old news (Figure 2: decrement nextIndex and retry)."""
+        """Decrement nextIndex after the index `rejected` was refused (Figure 2). Returns False if that is stale."""
         if self.state is REPLICATE:
             if rejected <= self.match_index:
                 return False
             self.next_index = self.match_index + 1
         else:
-            # A probe is always at next_index - 1: anything else was refused before.
+            # A probe is always for next_index - 1, so any other rejection is stale.
             if rejected != self.next_index - 1:
                 return False
             self.next_index = max(min(rejected, hint + 1), self.match_index + 1)

@@ -1,7 +1,7 @@
-"""Majorities, and majorities of two configurations at once (Raft section 6, joint consensus).
+"""Computes majorities, including those of a joint configuration (Raft section 6).
 
-Pure arithmetic, etcd quorum/majority.go and quorum/joint.go. An empty half agrees to everything, so a plain
-configuration is a joint one whose outgoing half is empty.
+Follows etcd's quorum/majority.go and quorum/joint.go. A joint configuration has two *halves*, the incoming and the
+outgoing voters. An empty half agrees to everything, so a normal configuration is a joint one without outgoing voters.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from enum import Enum
 
 UNBOUNDED = (1 << 64) - 1
-"""The commit index of no voters at all: it never limits the other half (etcd: math.MaxUint64)."""
+"""The commit index of an empty half, which therefore never limits the other half (etcd: math.MaxUint64)."""
 
 
 class VoteResult(Enum):
@@ -20,7 +20,7 @@ class VoteResult(Enum):
 
 
 def majority_committed(voters: Sequence[int], acked: Mapping[int, int]) -> int:
-    """The highest index that a majority has acknowledged; a voter who said nothing acknowledged 0."""
+    """Return the highest index that a majority has acknowledged. A voter that has not responded counts as 0."""
     if not voters:
         return UNBOUNDED
     indexes = sorted([acked.get(voter, 0) for voter in voters])
@@ -28,12 +28,12 @@ def majority_committed(voters: Sequence[int], acked: Mapping[int, int]) -> int:
 
 
 def joint_committed(voters: Sequence[int], outgoing: Sequence[int], acked: Mapping[int, int]) -> int:
-    """Both halves must agree, so the smaller index counts."""
+    """Return the highest index that a majority of each half has acknowledged."""
     return min(majority_committed(voters, acked), majority_committed(outgoing, acked))
 
 
 def majority_vote(voters: Sequence[int], votes: Mapping[int, bool]) -> VoteResult:
-    """Won by a majority of yes; lost as soon as the missing votes cannot bring one."""
+    """Return WON if a majority voted yes, LOST if the missing votes cannot make a majority, and otherwise PENDING."""
     if not voters:
         return VoteResult.WON
     yes = missing = 0
@@ -50,7 +50,7 @@ def majority_vote(voters: Sequence[int], votes: Mapping[int, bool]) -> VoteResul
 
 
 def joint_vote(voters: Sequence[int], outgoing: Sequence[int], votes: Mapping[int, bool]) -> VoteResult:
-    """Lost if either half is lost, won if both are won."""
+    """Return LOST if either half is lost, WON if both are won, and otherwise PENDING."""
     halves = (majority_vote(voters, votes), majority_vote(outgoing, votes))
     if VoteResult.LOST in halves:
         return VoteResult.LOST

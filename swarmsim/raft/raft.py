@@ -1,6 +1,6 @@
-"""RawNode: one Raft server without clock, network or disk, and the table that says who handles what.
+"""Implements `RawNode`, a Raft server without a clock, network or disk, and dispatches messages to its handlers.
 
-etcd rawnode.go, and raft.go `Step` with its term gate. The driver's loop:
+Follows etcd's rawnode.go, and `Step` in raft.go. The *driver* is the code that does the I/O, in this loop:
 
     raft.tick(); raft.step(message); raft.propose(data, size)       # stimuli, in any order
     while raft.has_ready():
@@ -10,7 +10,7 @@ etcd rawnode.go, and raft.go `Step` with its term gate. The driver's loop:
         3. apply ready.snapshot, then ready.committed_entries; apply_conf_change for each membership entry
         4. raft.advance()
 
-What arrives between `ready` and `advance` may be stepped at once and joins the next Ready.
+A message that arrives between `ready` and `advance` can be stepped immediately. Its results go into the next Ready.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ from swarmsim.raft.state import LEADER, Handler, Role, SoftState
 
 
 class Row(NamedTuple):
-    """Which method handles a message, by role; None ignores it."""
+    """The name of the method that handles a message in each role, or None if that role ignores the message."""
 
     follower: str | None
     pre_candidate: str | None
@@ -95,7 +95,7 @@ DISPATCH: dict[type, Row] = {
 
 
 def resolve(cls: type) -> tuple[dict[type, Handler], ...]:
-    """`DISPATCH` per role, with a class's own methods, so that an override in a subclass counts."""
+    """Look up the methods of `DISPATCH` on `cls`, once per role, so that a subclass's overrides take effect."""
     return tuple(
         {kind: getattr(cls, row[role]) for kind, row in DISPATCH.items() if row[role] is not None}  # type: ignore[arg-type]
         for role in Role
@@ -103,7 +103,7 @@ def resolve(cls: type) -> tuple[dict[type, Handler], ...]:
 
 
 class Ready(NamedTuple):
-    """What the driver has to do now (etcd: `Ready`). None and empty mean: nothing of that kind."""
+    """The work that the driver must do now (etcd: `Ready`). A field is None or empty if there is no such work."""
 
     soft_state: SoftState | None
     hard_state: HardState | None
@@ -116,7 +116,7 @@ class Ready(NamedTuple):
 
 
 class Status(NamedTuple):
-    """A look inside (etcd: `Status`). `progress` is empty unless the server leads."""
+    """A copy of a server's state, for inspection (etcd: `Status`). `progress` is empty except on the leader."""
 
     id: int
     hard_state: HardState
@@ -128,20 +128,20 @@ class Status(NamedTuple):
 
 
 class _OnAdvance(NamedTuple):
-    """What a Ready promised to have done by the time of `advance` (etcd: `stepsOnAdvance`)."""
+    """The work that the last Ready contained, which `advance` marks as done (etcd: `stepsOnAdvance`)."""
 
     to_self: list[Message]
     term: int
-    last_index: int  # 0: no entries were unstable
+    last_index: int  # 0 if no entries were unstable
     last_term: int
-    snapshot_index: int  # 0: no snapshot
-    applied_index: int  # 0: nothing to apply
+    snapshot_index: int  # 0 if there was no snapshot
+    applied_index: int  # 0 if there was nothing to apply
     applied_size: int
     applied_payload: int
 
 
 class RawNode(Election):
-    """One Raft server. See the package's docstring for the calls, this module's for the loop."""
+    """One Raft server. The package's docstring lists its calls, and this module's shows the driver's loop."""
 
     __slots__ = ("_on_advance", "_reported_hard", "_reported_leader", "_reported_role")
 
@@ -157,10 +157,10 @@ class RawNode(Election):
         entries: Sequence[Entry] = (),
         applied: int = 0,
     ) -> None:
-        """Start from what a disk holds, or from nothing (etcd raft.go, `newRaft`).
+        """Start with an empty state, or with the state that was read from disk (etcd raft.go, `newRaft`).
 
-        `applied` is the last index that the application still knows to have applied; what is committed beyond
-        it, or beyond the snapshot, is handed out again. A HardState older than the snapshot is raised to it.
+        `applied` is the last index that the application knows it has applied. Committed entries after that index, or
+        after the snapshot, are delivered again. A HardState that is older than the snapshot is raised to match it.
         """
         limit = config.max_committed_size_per_ready or config.max_size_per_msg
         log = RaftLog(snapshot, entries, limit)
@@ -180,9 +180,10 @@ class RawNode(Election):
         self._reported_role = self.role
 
     def bootstrap(self, peers: Sequence[tuple[int, Any]]) -> None:
-        """First start of a cluster with these (id, context) members (etcd bootstrap.go; SwarmKit: `StartNode`).
+        """Start a new cluster with these (id, context) members (etcd bootstrap.go; SwarmKit: `StartNode`).
 
-        Their membership is in the log as committed entries, in effect at once, and applied again by the driver.
+        Each member is added by a committed log entry, which takes effect immediately and is applied again by the
+        driver.
         """
         assert peers, "must provide at least one peer to Bootstrap"
         assert self.log.last_index == 0, "can't bootstrap a server that has a log"
@@ -224,7 +225,7 @@ class RawNode(Election):
 
     # -- stimuli --
     def step(self, m: Message) -> None:
-        """A message from another server. Raises LocalMessage, PeerNotFound, ProposalDropped."""
+        """Handle a message from another server. Raises LocalMessage, PeerNotFound or ProposalDropped."""
         kind = type(m)
         if kind in RESPONSES:
             if m.src not in self.progress:
@@ -245,66 +246,66 @@ class RawNode(Election):
         self.hup(transfer=False)
 
     def propose(self, data: Any, size: int = 0) -> None:
-        """Ask for `data` to be appended; raises ProposalDropped. It may be lost even so."""
+        """Propose appending `data` to the log, or raise ProposalDropped. An accepted proposal may still be lost."""
         self._step(Propose(self.id, NONE, 0, (Entry(data=data, size=size),)))
 
     def propose_conf_change(self, change: ConfChange | ConfChangeV2, size: int = 0) -> None:
-        """Ask for a membership change; one that may not be made now becomes an empty entry, without an error."""
+        """Propose a membership change. If the change is not allowed now, it silently becomes an empty entry."""
         kind = EntryType.CONF_CHANGE if isinstance(change, ConfChange) else EntryType.CONF_CHANGE_V2
         self._step(Propose(NONE, NONE, 0, (Entry(type=kind, data=change, size=size),)))
 
     def transfer_leader(self, to: int) -> None:
-        """Ask the leader, from any server, to hand over to `to`."""
+        """Ask the leader to transfer leadership to the server `to`. This can be called on any server."""
         self._step(TransferLeader(to, NONE))
 
     def forget_leader(self) -> None:
-        """Stop believing in the present leader."""
+        """Forget the current leader."""
         self._step(ForgetLeader(self.id, self.id))
 
     def read_index(self, request: Any) -> None:
-        """Ask for a ReadState for `request`; the question may be lost."""
+        """Request a ReadState for `request`. The request may be lost."""
         self._step(ReadIndex(NONE, NONE, 0, request))
 
     def report_unreachable(self, peer: int) -> None:
-        """The last message to `peer` could not be delivered."""
+        """Report that the last message to `peer` could not be delivered."""
         self._step(Unreachable(peer, self.id))
 
     def report_snapshot(self, peer: int, ok: bool) -> None:
-        """The snapshot sent to `peer` was delivered, or not."""
+        """Report whether the snapshot was delivered to `peer`."""
         self._step(SnapshotStatus(peer, self.id, 0, ok))
 
-    # -- the term gate (Raft section 5.1) --
+    # -- messages from other terms (Raft section 5.1) --
     def pass_term_gate(self, m: Message) -> bool:
-        """Is a message of another term to be handled? A term of 0 is no term at all."""
+        """Return whether a message from another term should be handled. Term 0 means that the message has no term."""
         if m.term == 0:
             return True
         return self.admit_earlier_term(m) if m.term < self.current_term else self.admit_later_term(m)
 
     def admit_later_term(self, m: Message) -> bool:
-        """A message of a later term begins that term here, unless it asks for a vote that the lease forbids."""
+        """Move to the message's later term and return True, unless it is a vote request that the lease forbids."""
         kind = type(m)
         if (kind is RequestVote or kind is PreVote) and not m.transfer and self.in_lease():  # type: ignore[union-attr]
             return False
         if kind is PreVote or (kind is PreVoteResponse and m.vote_granted):  # type: ignore[union-attr]
-            return True  # they speak of a term that has not begun
+            return True  # pre-votes refer to a term that has not started yet
         self.step_down_on_higher_term(m)
         return True
 
     def step_down_on_higher_term(self, m: Message) -> None:
-        """All servers: "if RPC contains term T > currentTerm: set currentTerm = T, convert to follower"."""
-        leads = isinstance(m, AppendEntries | Heartbeat | InstallSnapshot)
-        self.become_follower(m.term, m.src if leads else NONE)
+        """Follow Figure 2: "if RPC contains term T > currentTerm: set currentTerm = T, convert to follower"."""
+        is_from_leader = isinstance(m, AppendEntries | Heartbeat | InstallSnapshot)
+        self.become_follower(m.term, m.src if is_from_leader else NONE)
 
     def admit_earlier_term(self, m: Message) -> bool:
-        """AppendEntries and RequestVote rule 1: nothing of an earlier term is obeyed or counted."""
+        """Reject a message from an earlier term (Figure 2, rule 1 of AppendEntries and RequestVote)."""
         self.answer_stale(m)
         return False
 
     def answer_stale(self, m: Message) -> None:
-        """The paper always says no to an earlier term; etcd answers only where silence would do harm.
+        """Respond to a message from an earlier term. The paper always does, but etcd only if silence would do harm.
 
-        With CheckQuorum or PreVote a server that ran ahead of its leader is not helped by anybody's vote: the
-        answer makes that leader step down and a new one be elected in a term that suits all.
+        With CheckQuorum or PreVote, a server whose term is ahead of the leader's cannot get votes. Its response makes
+        the leader step down, so that a new leader is elected in a term that all servers accept.
         """
         kind = type(m)
         config = self.config
@@ -315,9 +316,9 @@ class RawNode(Election):
 
     # -- membership --
     def apply_conf_change(self, change: ConfChange | ConfChangeV2 | None) -> ConfState:
-        """Put a committed change into effect (its entry's data). Not calling it turns the change into nothing.
+        """Apply the data of a committed membership entry. To cancel the change, do not call this method.
 
-        One that is impossible now raises ConfChangeError, which a driver must take as a panic.
+        Raises ConfChangeError if the change is impossible, which the driver must treat as a panic.
         """
         conf, records = self.next_configuration(as_v2(change))
         self.install_configuration(conf, records)
@@ -326,9 +327,9 @@ class RawNode(Election):
         return conf
 
     def _lead_configuration(self) -> None:
-        """A leader has a new configuration (etcd raft.go, `switchToConfig`)."""
+        """React to a new configuration as the leader (etcd raft.go, `switchToConfig`)."""
         if self.id not in self.progress or self.is_learner:
-            # It goes on without counting itself, until the new configuration is committed (Raft section 6).
+            # A removed leader continues without counting itself until C_new is committed (Raft section 6).
             if self.config.step_down_on_removal:
                 self.become_follower(self.current_term, NONE)
             return
@@ -341,7 +342,7 @@ class RawNode(Election):
             self.lead_transferee = NONE
 
     def _applied_to(self, index: int, size: int) -> None:
-        """Applying may be what a leader waited for to leave a joint configuration (etcd: `appliedTo`)."""
+        """Mark entries as applied, and then leave a joint configuration if that is due (etcd: `appliedTo`)."""
         self.log.applied_to(max(index, self.log.last_applied), size)
         if self.conf.auto_leave and self.role is LEADER and self.log.last_applied >= self.pending_conf_index:
             leave = Entry(type=EntryType.CONF_CHANGE_V2)
@@ -350,11 +351,11 @@ class RawNode(Election):
 
     # -- Ready --
     def persists_before_sending(self) -> bool:
-        """The driver asks: must the disk have a Ready before its messages leave? (Figure 2, Persistent state)"""
+        """Return whether the driver must persist a Ready before sending its messages (Figure 2, Persistent state)."""
         return True
 
     def has_ready(self) -> bool:
-        """Is there anything for the driver to do?"""
+        """Return whether the driver has any work to do."""
         log = self.log
         if self.messages or self.after_append or log.handed_out_to <= log.last_index:
             return True
@@ -371,7 +372,7 @@ class RawNode(Election):
         return self.log.commit_index != commit or self.current_term != term or self.voted_for != vote
 
     def ready(self) -> Ready:
-        """Take what there is to do; `advance` must follow before the next one."""
+        """Return the pending work. The driver must call `advance` before it calls `ready` again."""
         assert self._on_advance is None, "a second Ready before advance"
         log = self.log
         entries = log.next_unstable() if log.handed_out_to <= log.last_index else ()
@@ -395,7 +396,7 @@ class RawNode(Election):
         return ready
 
     def _accept(self, ready: Ready, to_self: list[Message]) -> None:
-        """etcd rawnode.go, `acceptReady`."""
+        """Mark the work in `ready` as in progress (etcd rawnode.go, `acceptReady`)."""
         log = self.log
         self.messages = []
         if self.after_append:
@@ -422,17 +423,17 @@ class RawNode(Election):
         )
 
     def advance(self) -> None:
-        """The last Ready is persisted and applied (etcd rawnode.go, `Advance`).
+        """Report that the last Ready has been persisted and applied (etcd rawnode.go, `Advance`).
 
-        Own votes and acknowledgments count first, while the entries they speak of are still called unstable.
+        The server's own votes and acknowledgments are handled first, while their entries are still marked as unstable.
         """
         done = self._on_advance
         assert done is not None, "advance without a Ready"
         self._on_advance = None
         for m in done.to_self:
             self._step(m)
-        # A write of an earlier term says nothing about the log: what it wrote may be overwritten twice since.
-        # 1. leader A's entry goes to the disk.  2. leader B replaces it.  3. A, elected again, restores it.
+        # A write from an earlier term does not prove that the log is durable, because of this sequence:
+        # 1. Leader A's entry is written to disk.  2. Leader B replaces it.  3. A is elected again and restores it.
         if done.last_index and done.term == self.current_term:
             self.log.stable_to(done.last_index, done.last_term)
         if done.snapshot_index:

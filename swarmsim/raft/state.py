@@ -1,15 +1,14 @@
-"""What a server remembers: the paper's Figure 2, State, plus what etcd's server adds. It decides nothing.
+"""Defines a Raft server's state: the State box in Figure 2 of the Raft paper, plus etcd's additions.
 
-| Figure 2                    | here                                        | survives a crash        |
-|-----------------------------|---------------------------------------------|-------------------------|
-| currentTerm, votedFor       | `current_term`, `voted_for`                 | yes, HardState          |
-| log[]                       | `log`                                       | yes, Ready.entries      |
-| commitIndex, lastApplied    | `log.commit_index`, `log.last_applied`      | commitIndex, harmlessly |
-| nextIndex[], matchIndex[]   | `progress[id].next_index`, `.match_index`   | no                      |
+| Figure 2                    | here                                        | survives a crash           |
+|-----------------------------|---------------------------------------------|----------------------------|
+| currentTerm, votedFor       | `current_term`, `voted_for`                 | yes, in HardState          |
+| log[]                       | `log`                                       | yes, in Ready.entries      |
+| commitIndex, lastApplied    | `log.commit_index`, `log.last_applied`      | commitIndex (not required) |
+| nextIndex[], matchIndex[]   | `progress[id].next_index`, `.match_index`   | no                         |
 
-Every class of this package that handles messages stands on this one, each file on the one before it:
-`state` - `membership` - `snapshot` - `heartbeat` - `replication` - `election` - `raft`. So a rule is a
-method, and a subclass of RawNode that overrides one method removes one rule.
+`Server` is the base of a chain of subclasses, one per file: `membership`, `snapshot`, `heartbeat`, `replication`,
+`election` and finally `raft`. Each rule is a method, so a subclass of RawNode can remove a rule by overriding it.
 
 Read next: `election.py`.
 """
@@ -38,7 +37,7 @@ from swarmsim.raft.progress import Inflights, Progress
 
 
 class Role(IntEnum):
-    """Figure 4's three states, and the pre-candidate of thesis 9.6."""
+    """The three states of Figure 4, and the pre-candidate state from section 9.6 of Ongaro's thesis."""
 
     FOLLOWER = 0
     PRE_CANDIDATE = 1
@@ -55,14 +54,14 @@ Handler = Callable[[Any, Any], None]
 
 
 class SoftState(NamedTuple):
-    """What need not survive: reported in a Ready when it changes (etcd: `SoftState`)."""
+    """The state that need not survive a crash. A Ready reports it when it changes (etcd: `SoftState`)."""
 
     leader_id: int = NONE
     role: Role = FOLLOWER
 
 
 class PendingRead(NamedTuple):
-    """A read that waits for a quorum: its number, the commit index when it was asked, who asked."""
+    """A read that is waiting for a quorum. `index` is the commit index at the time of the request."""
 
     number: int
     index: int  # type: ignore[assignment]
@@ -70,7 +69,7 @@ class PendingRead(NamedTuple):
 
 
 class Server:
-    """Figure 2, State, and the two lists of messages to send."""
+    """The state of Figure 2, and the queues of outgoing messages."""
 
     __slots__ = (
         "after_append",
@@ -102,7 +101,7 @@ class Server:
     )
 
     HANDLERS: ClassVar[tuple[dict[type, Handler], ...]] = ()
-    """Per role, message class -> handler: `raft.DISPATCH` with the names looked up, once per class."""
+    """For each role, the handler of each message class. Built from `raft.DISPATCH`, once per subclass."""
 
     def __init__(self, config: Config, log: RaftLog, hard_state: HardState) -> None:
         self.config = config
@@ -119,12 +118,13 @@ class Server:
         self.randomized_election_timeout = 0
         self.votes: dict[int, bool] = {}
         self.conf = ConfState()
-        self.progress: dict[int, Progress] = {}  # ids ascend
-        self.peers: list[tuple[int, Progress]] = []  # the same without ourselves
+        self.progress: dict[int, Progress] = {}  # sorted by id
+        self.peers: list[tuple[int, Progress]] = []  # `progress` without this server
         self.is_learner = False
         self.pending_conf_index = 0
         self.uncommitted_size = 0
         self.messages: list[Message] = []
+        # Responses that must wait until the log is durable.
         self.after_append: list[Message] = []
         self.pending_reads: list[PendingRead] = []
         self.postponed_reads: list[ReadIndex] = []
@@ -133,29 +133,29 @@ class Server:
         self.read_number = 0
 
     def new_progress(self, next_index: int, is_learner: bool = False) -> Progress:
-        """A record of a member that nothing is known of."""
+        """Return the progress record for a new member."""
         window = Inflights(self.config.max_inflight_msgs, self.config.max_inflight_bytes)
         return Progress(next_index, window, is_learner)
 
     def send(self, message: Message) -> None:
-        """Queue a message to another server; it may leave at once."""
+        """Queue a message to another server. It can be sent without waiting for the disk."""
         assert message.dst != self.id, f"a message to itself: {message!r}"
         self.messages.append(message)
 
     def send_after_append(self, message: AppendEntriesResponse | RequestVoteResponse | PreVoteResponse) -> None:
-        """Queue an answer that promises something: it waits until all that is unstable now is durable.
+        """Queue a response that must not be sent until the current state is durable.
 
-        Raft section 5.6 and Figure 2 ("updated on stable storage before responding to RPCs"). An answer to itself
-        counts when the Ready is advanced; so own votes and own acknowledgments, too, count when durable.
+        See Raft section 5.6 and Figure 2 ("updated on stable storage before responding to RPCs"). A response to this
+        server itself is handled in `advance`, so its own votes and acknowledgments also count only when durable.
         """
         self.after_append.append(message)
 
     def quorum_committed(self) -> int:
-        """The highest index that a quorum of both halves of the configuration holds (Figure 2: N)."""
+        """Return the highest index held by a majority of both the incoming and the outgoing voters (Figure 2: N)."""
         progress = self.progress
         committed = NO_LIMIT
-        for half in self.conf[:2]:
-            if half:
-                matches = sorted([progress[voter].match_index for voter in half])
+        for voters in self.conf[:2]:
+            if voters:
+                matches = sorted([progress[voter].match_index for voter in voters])
                 committed = min(committed, matches[(len(matches) - 1) // 2])
         return committed
