@@ -1,4 +1,4 @@
-"""What is proposed through Raft, and what a commit changed (SwarmKit api/raft.proto `StoreAction`)."""
+"""Defines the store changes that are proposed through Raft and seen by watchers (api/raft.proto `StoreAction`)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ CREATE, UPDATE, REMOVE = ActionKind
 
 
 class Action(NamedTuple):
-    """One change of one object: for REMOVE `new` is the object that goes. `cause` is the trace's."""
+    """A proposed change to one object. For REMOVE, `new` is the removed object. `cause` is a trace event's `seq`."""
 
     kind: ActionKind
     new: Any
@@ -26,25 +26,24 @@ class Action(NamedTuple):
 
 
 class Proposal(NamedTuple):
-    """The data of a Raft entry: the actions of one transaction, and which component wrote it.
-
-    `single`: of an update, not of a batch.
-    """
+    """The payload of a Raft entry: the actions of one transaction, and the component that wrote them."""
 
     actions: tuple[Action, ...]
     component: Component
+    #: True if the transaction comes from `out.update`, and False if it is part of a batch.
     single: bool = False
 
     @property
     def size(self) -> int:
-        """The bytes that Raft counts for it."""
+        """The size in bytes, as counted by Raft."""
         return 64 * len(self.actions)
 
 
 class Change(NamedTuple):
-    """One change as a watcher sees it: `old` is None for CREATE, `new` the last state for REMOVE.
+    """A committed change to one object. For CREATE, `old` is None. For REMOVE, `new` is the object's last state.
 
-    `cause` is the `seq` of the recorded change (on the manager that recorded it), else what caused it.
+    On the manager that recorded the change in the trace, `cause` is the `seq` of that event. On other managers, it is
+    the `cause` of the action.
     """
 
     kind: ActionKind

@@ -1,7 +1,8 @@
-"""What commits did, told to the trace once for each Raft index, by the first manager that applies it.
+"""Records each committed change in the trace, once per Raft index, when the first manager applies it.
 
-One chronicle serves all managers of a cluster: it is the observer, not part of the observed. It numbers the tasks of
-each slot (`generation`) and fingerprints what would make a task dirty, so that checks need only the trace.
+All managers of a cluster share one recorder, because it is part of the simulator and not of the simulated system. It
+also numbers the tasks of each slot (their `generation`), and computes a fingerprint of the spec fields whose change
+makes a task outdated. Checks therefore need only the trace.
 """
 
 from __future__ import annotations
@@ -47,21 +48,27 @@ _CONDITION = {RestartCondition.ANY: "any", RestartCondition.ON_FAILURE: "on-fail
 
 class Chronicle:
     def __init__(self) -> None:
+        # The last recorded Raft index.
         self.index = 0
-        self.former: dict[str, None] = {}  # managers of a swarm that was given up: what they write is not told
-        self.awaited = ""  # who begins a new cluster with what it has, and does not lead it yet
-        self._told: dict[tuple[type, str], Any] = {}  # each object as it was told last
+        # Managers that were left out of a forced new cluster. Their writes are not recorded.
+        self.former: dict[str, None] = {}
+        self.awaited = ""  # The manager that is forcing a new cluster from its own state, until it becomes the leader.
+        self._told: dict[tuple[type, str], Any] = {}  # the last recorded state of each object
         self._generation: dict[SlotKey, int] = {}
         self._task_generation: dict[str, int] = {}
-        self._templates: dict[int, tuple[Any, str]] = {}  # id(spec) -> (spec, fingerprint): keeps spec alive
+        # By the `id` of the specs. Each value references its specs, so that their ids cannot be reused.
+        self._templates: dict[int, tuple[Any, str]] = {}
 
     def tell(self, out: Outbox, index: int, changes: list[Change], component: Component) -> list[Change]:
-        """Record the changes of `index` if nobody has; returns them with the record's seq as cause."""
+        """Record the changes at `index`, unless another manager already has, and return them.
+
+        If the changes are recorded now, the `cause` of each returned change is the `seq` of its event.
+        """
         if index <= self.index or out.address.node in self.former or self.awaited:
             return changes
         self.index = index
         cause = out.cause
-        told = []
+        recorded = []
         for change in changes:
             kind, old, new, own_cause = change
             key = (type(new), new.id)
@@ -70,32 +77,32 @@ class Chronicle:
             else:
                 self._told[key] = new
             out.cause = own_cause or cause
-            told.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
+            recorded.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
             if kind is CREATE and type(new) is Task and new.spec.container.secrets:
                 out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))
-        out.cause = told[-1].cause if told else cause
-        return told
+        out.cause = recorded[-1].cause if recorded else cause
+        return recorded
 
     def told(self, kind: type, id: str) -> Any:
-        """The object of which the last event about it told; None if that was its removal."""
+        """Return the last recorded state of an object, or None if it was removed."""
         return self._told.get((kind, id))
 
     @property
     def swarm(self) -> Cluster | None:
-        """The cluster object as it was told last."""
+        """The last recorded state of the cluster object."""
         return next((obj for (kind, _), obj in self._told.items() if kind is Cluster), None)
 
     def led(self, out: Outbox, store: MemoryStore) -> None:
-        """A manager begins to lead, and has written nothing yet. If a new cluster awaited it, that has its state."""
+        """Handle a new leader before its first write. If it forced a new cluster, recording resumes from its state."""
         if self.awaited == out.address.node:
             self.awaited = ""
             self._turn_back(out, store)
 
     def _turn_back(self, out: Outbox, store: MemoryStore) -> None:
-        """The swarm goes on from an older state: what it had since then was lost with those who knew it."""
-        now = {(type(obj), obj.id): obj for obj in store.objects()}
-        lost = [Change(REMOVE, obj, obj, 0) for key, obj in self._told.items() if key not in now]
-        kept = [(self._told.get(key), obj) for key, obj in now.items()]
+        """Record that the swarm continues from an older state, because the managers with the newer state were lost."""
+        current = {(type(obj), obj.id): obj for obj in store.objects()}
+        lost = [Change(REMOVE, obj, obj, 0) for key, obj in self._told.items() if key not in current]
+        kept = [(self._told.get(key), obj) for key, obj in current.items()]
         changed = [Change(UPDATE if old else CREATE, old, obj, 0) for old, obj in kept if old != obj]
         self.index = 0
         if lost or changed:
@@ -104,7 +111,7 @@ class Chronicle:
         self.index = store.index
 
     def hand_over(self, out: Outbox, store: MemoryStore) -> None:
-        """Record what a cluster that is handed over formed holds."""
+        """Record the initial objects of a pre-formed cluster, which is already running when the simulation starts."""
         changes = [Change(CREATE, None, obj, 0) for obj in store.objects()]
         self.tell(out, store.index, changes, Component.CONTROL_API)
 
@@ -135,7 +142,7 @@ class Chronicle:
             task.service_name,
             task.slot,
             self._task_generation.get(task.id, 1),
-            change.kind._name_,  # `name` is looked up in Python
+            change.kind._name_,  # faster than the `name` property
             component,
             old.status.state if old is not None and change.kind is not CREATE else None,
             _STATES[status.state],
@@ -182,11 +189,11 @@ class Chronicle:
         )
 
     def _template(self, spec: Any, endpoint: Any) -> str:
-        """A fingerprint of the task spec without its placement, and of the endpoint spec."""
+        """Return a hash of the endpoint spec and of the task spec without its placement."""
         key = id(spec) ^ (id(endpoint) << 1)
-        known = self._templates.get(key)
-        if known is not None and known[0][0] is spec and known[0][1] is endpoint:
-            return known[1]
+        cached = self._templates.get(key)
+        if cached is not None and cached[0][0] is spec and cached[0][1] is endpoint:
+            return cached[1]
         text = "|".join(
             repr(part)
             for part in (
@@ -208,7 +215,10 @@ _DEFAULT_UPDATE = UpdateConfig()
 
 
 def _times(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micros, Micros]:
-    """How long its parts may take, with SwarmKit's defaults (api/defaults/service.go), for the bound of convergence."""
+    """Return the timing fields of `ServiceChanged`, from which the convergence bound is computed.
+
+    Unset values get SwarmKit's defaults (api/defaults/service.go).
+    """
     restart, container, update = spec.task.restart, spec.task.container, spec.update or _DEFAULT_UPDATE
     return (
         DEFAULT_DELAY if restart is None or restart.delay is None else restart.delay,
@@ -221,10 +231,10 @@ def _times(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micros, Micr
 
 
 def _start_time(container: ContainerSpec) -> Micros:
-    """At most from PREPARING to RUNNING: the pull, the start, and the health check's first word."""
+    """Return the longest time from PREPARING to RUNNING: the pull, the start and the first health verdict."""
     behaviour, health = container.behaviour, health_check(container)
-    known = first_verdict(health, (behaviour.health or behaviour.listen)[1]).after if health else 0
-    return behaviour.pull[1] + behaviour.start[1] + known
+    health_delay = first_verdict(health, (behaviour.health or behaviour.listen)[1]).after if health else 0
+    return behaviour.pull[1] + behaviour.start[1] + health_delay
 
 
 def _wanted(mode: Any) -> int:
@@ -234,7 +244,7 @@ def _wanted(mode: Any) -> int:
 
 
 def _ports(service: Service) -> tuple[str, ...]:
-    """Published through the routing mesh, as docker shows them: `*:8080->80/tcp`."""
+    """Return the ports that are published through the routing mesh, in Docker's format: `*:8080->80/tcp`."""
     ports = service.endpoint.ports if service.endpoint else ()
     ingress = [p for p in ports if p.publish_mode is PublishMode.INGRESS and p.published_port]
     return tuple(f"*:{p.published_port}->{p.target_port}/{p.protocol}" for p in ingress)
@@ -242,7 +252,7 @@ def _ports(service: Service) -> tuple[str, ...]:
 
 def _node(index: int, change: Change) -> NodeChanged:
     node: Node = change.new
-    about = node.description
+    description = node.description
     return NodeChanged(
         index,
         node.hostname,
@@ -256,9 +266,9 @@ def _node(index: int, change: Change) -> NodeChanged:
         node.certificate.status,
         tuple(sorted(node.spec.labels.items())),
         node.hostname,
-        about.platform.os if about else "",
-        about.platform.architecture if about else "",
+        description.platform.os if description else "",
+        description.platform.architecture if description else "",
         node.status.addr,
-        engine=about.engine_version if about else "",
-        engine_labels=tuple(sorted(about.engine_labels.items())) if about else (),
+        engine=description.engine_version if description else "",
+        engine_labels=tuple(sorted(description.engine_labels.items())) if description else (),
     )

@@ -1,8 +1,8 @@
-"""The tables of a manager's store, with indexes (SwarmKit manager/state/store/memory.go and its table files).
+"""Holds the tables and indexes of a manager's store (SwarmKit manager/state/store/memory.go and its table files).
 
-Reads are plain attribute and method calls; writes come only as committed actions (`apply`) or a snapshot
-(`restore`). Iteration is in order of creation, so nothing depends on hashing. SwarmKit's store lists objects in the
-order of their random ids; readers whose result depends on that use `api.ids.by_id`.
+Readers use attributes and methods directly. The only writes are committed actions (`apply`) and snapshots (`restore`).
+Iteration is in order of creation, so nothing depends on hashing. SwarmKit's store instead lists objects in the order
+of their random ids; readers whose result depends on that order use `api.ids.by_id`.
 """
 
 from __future__ import annotations
@@ -17,18 +17,18 @@ from .watch import WatchQueue
 
 Tables = dict[type, dict[str, Any]]
 
-#: Kinds whose names are unique, without regard to case. Nodes' hostnames and tasks' names are not.
+#: The kinds of objects whose names are unique, ignoring case. Hostnames and task names are not unique.
 NAMED = (Service, Network, Secret, Config, Cluster, Volume)
 
 SlotKey = tuple[str, int | str]
 
 
 def slot_key(task: Task) -> SlotKey:
-    """(service, slot) of a replicated service's task, (service, node) of a global one's (orchestrator/slot.go)."""
+    """Return (service, slot) for a replicated task, or (service, node) for a global one (orchestrator/slot.go)."""
     return (task.service_id, task.slot or task.node_id)
 
 
-#: Hears of each commit from outside the simulation. Unlike a watcher, it causes no simulated message.
+#: A callback for each commit, for use outside the simulation. Unlike a watch, it causes no simulated message.
 Observer = Callable[[list[Change]], None]
 
 
@@ -65,14 +65,14 @@ class MemoryStore:
     # -- reading --
     @property
     def cluster(self) -> Cluster | None:
-        """The object "default", once the first leader has written it."""
+        """The cluster object, which is named "default", or None until the first leader has written it."""
         return next(iter(self.clusters.values()), None)
 
     def get(self, kind: type, id: str) -> Any | None:
         return self.tables[kind].get(id)
 
     def by_name(self, kind: type, name: str) -> Any | None:
-        """The object of that name, without regard to case."""
+        """Return the object with this name, ignoring case."""
         id = self._names[kind].get(name.lower())
         return None if id is None else self.tables[kind][id]
 
@@ -85,9 +85,9 @@ class MemoryStore:
     def tasks_in_slot(self, key: SlotKey) -> list[Task]:
         return [self.tasks[i] for i in self._by_slot.get(key, ())]
 
-    # -- writing: only what Raft has committed --
+    # -- writing: only changes that Raft has committed --
     def apply(self, actions: Iterable[Action], index: int, version: int | None = None) -> list[Change]:
-        """Apply the actions of the entry at `index`; returns the changes in order. Watchers are told the `version`."""
+        """Apply the actions of the entry at `index`, and return the changes in order. Watches receive `version`."""
         assert index > self.index, f"the store went back: {self.index} -> {index}"
         changes = [self._apply_one(kind, new, cause) for kind, new, cause in actions]
         self.index = index
@@ -110,7 +110,7 @@ class MemoryStore:
         elif type(new) is not Task or old.node_id != new.node_id:
             self._reindex(old, new)
         table[new.id] = new
-        return tuple.__new__(Change, (kind, old, new, cause))  # in half the time of `Change(…)`
+        return tuple.__new__(Change, (kind, old, new, cause))  # twice as fast as `Change(…)`
 
     def _index(self, obj: Any) -> None:
         if type(obj) is Task:
@@ -129,24 +129,24 @@ class MemoryStore:
                 _discard(self._by_node, obj.node_id, obj.id)
         elif type(obj) in self._names:
             names, key = self._names[type(obj)], obj.name.lower()
-            if names.get(key) == obj.id:  # else another object has the name by now (a swap, a snapshot)
+            if names.get(key) == obj.id:  # after a swap or a snapshot, another object may already have the name
                 del names[key]
 
     def _reindex(self, old: Any, new: Any) -> None:
-        """A task has got a node, or something else may have got a name."""
+        """Update the indexes after a task was assigned to a node, or another object was possibly renamed."""
         if type(new) is Task or (type(new) in self._names and old.name != new.name):
             self._unindex(old)
             self._index(new)
 
     # -- snapshots --
     def save(self) -> tuple[int, tuple[Any, ...]]:
-        """Everything, for a Raft snapshot: (index, objects). Cheap: objects are shared."""
+        """Return (index, objects) for a Raft snapshot. This is cheap, because the objects are not copied."""
         return self.index, tuple(obj for table in self.tables.values() for obj in table.values())
 
     def restore(self, saved: tuple[int, tuple[Any, ...]]) -> list[Change]:
-        """Become the snapshot (memory.go `Restore`).
+        """Replace the content of the store with a snapshot (memory.go `Restore`), and return the changes.
 
-        Returns, kind by kind, updates of what is in both and creations in the snapshot's order, then deletions.
+        For each kind of object, updates and creations come first, in the snapshot's order, and then deletions.
         """
         index, objects = saved
         saved_tables: Tables = {kind: {} for kind in self.tables}
@@ -154,9 +154,9 @@ class MemoryStore:
             saved_tables[type(obj)][obj.id] = obj
         changes: list[Change] = []
         for kind, table in self.tables.items():
-            kept = saved_tables[kind]
-            changes += [self._apply_one(UPDATE if id in table else CREATE, obj, 0) for id, obj in kept.items()]
-            changes += [self._apply_one(REMOVE, table[id], 0) for id in [i for i in table if i not in kept]]
+            saved_table = saved_tables[kind]
+            changes += [self._apply_one(UPDATE if id in table else CREATE, obj, 0) for id, obj in saved_table.items()]
+            changes += [self._apply_one(REMOVE, table[id], 0) for id in [i for i in table if i not in saved_table]]
         self.index = index
         self.watchers.publish(changes, None)
         return changes
@@ -173,7 +173,7 @@ def _discard(index: dict[Any, dict[str, None]], key: Any, id: str) -> None:
         del index[key]
 
 
-#: Which component a machine's transactions belong to (the rows of `api.states.TRANSITIONS`).
+#: The component that each machine's transactions are attributed to (the rows of `api.states.TRANSITIONS`).
 COMPONENT_OF = {
     "allocator": Component.ALLOCATOR,
     "scheduler": Component.SCHEDULER,

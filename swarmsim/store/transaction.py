@@ -1,7 +1,7 @@
-"""A scratch copy of changes with the store's rules (SwarmKit manager/state/store/memory.go `tx`).
+"""Collects and validates uncommitted changes to the store (SwarmKit manager/state/store/memory.go `tx`).
 
-The leader runs a change function on a transaction; what it gathered is proposed, and applied when committed. A change
-sees its own writes. Errors are `ApiError`s with the real texts; after one, nothing of the transaction remains.
+The leader calls a function with a `Transaction`. The collected actions are then proposed through Raft, and applied once
+committed. A transaction reads its own writes. An error discards the whole transaction, and has SwarmKit's text.
 """
 
 from __future__ import annotations
@@ -30,26 +30,26 @@ class NameConflictError(ApiError):
 
 
 class SequenceError(ApiError):
-    """The object changed since the caller read it."""
+    """The error for an object that has changed since the caller read it."""
 
     def __init__(self) -> None:
         super().__init__("Unknown", "update out of sequence")
 
 
 class Transaction:
-    """Changes upon `store`, not yet proposed. `now` stamps created_at and updated_at."""
+    """A set of changes to `store` that have not been proposed yet. `now` is used for `created_at` and `updated_at`."""
 
     def __init__(self, store: MemoryStore, now: int, cause: int = 0) -> None:
         self.store = store
         self.now = now
         self.cause = cause
         self.actions: list[Action] = []
-        self.size = 0  # bytes, of the data of secrets and configs: nothing else comes near the limit
+        self.size = 0  # bytes of secret and config data; nothing else comes close to the size limit
         self._version = store.index  # the index at the start of the transaction (memory.go)
         self._written: dict[type, dict[str, Any]] = {}  # id -> object, or None when removed
-        self._names: dict[type, dict[str, str]] = {}  # name in lower case -> id, of what is written here
+        self._names: dict[type, dict[str, str]] = {}  # lowercase name -> id, for the objects in `_written`
 
-    # -- reading, own writes first --
+    # -- reading: this transaction's writes take precedence --
     def get(self, kind: type, id: str) -> Any | None:
         written = self._written.get(kind)
         if written is not None and id in written:
@@ -57,21 +57,21 @@ class Transaction:
         return self.store.tables[kind].get(id)
 
     def by_name(self, kind: type, name: str) -> Any | None:
-        """The object of that name, without regard to case."""
+        """Return the object with this name, ignoring case."""
         written = self._written.get(kind, {})
         id = self._names.get(kind, {}).get(name.lower())
         if id is not None:
             return written[id]
-        found = self.store.by_name(kind, name)
-        # What was written here has another name by now, or is gone.
-        return None if found is None or found.id in written else found
+        stored = self.store.by_name(kind, name)
+        # If this transaction wrote the stored object, then it has renamed or removed it.
+        return None if stored is None or stored.id in written else stored
 
     def all(self, kind: type) -> list[Any]:
         return self._merged(kind, list(self.store.tables[kind].values()), lambda obj: True)
 
     def tasks_of_service(self, service_id: str) -> list[Task]:
-        base = self.store.tasks_of_service(service_id)
-        return self._merged(Task, base, lambda t: t.service_id == service_id)
+        stored = self.store.tasks_of_service(service_id)
+        return self._merged(Task, stored, lambda t: t.service_id == service_id)
 
     def tasks_on_node(self, node_id: str) -> list[Task]:
         return self._merged(Task, self.store.tasks_on_node(node_id), lambda t: t.node_id == node_id)
@@ -79,18 +79,21 @@ class Transaction:
     def tasks_in_slot(self, key: SlotKey) -> list[Task]:
         return self._merged(Task, self.store.tasks_in_slot(key), lambda t: slot_key(t) == key)
 
-    def _merged(self, kind: type, base: list[Any], wanted: Any) -> list[Any]:
+    def _merged(self, kind: type, stored: list[Any], matches: Any) -> list[Any]:
         written = self._written.get(kind)
         if not written:
-            return base
-        out = [written.get(obj.id, obj) for obj in base]
-        known = {obj.id for obj in base}
-        out += [obj for id, obj in written.items() if id not in known]
-        return [obj for obj in out if obj is not None and wanted(obj)]
+            return stored
+        merged = [written.get(obj.id, obj) for obj in stored]
+        stored_ids = {obj.id for obj in stored}
+        merged += [obj for id, obj in written.items() if id not in stored_ids]
+        return [obj for obj in merged if obj is not None and matches(obj)]
 
     # -- writing --
     def create(self, obj: Any, cause: int | None = None) -> Any:
-        """Raises `NameConflictError` (looked at first, as services.go does), `ExistsError`. Returns what is stored."""
+        """Create an object and return the stored version.
+
+        Raises `NameConflictError` or `ExistsError`, checked in that order, as in services.go.
+        """
         kind = type(obj)
         if kind in NAMED and self.by_name(kind, obj.name) is not None:
             raise NameConflictError
@@ -100,9 +103,9 @@ class Transaction:
         return self._write(CREATE, kind, new, cause)
 
     def update(self, obj: Any, cause: int | None = None) -> Any:
-        """Replace the stored object; `obj.version` must be the stored one's.
+        """Replace a stored object. `obj.version` must equal the stored version.
 
-        Raises `NameConflictError`, `NotExistError`, `SequenceError`, in this order.
+        Raises `NameConflictError`, `NotExistError` or `SequenceError`, checked in that order.
         """
         kind = type(obj)
         if kind in NAMED:
@@ -120,7 +123,7 @@ class Transaction:
         return self._write(UPDATE, kind, new, cause)
 
     def delete(self, kind: type, id: str, cause: int | None = None) -> None:
-        """Raises `NotExistError`."""
+        """Remove an object, or raise `NotExistError`."""
         old = self.get(kind, id)
         if old is None:
             raise NotExistError
@@ -140,7 +143,7 @@ class Transaction:
         return new
 
     def _rename(self, kind: type, old: Any, new: Any) -> None:
-        """`old` is what this transaction wrote before, if anything."""
+        """Update the name index. `old` is this transaction's previous write of the object, or None."""
         names = self._names.setdefault(kind, {})
         if old is not None:
             del names[old.name.lower()]
@@ -148,6 +151,6 @@ class Transaction:
 
 
 def _check_slot(old: Task, new: Task) -> None:
-    """A task stays in its slot, by which the store finds it: who replaces it makes another."""
+    """Assert that a task keeps its service and slot, because the store indexes tasks by them."""
     assert old.service_id == new.service_id, f"task {old.id} went from service {old.service_id} to {new.service_id}"
     assert old.slot == new.slot, f"task {old.id} went from slot {old.slot} to {new.slot}"

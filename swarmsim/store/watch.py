@@ -1,9 +1,9 @@
-"""Watching the store: what commits changed, from now on or from an earlier version on.
+"""Lets clients watch the store for changes, starting now or at an earlier version.
 
-SwarmKit manager/state/store/memory.go `WatchFrom`, watch/queue, api/storeobject.go. A watch sees the changes that one
-of its specifiers matches, commit by commit, and after those of each commit a `CommitEvent`, also where nothing matched.
-What lies in the past comes from the Raft log, as far as that has not been compacted; there, nobody knows any more what
-the objects were before. Leader-only components are not told this way but by `Committed` messages (`manager.component`).
+Follows SwarmKit's `WatchFrom` in manager/state/store/memory.go, watch/queue and api/storeobject.go. For each commit, a
+watch receives the changes that match one of its specifiers, and then a `CommitEvent` even if nothing matched. Past
+changes come from the uncompacted part of the Raft log, which does not contain the objects' previous states.
+Leader-only components do not use watches; they receive `Committed` messages (`manager.component`).
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from .actions import Action, ActionKind, Change
 
 
 class CommitEvent(NamedTuple):
-    """The end of a commit. `version` None: of a batch, of a snapshot, or of another manager's transaction."""
+    """The end of a commit. `version` is None for a batch, a snapshot, or another manager's transaction."""
 
     version: int | None
 
 
 class Specifier(NamedTuple):
-    """Changes of one kind of object; `holds`, if any, is asked about the object."""
+    """A filter for changes to one kind of object, optionally with a predicate on the object."""
 
     kind: type
     actions: tuple[ActionKind, ...] = tuple(ActionKind)
@@ -35,12 +35,12 @@ class Specifier(NamedTuple):
 
 
 Event = Change | CommitEvent
-#: What the Raft log has between two indexes, the first excluded: (index, actions). Raises `ApiError`.
+#: Returns (index, actions) for the Raft entries after the first index and up to the second. Raises `ApiError`.
 ChangesBetween = Callable[[int, int], Sequence[tuple[int, Sequence[Action]]]]
 
 
 class Watch:
-    """`events` waits to be taken. It grows without limit while nobody does, as the original's queues do."""
+    """A queue of matching changes. As in SwarmKit, it grows without limit until the events are taken."""
 
     def __init__(self, specifiers: Iterable[Specifier]) -> None:
         self._specifiers = tuple(specifiers)
@@ -51,14 +51,14 @@ class Watch:
         self.events.append(CommitEvent(version))
 
     def take(self) -> list[Event]:
-        """All that has come so far."""
-        taken = list(self.events)
+        """Remove and return all queued events."""
+        events = list(self.events)
         self.events.clear()
-        return taken
+        return events
 
 
 class WatchQueue:
-    """The watches of one store; it is false while there is none."""
+    """The open watches of one store. The object is falsy if there are none."""
 
     def __init__(self) -> None:
         self._watches: dict[Watch, None] = {}
@@ -67,7 +67,7 @@ class WatchQueue:
         return bool(self._watches)
 
     def open(self, specifiers: Iterable[Specifier]) -> Watch:
-        """From the next commit on."""
+        """Open a watch that starts with the next commit."""
         watch = Watch(specifiers)
         self._watches[watch] = None
         return watch
@@ -75,10 +75,13 @@ class WatchQueue:
     def open_from(
         self, version: int, current: int, changes_between: ChangesBetween, specifiers: Iterable[Specifier]
     ) -> Watch:
-        """As if it had been there since just after `version`. Raises `ApiError` where the log does not reach so far."""
-        past = changes_between(version, current)
+        """Open a watch that starts just after `version`.
+
+        Raises `ApiError` if the log no longer reaches back that far.
+        """
+        past_commits = changes_between(version, current)
         watch = self.open(specifiers)
-        for index, actions in past:
+        for index, actions in past_commits:
             watch.see([Change(a.kind, None, a.new, a.cause) for a in actions], index)
         return watch
 
