@@ -1,12 +1,12 @@
-"""The swarm's certificate authority (SwarmKit ca/). Read `authority` first.
+"""The swarm's certificate authority, or CA (SwarmKit ca/). Read `authority` first.
 
-Every manager can sign; the leader does. A certificate is modelled as its state: whose it is, which role, until when,
-signed by which root; keys and bytes are not. All traffic between hosts is mutual TLS, so who holds no certificate
-of this swarm can only ask for one: `access` has the rules, and `node.guard` applies them to every connection.
+Every manager is able to sign certificates, but only the leader does. Keys and bytes are not modelled: a certificate is
+just its owner, role, validity period and signing root. All traffic between hosts uses mutual TLS, so a node without
+a certificate from this swarm can only request one. `access` has these rules, and `node.guard` applies them.
 
-`authority` serves join tokens, first certificates, renewals (also those of promotion and demotion) and the unlock key;
-`rotation` replaces the root, `signing` says who can sign. What a node itself does with tokens, roots and certificates
-that near their end is in `tokens`, `root` and `renewal`.
+On the leader, `authority` checks join tokens, issues and renews certificates (also after a promotion or demotion) and
+serves the unlock key. `rotation` replaces the root, and `signing` chooses the signer. On each node, `tokens` parses
+join tokens, `root` creates a new swarm's root, and `renewal` decides when to renew a certificate.
 """
 
 from .authority import Authority

@@ -1,7 +1,7 @@
-"""Who may connect to whom, and call what: mutual TLS, and the roles that a service is for.
+"""Decides which nodes may connect to each other (mutual TLS), and which roles may call each service.
 
-SwarmKit ca/auth.go, manager/manager.go `authorize`; the texts of a failed handshake are crypto/tls's and grpc-go's. A
-connection is looked at when it is made: one that stands outlives the certificates that it was made with.
+Follows SwarmKit's ca/auth.go and manager/manager.go `authorize`. Handshake errors have the texts of crypto/tls and
+grpc-go. Certificates are verified only when a connection is opened, so it stays open after they expire.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from ..machine import Call, Micros
 from .renewal import OUT_OF_DATE
 
 UNKNOWN = "x509: certificate signed by unknown authority"
-#: What a server's alert is called at the other end (crypto/tls alert.go).
+#: The client's error text for each TLS alert from the server (crypto/tls alert.go).
 ALERTS = {OUT_OF_DATE: "expired certificate", UNKNOWN: "unknown certificate authority"}
 
 NO_CERTIFICATE = (
@@ -36,7 +36,7 @@ NO_CERTIFICATE = (
 
 MANAGERS = (NodeRole.MANAGER,)
 NODES = (NodeRole.WORKER, NodeRole.MANAGER)
-#: Which roles a service is for. It has two names where the leader's machine is called otherwise.
+#: The roles that may call each service. A service is listed twice if its machine on the leader has another name.
 SERVICES = {
     "dispatcher": NODES,
     "control": MANAGERS,
@@ -46,89 +46,91 @@ SERVICES = {
     "raft": MANAGERS,
     "api": MANAGERS,
 }
-#: Requests to the certificate authority that need no certificate; it says itself whose it renews.
+#: Requests to the CA that need no certificate. The CA itself decides whose certificate it renews.
 FOR_ANYBODY = (GetRootCaCertificate, IssueCertificate, RenewCertificate, CertificateStatus)
-#: Requests that open a connection of their own; others go over one that stands.
+#: Requests that open a new connection. All others use an existing connection.
 OPENING = (SessionRequest, IssueCertificate, RenewCertificate, GetUnlockKey, JoinRequest, KeepAlive)
 
 
 class Credentials(NamedTuple):
-    """What a node shows to whoever it connects with, and the root by which it judges what others show."""
+    """The certificate that a node presents to its peers, and the root against which it verifies theirs."""
 
     node_id: str
     role: NodeRole
     organisation: str  # the id of the cluster
     issuer: str
-    vouched_by: str  # the root that cross-signed the issuer, if another was in force then
+    vouched_by: str  # the previous root, if it cross-signed the issuer during a rotation
     valid: tuple[Micros, Micros]
     root: str
 
 
-def problem(shown: Credentials, root: str, now: Micros) -> str:
-    """What x509 has against a certificate, for who trusts `root` and whose clock says `now`; "": nothing."""
-    if not shown.valid[0] <= now <= shown.valid[1]:
+def problem(credentials: Credentials, root: str, now: Micros) -> str:
+    """Return the x509 error for a certificate that is verified against `root` at time `now`, or "" if it is valid."""
+    if not credentials.valid[0] <= now <= credentials.valid[1]:
         return OUT_OF_DATE
-    return "" if root in (shown.issuer, shown.vouched_by) else UNKNOWN
+    return "" if root in (credentials.issuer, credentials.vouched_by) else UNKNOWN
 
 
 class Mistrust(NamedTuple):
-    """Why no connection comes about: whose certificate does not pass, and what the client hears."""
+    """A failed TLS handshake: the node whose certificate was rejected, and the error that the client gets."""
 
     node_id: str
     error: ApiError
 
 
-def handshake(client: Credentials | None, server: Credentials, at_client: Micros, at_server: Micros) -> Mistrust | None:
-    """The client looks first; what the server finds comes back as an alert. Each goes by its own clock.
+def handshake(
+    client: Credentials | None, server: Credentials, client_now: Micros, server_now: Micros
+) -> Mistrust | None:
+    """Return the failure of a TLS handshake, or None if it succeeds. A client without a certificate may connect.
 
-    Who has no certificate may connect all the same.
+    The client verifies first, then the server, each with its own clock. The server reports a failure as an alert.
     """
     if client is None:
         return None
-    why = problem(server, client.root, at_client)
-    if why:
-        text = f"transport: authentication handshake failed: tls: failed to verify certificate: {why}"
+    error = problem(server, client.root, client_now)
+    if error:
+        text = f"transport: authentication handshake failed: tls: failed to verify certificate: {error}"
         return Mistrust(server.node_id, ApiError("Unavailable", f'connection error: desc = "{text}"'))
-    why = problem(client, server.root, at_server)
-    if why:
-        text = f"error reading server preface: remote error: tls: {ALERTS[why]}"
+    error = problem(client, server.root, server_now)
+    if error:
+        text = f"error reading server preface: remote error: tls: {ALERTS[error]}"
         return Mistrust(client.node_id, ApiError("Unavailable", f'connection error: desc = "{text}"'))
     return None
 
 
 def caller(call: Call) -> Credentials | None:
-    """Whose call it is: a manager that passes one on hands over what its caller has shown."""
-    shown: Credentials | None = call.request.certificate if type(call.request) is Forwarded else call.certificate
-    return shown
+    """Return the caller's credentials. For a call that a manager forwarded, these are the original caller's."""
+    credentials: Credentials | None = call.request.certificate if type(call.request) is Forwarded else call.certificate
+    return credentials
 
 
 def authorize(call: Call, organisation: str, cluster: Cluster | None) -> None:
-    """May the caller ask this service for that? `cluster`: as the callee knows it. Raises `ApiError`."""
+    """Raise `ApiError` unless the caller may send this request. `cluster` is the callee's view of the cluster."""
     request: Any = call.request.request if type(call.request) is Forwarded else call.request
     roles = SERVICES.get(call.service)
     if roles is None:
         if type(request) in FOR_ANYBODY:
             return
         roles = MANAGERS  # `GetUnlockKey`
-    shown = caller(call)
-    if shown is None:
+    credentials = caller(call)
+    if credentials is None:
         raise ApiError("PermissionDenied", NO_CERTIFICATE)
-    if shown.organisation != organisation:
+    if credentials.organisation != organisation:
         text = f"Permission denied: remote certificate not part of organization: {organisation}"
         raise ApiError("PermissionDenied", text)
-    if shown.role not in roles:
+    if credentials.role not in roles:
         names = " ".join(f"swarm-{role.name.lower()}" for role in roles)
         raise ApiError("PermissionDenied", f"Permission denied: remote certificate not part of OUs: [{names}]")
-    refuse_removed(cluster, shown.node_id)
+    refuse_removed(cluster, credentials.node_id)
 
 
 def is_removed(cluster: Cluster | None, node_id: str) -> bool:
-    """Is that node's certificate on the cluster's list of those that count no more?"""
+    """Return whether the node was removed from the swarm, which blacklists its certificate."""
     return cluster is not None and any(id == node_id for id, _ in cluster.blacklisted)
 
 
 def refuse_removed(cluster: Cluster | None, node_id: str) -> None:
-    """Whatever a node asks that was removed. Raises `ApiError`."""
+    """Raise `ApiError` if the node was removed from the swarm."""
     if is_removed(cluster, node_id):
         raise ApiError("PermissionDenied", f"Permission denied: node {node_id} was removed from swarm")
 

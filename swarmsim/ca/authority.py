@@ -1,8 +1,8 @@
-"""The certificate authority of the leader: gives a joining node its id, its role and its certificate.
+"""Implements the leader's certificate authority, which gives a joining node its id, role and certificate.
 
-SwarmKit ca/server.go. The token decides the role of a newcomer; a renewal gets the
-role that the store says, whoever asks. An issuance costs two proposals: PENDING (or RENEW) is written on request,
-ISSUED when the store's event asks for the signature. Keys and bytes are not modelled, but who can sign is (`signing`).
+Follows SwarmKit's ca/server.go. A new node's role comes from its join token. A renewed certificate always gets the
+role in the store. Issuing a certificate takes two proposals: the request writes the state PENDING (or RENEW), and that
+commit triggers the signing, which writes ISSUED. Keys and bytes are not modelled, but `signing` decides who can sign.
 """
 
 from __future__ import annotations
@@ -34,31 +34,31 @@ from .signing import RETRY, Ask, signature
 BAD_TOKEN = "A valid join token is necessary to join this cluster"
 MIN_EXPIRY: Micros = 3_600 * SECOND
 DEFAULT_EXPIRY: Micros = 90 * 86_400 * SECOND
-#: server.go `isFinalState`: what a request for the status waits for.
+#: The states for which a `CertificateStatus` request waits (server.go `isFinalState`).
 FINAL = (IssuanceState.ISSUED, IssuanceState.FAILED, IssuanceState.ROTATE)
 
 
 class Authority(Machine):
-    """`ask` says what an external CA answers."""
+    """The CA server. `ask_ca` simulates a signing request to an external CA."""
 
     def __init__(
         self,
         node: str,
         store: Store,
-        ask: Ask = lambda external, root: None,
+        ask_ca: Ask = lambda external, root: None,
         clock: Callable[[], Micros] | None = None,
     ) -> None:
         self.node = node
         self.store = store
-        self.ask = ask
-        self.clock = clock  # what its host takes for the time, by which it dates certificates; None: the right one
-        self._waiting: dict[str, list[Call]] = {}  # node id -> who asks for its certificate's status
+        self.ask = ask_ca
+        self.clock = clock  # the host's possibly skewed clock, for dating certificates; None for the true time
+        self._waiting: dict[str, list[Call]] = {}  # node id -> calls that wait for its certificate
         self.rotations = RootRotations(store)
         self._trying_again = False
-        self._at_others: dict[str, None] = {}  # nodes whose certificates external CAs shall sign, one after the other
+        self._at_others: dict[str, None] = {}  # ids of the nodes that wait for an external CA, in order
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        """What an earlier leader left unsigned is signed now."""
+        """Sign the certificates that the previous leader left unsigned."""
         for node in self.store.nodes.values():
             self._look(node, out)
         self.rotations.root_changed(self.store.cluster, out)
@@ -70,9 +70,9 @@ class Authority(Machine):
         for change in message.changes:
             out.cause = change.cause or cause
             if type(change.new) is Node:
-                gone = change.kind.name == "REMOVE"
-                self.rotations.node_changed(change.new, gone)
-                if not gone:
+                removed = change.kind.name == "REMOVE"
+                self.rotations.node_changed(change.new, removed)
+                if not removed:
                     self._look(change.new, out)
             elif type(change.new) is Cluster:
                 self.rotations.root_changed(change.new, out)
@@ -102,26 +102,29 @@ class Authority(Machine):
             for call in self._waiting.pop(node.id):
                 out.reply(call, node.certificate)
 
-    def _signed(self, id: str, can_be: bool, out: Outbox) -> None:
-        if can_be:
+    def _signed(self, id: str, can_sign: bool, out: Outbox) -> None:
+        if can_sign:
             out.start(self._sign(id, out))
         else:
             self._try_again(out)
 
     def _ask_others(self, out: Outbox) -> Generator[Any, Any, None]:
-        """One certificate after the other: a slow CA holds all of them up (server.go `Run`)."""
+        """Send the queued certificates to external CAs one at a time, so a slow CA delays all (server.go `Run`)."""
         while self._at_others:
             id = next(iter(self._at_others))
             cluster = self.store.cluster
             assert cluster is not None, "an external CA without a cluster"
-            waits, can_be = signature(cluster, self.ask)
-            if waits:
-                yield out.sleep(waits)
+            delay, can_sign = signature(cluster, self.ask)
+            if delay:
+                yield out.sleep(delay)
             del self._at_others[id]
-            self._signed(id, can_be, out)
+            self._signed(id, can_sign, out)
 
     def _try_again(self, out: Outbox) -> None:
-        """Nobody can sign now, a recoverable error: what is to be signed stays so (server.go `Run`, its ticker)."""
+        """Retry later, because no signer is available.
+
+        The certificates stay pending (the ticker in server.go `Run`).
+        """
         if not self._trying_again:
             self._trying_again = True
             out.set_timer("sign", RETRY)
@@ -132,14 +135,14 @@ class Authority(Machine):
             if node is None or not _to_sign(node):
                 return
             now = tx.now if self.clock is None else self.clock()
-            signed = node.certificate.evolve(
+            certificate = node.certificate.evolve(
                 status=IssuanceState.ISSUED,
                 serial=node.certificate.serial + 1,
                 not_before=now - BACKDATE,
                 not_after=now + _expiry(tx),
                 **_signer(tx),
             )
-            tx.update(node.evolve(certificate=signed))
+            tx.update(node.evolve(certificate=certificate))
 
         yield out.update(change)
 
@@ -173,7 +176,7 @@ class Authority(Machine):
     def _status(self, call: Call, request: CertificateStatus, out: Outbox) -> None:
         node = self.store.nodes.get(request.node_id)
         if node is None:
-            raise ApiError("NotFound", "NotFound")  # the code's own name is all that the original says
+            raise ApiError("NotFound", "NotFound")  # SwarmKit's message is just the name of the code
         if node.certificate.status in FINAL:
             out.reply(call, node.certificate)
         else:
@@ -192,13 +195,13 @@ class Authority(Machine):
         return change
 
     def _root(self) -> RootCaAnswer:
-        """During a rotation, too, it is the old one, until all nodes have certificates of the new one."""
+        """Return the root certificate. During a rotation, this is the old root until every node has rotated."""
         cluster = self.store.cluster
         assert cluster is not None, "an authority without a cluster"
         return RootCaAnswer(cluster.root.ca_cert.name, cluster.ca_digest)
 
     def _unlock_key(self, node_id: str) -> UnlockKey:
-        """ca/server.go `GetUnlockKey`, read from the store, whatever this leader was told of before."""
+        """Return the unlock key, always read from the store and never cached (ca/server.go `GetUnlockKey`)."""
         node, cluster = self.store.nodes.get(node_id), self.store.cluster
         refuse_removed(cluster, node_id)
         if node is None or node.certificate.role is not NodeRole.MANAGER:
@@ -206,11 +209,14 @@ class Authority(Machine):
         assert cluster is not None, "an authority without a cluster"
         return UnlockKey(cluster.unlock_key, cluster.version)
 
-    def _renewal(self, request: RenewCertificate, shown: Credentials | None) -> Callable[[Any], str]:
-        """A removed node's certificate is none, nor is another swarm's: without a token its holder is a stranger."""
+    def _renewal(self, request: RenewCertificate, credentials: Credentials | None) -> Callable[[Any], str]:
+        """Return the store change that requests a renewal.
+
+        A removed node, or a node from another swarm, is treated like a new node without a join token.
+        """
         cluster = self.store.cluster
-        foreign = cluster is not None and shown is not None and shown.organisation != cluster.id
-        if foreign or is_removed(cluster, request.node_id):
+        is_foreign = cluster is not None and credentials is not None and credentials.organisation != cluster.id
+        if is_foreign or is_removed(cluster, request.node_id):
             raise ApiError("InvalidArgument", BAD_TOKEN)
 
         def change(tx: Any) -> str:
@@ -225,7 +231,7 @@ class Authority(Machine):
         return change
 
     def _role(self, token: str) -> NodeRole:
-        """SWMTKN-1-<digest of the root>-<secret>, one secret for each role."""
+        """Return the role that a join token grants. Each role has its own secret: `SWMTKN-1-<root digest>-<secret>`."""
         cluster = self.store.cluster
         if cluster is not None and token == cluster.join_token_manager:
             return NodeRole.MANAGER
@@ -235,7 +241,7 @@ class Authority(Machine):
 
 
 def _signer(tx: Any) -> dict[str, str]:
-    """The root that signs; during a rotation already the next one, whose certificate the present one vouches for."""
+    """Return a certificate's issuer fields. During a rotation, the new root signs and the old one cross-signs it."""
     cluster: Cluster | None = next(iter(tx.all(Cluster)), None)
     if cluster is None:
         return {}
@@ -248,23 +254,26 @@ def _signer(tx: Any) -> dict[str, str]:
 
 
 def _to_sign(node: Node) -> bool:
-    """A renewal always; a newcomer's first certificate once it is accepted (server.go `evaluateAndSignNodeCert`)."""
+    """Return whether the node awaits a renewal, or is accepted and awaits its first certificate.
+
+    Follows server.go `evaluateAndSignNodeCert`.
+    """
     status = node.certificate.status
     accepted = node.spec.membership is Membership.ACCEPTED
     return status is IssuanceState.RENEW or (status is IssuanceState.PENDING and accepted)
 
 
 def _expiry(tx: Any) -> Micros:
-    """What is below the minimum counts as not given (certificates.go `NewRootCA`)."""
+    """Return the configured lifetime, or the default if that is below the minimum (certificates.go `NewRootCA`)."""
     cluster = tx.store.cluster
-    wanted: Micros = cluster.spec.node_cert_expiry if cluster is not None else 0
-    return wanted if wanted >= MIN_EXPIRY else DEFAULT_EXPIRY
+    configured: Micros = cluster.spec.node_cert_expiry if cluster is not None else 0
+    return configured if configured >= MIN_EXPIRY else DEFAULT_EXPIRY
 
 
 def _free_id(host: str, tx: Any) -> str:
-    """Ids of nodes are readable here: the host's name, with a number when that host joined before.
+    """Return a readable id for a new node: the host's name, with a number if that host has joined before.
 
-    An id that was removed never returns: its certificates are refused.
+    The id of a removed node is never reused, because its certificates are blacklisted.
     """
     removed = [id for cluster in tx.all(Cluster) for id, _ in cluster.blacklisted]
     id, n = host, 1

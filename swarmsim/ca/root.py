@@ -1,4 +1,4 @@
-"""The root that a swarm begins with: made by the host that begins it (`docker swarm init`), and named after it."""
+"""Creates the root CA of a new swarm, named after the host that runs `docker swarm init`."""
 
 from __future__ import annotations
 
@@ -7,5 +7,5 @@ from ..api.specs import RootCertificate
 
 
 def first_root(host: str) -> RootCa:
-    """SwarmKit ca/certificates.go `CreateRootCA`; keys and bytes are not modelled, which is which is."""
+    """Create the root (SwarmKit ca/certificates.go `CreateRootCA`). Certificates and keys are modelled as names."""
     return RootCa(RootCertificate(f"root-{host}", f"key-{host}"), f"key-{host}")

@@ -1,9 +1,9 @@
-"""Rotation of the root: makes every node get a certificate of the next root, then makes that the present one.
+"""Rotates the root CA: makes every node get a certificate from the new root, and then switches to that root.
 
-SwarmKit ca/reconciler.go `rootRotationReconciler`. A node has converged when the issuer
-that it *reports* (its description's TLS info) is the next root; so one that is down, or does not report, holds the
-rotation up until it comes back or is removed. Every three seconds thirty nodes are told to renew, by ROTATE in their
-certificate's status. When all have, one write ends it: the next root is the root, and there are new join tokens.
+Follows SwarmKit's ca/reconciler.go `rootRotationReconciler`. Every three seconds, up to thirty nodes get the
+certificate status ROTATE, which makes them renew. A node has *converged* when the TLS info in its description reports
+the new root as the issuer. A node that is down or does not report therefore blocks the rotation until it returns or is
+removed. When all nodes have converged, a single write installs the new root and new join tokens.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ from ..machine import SECOND, Micros, Outbox
 
 TIMER = "rotation"
 INTERVAL: Micros = 3 * SECOND
-#: `IssuanceStateRotateMaxBatchSize`.
+#: The number of nodes that are asked to renew in one round (`IssuanceStateRotateMaxBatchSize`).
 BATCH = 30
-#: Whose certificate is on its way, or who was told already.
+#: The states of a node that is already getting a certificate, or has been asked to.
 ON_THE_WAY = (IssuanceState.RENEW, IssuanceState.PENDING, IssuanceState.ROTATE)
 
 
 class Store(Protocol):
-    """What the authority and its rotations read of their manager's store."""
+    """The parts of the manager's store that the CA reads."""
 
     nodes: dict[str, Node]
 
@@ -34,21 +34,21 @@ class Store(Protocol):
 
 
 class RootRotations:
-    """A part of the certificate authority, which tells it of what changes."""
+    """The root rotation reconciler. The `Authority` owns it, and passes on changes to the cluster and its nodes."""
 
     def __init__(self, store: Store) -> None:
         self.store = store
-        self._root: RootCa | None = None  # as it was seen last
+        self._root: RootCa | None = None  # the last root that was seen
         self._unconverged: dict[str, None] = {}
-        self._epoch = 0  # a rotation with another target ends the loop of the former
+        self._epoch = 0  # incremented when the target root changes, which ends the previous loop
 
-    # -- what changes --
+    # -- store changes --
     def root_changed(self, cluster: Cluster | None, out: Outbox) -> None:
-        """`UpdateRootCA`: with another issuer all nodes are looked at, and another loop begins."""
+        """Recheck all nodes and restart the loop if the issuer has changed (`UpdateRootCA`)."""
         if cluster is None:
             return
-        before, self._root = self._root, cluster.root
-        if before is not None and _issuer(before) == _issuer(cluster.root):
+        previous, self._root = self._root, cluster.root
+        if previous is not None and _issuer(previous) == _issuer(cluster.root):
             return
         self._epoch += 1
         out.cancel_timer(TIMER)
@@ -60,10 +60,10 @@ class RootRotations:
         self._unconverged = {n.id: None for n in accepted if not self._has_converged(n)}
         out.start(self._reconcile(self._epoch, out))
 
-    def node_changed(self, node: Node, gone: bool) -> None:
+    def node_changed(self, node: Node, removed: bool) -> None:
         if self._root is None or self._root.rotation is None:
             return
-        if gone or self._has_converged(node):
+        if removed or self._has_converged(node):
             self._unconverged.pop(node.id, None)
         else:
             self._unconverged[node.id] = None
@@ -78,7 +78,7 @@ class RootRotations:
             out.start(self._reconcile(self._epoch, out))
 
     def _reconcile(self, epoch: int, out: Outbox) -> Generator[Any, Any, None]:
-        """`runReconcilerLoop`, once round."""
+        """Run one iteration of `runReconcilerLoop`."""
         root = self._root
         assert root is not None, "a rotation without a root"
         if self._unconverged:
@@ -102,7 +102,7 @@ def _issuer(root: RootCa) -> str:
 
 
 def _rotate(node_id: str) -> Any:
-    """Its certificate shall be renewed; unless that has begun meanwhile (`batchUpdateNodes`)."""
+    """Return a change that asks the node to renew its certificate, unless it already is (`batchUpdateNodes`)."""
 
     def change(tx: Any) -> None:
         node: Node | None = tx.get(Node, node_id)
@@ -113,7 +113,7 @@ def _rotate(node_id: str) -> Any:
 
 
 def _finish(expected: RootCa, ids: Iterable[str], tx: Any) -> bool:
-    """`finishRootRotation`: not if the root is another by now, of which this loop has not heard yet."""
+    """Install the new root, unless the root has changed since the loop last saw it (`finishRootRotation`)."""
     cluster: Cluster | None = next(iter(tx.all(Cluster)), None)
     if cluster is None or cluster.root != expected or expected.rotation is None:
         return False

@@ -1,7 +1,7 @@
-"""Who signs a certificate: the swarm's own key, or an external CA (SwarmKit ca/external.go, server.go `signNodeCert`).
+"""Decides whether a certificate is signed with the swarm's own key or by an external CA.
 
-External CAs that vouch for the root in question come first, and if there are any the own key is not used. During a
-rotation that root is the next one: what was set up for the old root is ignored.
+Follows SwarmKit's ca/external.go and server.go `signNodeCert`. If the signing root has external CAs, the swarm's own
+key is not used. During a rotation, the signing root is the new one, and the old root's external CAs are ignored.
 """
 
 from __future__ import annotations
@@ -12,33 +12,36 @@ from ..api.objects import Cluster
 from ..api.specs import ExternalCa, RootCertificate
 from ..machine import SECOND, Micros
 
-#: server.go `reconciliationRetryInterval`: what could not be signed is tried again.
+#: The time until a failed signing is retried (server.go `reconciliationRetryInterval`).
 RETRY: Micros = 10 * SECOND
-#: external.go: an external CA that takes longer has failed, and the next one is asked.
+#: An external CA that takes longer than this has failed, and the next one is tried (external.go).
 LIMIT: Micros = 5 * SECOND
 
-#: Does it answer, with a certificate of that root?
+#: Returns whether the external CA responds with a certificate from the given root.
 Reachable = Callable[[ExternalCa, RootCertificate], bool]
-#: After how long its certificate of that root comes; None: it answers at once, and with something else.
+#: Returns how long the external CA takes to sign with the given root, or None if it fails immediately.
 Ask = Callable[[ExternalCa, RootCertificate], Micros | None]
 
 
 def nobody(external: ExternalCa, root: RootCertificate) -> bool:
-    """The control API asks only where the swarm has no key of its root, which no command here brings about."""
+    """Return False. The control API checks only if the swarm lacks its root's key, which no command here causes."""
     return False
 
 
-def signature(cluster: Cluster, ask: Ask) -> tuple[Micros, bool]:
-    """After how long it is known whether there is one, and whether there is; if not, that may change."""
+def signature(cluster: Cluster, ask_ca: Ask) -> tuple[Micros, bool]:
+    """Try the root's external CAs in order, or the swarm's own key if there are none.
+
+    Returns the time taken and whether signing succeeded. A failure is not final: the caller tries again later.
+    """
     root = cluster.root
     signer, key = root.signer, root.ca_key if root.rotation is None else root.rotation.ca_key
-    external = [e for e in cluster.spec.external_cas if (e.certificate or root.ca_cert) == signer]
-    if not external:
+    external_cas = [e for e in cluster.spec.external_cas if (e.certificate or root.ca_cert) == signer]
+    if not external_cas:
         return 0, bool(key)
-    waited = 0
-    for one in external:
-        takes = ask(one, signer) if one.protocol == "cfssl" else None
-        if takes is not None and takes <= LIMIT:
-            return waited + takes, True
-        waited += LIMIT if takes is not None else 0
-    return waited, False
+    elapsed = 0
+    for external_ca in external_cas:
+        latency = ask_ca(external_ca, signer) if external_ca.protocol == "cfssl" else None
+        if latency is not None and latency <= LIMIT:
+            return elapsed + latency, True
+        elapsed += LIMIT if latency is not None else 0
+    return elapsed, False

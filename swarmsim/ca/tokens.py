@@ -1,7 +1,7 @@
-"""Join tokens as a node reads them, before it says anything to anybody (SwarmKit ca/config.go `ParseJoinToken`).
+"""Parses a join token on the joining node, before it contacts a manager (SwarmKit ca/config.go `ParseJoinToken`).
 
-`SWMTKN-1-<digest of the root>-<secret>`, or `SWMTKN-2-<FIPS: 0 or 1>-<digest>-<secret>`. The digest is what lets a node
-trust the first manager that it meets: the root that this one shows must have it.
+The format is `SWMTKN-1-<root digest>-<secret>` or `SWMTKN-2-<FIPS: 0 or 1>-<root digest>-<secret>`. The digest lets a
+node trust the first manager that it contacts: that manager's root certificate must have the same digest.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from ..errors import EngineError
 
 DIGEST_LENGTH = 50
 SECRET_LENGTH = 25
-#: Version -> how many parts such a token has.
+#: The number of dash-separated parts in a token, by version.
 PARTS = {"1": 4, "2": 5}
 
 INVALID_TOKEN = "invalid join token"
@@ -26,7 +26,7 @@ class JoinToken(NamedTuple):
 
 
 def parse_join_token(token: str) -> JoinToken:
-    """Raises `EngineError`."""
+    """Parse a token, or raise `EngineError` if it is malformed."""
     prefix, _, rest = token.partition("-")
     version, _, _ = rest.partition("-")
     parts = token.split("-")
@@ -40,6 +40,6 @@ def parse_join_token(token: str) -> JoinToken:
 
 
 def check_fingerprint(token: JoinToken, digest: str) -> None:
-    """Is it the root that the token speaks of (ca/certificates.go `DownloadRootCA`)? Raises `EngineError`."""
+    """Raise `EngineError` unless the root's digest matches the token (ca/certificates.go `DownloadRootCA`)."""
     if token.digest != digest:
         raise EngineError(OTHER_FINGERPRINT)
