@@ -1,6 +1,7 @@
-"""The agent that runs on every node (SwarmKit agent/). Read `agent` first.
+"""The agent, which runs the assigned tasks on each node (SwarmKit agent/). Read `agent` first.
 
-`session` chooses managers, `worker` keeps the node's tasks, `controller` steps one task, `reporter` brings statuses
-home, `service_binding` is the node's part in the routing mesh. It meets the manager only in
-messages.
+`agent` keeps a session with a manager, which `session` chooses. `worker` holds the node's tasks, `controller` advances
+one task by one state, and `reporter` queues the resulting statuses. `mounts`, `volumes` and `runtimes` cover invalid
+mounts, cluster volumes and tasks without a container. `service_binding` announces tasks to the routing mesh.
+The agent communicates with managers only through messages.
 """

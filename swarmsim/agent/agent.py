@@ -1,10 +1,10 @@
-"""The agent: one on every node, managers too. Keeps a session with a dispatcher, runs what it is assigned, reports.
+"""Implements the agent, which keeps a session with a dispatcher, runs the assigned tasks and reports their status.
 
-SwarmKit agent/agent.go and agent/session.go. One session at a time: any error in its heartbeat, its assignments or its
-stream fails it; the agent then tries again with the same session id, after a random backoff, at a manager drawn by
-weight. Without managers its tasks run on, and may end; the reports go out later.
+Follows SwarmKit's agent/agent.go and agent/session.go, without log streams. Every node runs an agent, including
+managers. Any error in a heartbeat or a stream ends the session. After a random backoff, the agent then reconnects with
+the same session id to a manager chosen by weight. Meanwhile its tasks keep running, and their statuses are queued.
 
-Leaves out: log streams.
+To save time, the agent skips heartbeats while no fault could make them fail (see `api.heartbeat`).
 """
 
 from __future__ import annotations
@@ -44,11 +44,12 @@ from .worker import Worker
 
 
 class HandedOver(NamedTuple):
-    """What an agent of a cluster that is handed over formed has: a session, keys, and who is on the ingress network."""
+    """An agent's initial state in a pre-formed cluster, which is already running when the simulation starts."""
 
     session_id: str
     manager: str
     node: Node
+    #: The nodes on the ingress network.
     on_ingress: tuple[str, ...]
     keys: tuple[EncryptionKey, ...]
 
@@ -57,9 +58,10 @@ NODE_UPDATE_PERIOD: Micros = 20_000_000
 
 
 class Agent(Machine):
-    """`local_manager()`: does a manager run on this node, so that its local socket is used?
+    """The agent of one node.
 
-    `set_keys(keys, cause)` gives the engine those of gossip and the data plane (exec `SetNetworkBootstrapKeys`).
+    `local_manager()` returns whether a manager runs on this node, in which case the agent uses its local socket.
+    `set_keys(keys, cause)` passes the gossip and data plane keys to the engine (exec `SetNetworkBootstrapKeys`).
     """
 
     def __init__(
@@ -79,23 +81,23 @@ class Agent(Machine):
     ) -> None:
         self.starts_remote = starts_remote  # see `_connect`
         self.addr = addr
-        self.heartbeat_period = heartbeat_period  # of a cluster that is handed over; else the dispatcher says it
+        self.heartbeat_period = heartbeat_period  # only for a pre-formed cluster; otherwise set by the dispatcher
         self.node_id = node_id
         self.host = host
         self.description = description
-        self.remotes = remotes or Remotes(managers)  # its node's, which uses them, too
+        self.remotes = remotes or Remotes(managers)  # shared with the node
         self.local_manager = local_manager
         self.set_keys = set_keys
         self.formed = formed
         self.node: Node | None = None
         self.session_id = ""
-        self.manager = ""  # empty: no session
-        self.registered = formed is not None  # has it ever had a session?
-        self._local = False  # does the session go through the local socket?
-        self.keys: tuple[EncryptionKey, ...] = ()  # of gossip and the data plane, as this node knows them
+        self.manager = ""  # the session's manager, or "" if there is no session
+        self.registered = formed is not None  # whether the agent has ever had a session
+        self._local = False  # whether the session uses the local socket
+        self.keys: tuple[EncryptionKey, ...] = ()  # the latest known keys for gossip and the data plane
         self.secrets: dict[str, Secret] = {}
         self.configs: dict[str, Config] = {}
-        self._held: tuple[str, ...] = ()  # the names of its secrets, as they were told last
+        self._held: tuple[str, ...] = ()  # the secret names that were last recorded in the trace
         self.reporter = Reporter()
         self.service_binding = binding = ServiceBinding(host)
         self.volumes = Volumes(lambda: self.secrets, self._volume_gone)
@@ -103,16 +105,19 @@ class Agent(Machine):
             self._attached, binding.activate, binding.disable, binding.remove, self.volumes.ready_for
         )
         self.worker = Worker(self.binding, self._queue_report)
+        # The `results_in` of the last assignments message.
         self._applied = ""
+        # The last heartbeat, while heartbeats are being skipped.
         self._dozing: Pulse | None = None
         self._disturbed_at: Micros = -1
         self._backoff: Micros = 0
+        # Incremented for each session, so that handlers of an earlier session can stop.
         self._epoch = 0
-        self._streams = 0  # that it has opened
+        self._streams = 0  # the number of streams opened so far
         self.tracker = tracker or FirstSessionTracker()
-        self._unpublished: dict[str, None] = {}  # volumes that it let go of, until a dispatcher knows
+        self._unpublished: dict[str, None] = {}  # unpublished volumes that have not been reported yet
         self._redescribed: NodeDescription | None = None
-        self._root = description.tls_issuer  # that the node was told of last
+        self._root = description.tls_issuer  # the root that was last passed on to the node
         self._started_at: Micros = 0
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -135,18 +140,18 @@ class Agent(Machine):
         return None
 
     def _attached(self, task: Task) -> bool:
-        """Does this node have its own address on every overlay network of the task?"""
+        """Return whether this node has its own address on each of the task's overlay networks."""
         if not task.networks:
             return True
-        have = {a.network_id for a in self.node.attachments} if self.node else set()
-        return all(not a.addresses or a.network_id in have for a in task.networks)
+        attached = {a.network_id for a in self.node.attachments} if self.node else set()
+        return all(not a.addresses or a.network_id in attached for a in task.networks)
 
     # -- sessions --
     def _connect(self, out: Outbox, first: bool = False) -> Generator[Any, Any, None]:
-        """Try managers until one gives a session, then open the assignments stream.
+        """Try managers until one grants a session, then open the assignments stream.
 
-        An agent starts before its own manager's socket is connected, so its `first` attempt goes to any manager that
-        it knows (node.go `runAgent`). A manager can therefore be READY although its Raft member hears no leader.
+        An agent starts before its own manager's socket is connected, so its `first` attempt goes to any known manager
+        (node.go `runAgent`). A manager can therefore be READY even though its Raft member cannot reach a leader.
         """
         self._epoch += 1
         epoch = self._epoch
@@ -157,7 +162,7 @@ class Agent(Machine):
             if self._backoff:
                 yield out.sleep(int(out.rng.random() * self._backoff))
             if epoch != self._epoch:
-                return  # this session was closed before it began
+                return  # the session was closed during the backoff
             try:
                 if manager is None:
                     raise ApiError("Unavailable", "no remote hosts provided")
@@ -190,19 +195,19 @@ class Agent(Machine):
         out.start(self._open_assignments(out))
         for id, managed in self.worker.tasks.items():  # all statuses are reported again
             self._queue_report(id, managed.status, out)
-        if self.reporter.ready:  # also what became of tasks that are gone
+        if self.reporter.ready:  # this includes the last statuses of removed tasks
             out.set_timer("report", 0)
         if self._unpublished:
             out.start(self._report_volumes(out))
 
     def _gives_up(self, error: ApiError, out: Outbox) -> bool:
-        """A session was closed: shall there be no other (agent.go `run`, the session tracker)?"""
+        """Stop the agent and return True if the session tracker considers the error fatal (agent.go `run`)."""
         self.tracker.failed(error)
-        fatal = self.tracker.closed()
-        if fatal is not None:
+        fatal_error = self.tracker.closed()
+        if fatal_error is not None:
             self._epoch += 1
-            out.tell("node", AgentFailed(fatal))
-        return fatal is not None
+            out.tell("node", AgentFailed(fatal_error))
+        return fatal_error is not None
 
     def _open_assignments(self, out: Outbox) -> Generator[Any, Any, None]:
         epoch = self._epoch
@@ -224,13 +229,13 @@ class Agent(Machine):
             return self._fail(error.text, epoch, out)
         if epoch == self._epoch:
             if pulse.dozing and pulse.at > self._disturbed_at and out.quiet(*self.remotes.weights):
-                self._dozing = pulse  # healthy heartbeats are skipped until the network is disturbed
+                self._dozing = pulse  # skip heartbeats until the network is disturbed
             else:
                 out.set_timer("heartbeat", pulse.period)
         return None
 
     def _disturbed(self, out: Outbox) -> None:
-        """Heartbeats may matter again: the next one is due when it would have been."""
+        """Resume heartbeats on their original schedule, if they could now fail."""
         if not out.quiet(*self.remotes.weights):
             self._wake(out)
 
@@ -239,19 +244,19 @@ class Agent(Machine):
             pulse, self._dozing = catch_up(self._dozing, self.session_id, out), None
             out.set_timer("heartbeat", max(pulse.at + pulse.period - out.now, 0))
 
-    def _fail(self, why: str, epoch: int, out: Outbox) -> None:
-        """The session is over: another will be tried (agent.go `run`)."""
+    def _fail(self, reason: str, epoch: int, out: Outbox) -> None:
+        """End the session and try to open a new one (agent.go `run`)."""
         if epoch != self._epoch or not self.manager:
             return
-        out.emit(SessionFailed(self.host, self.manager, why))
+        out.emit(SessionFailed(self.host, self.manager, reason))
         self._close(out)
-        if self._gives_up(ApiError("Unavailable", why), out):
+        if self._gives_up(ApiError("Unavailable", reason), out):
             return
         self._backoff = next_backoff(self._backoff)
         out.start(self._connect(out))
 
     def _close(self, out: Outbox) -> None:
-        """What is under way on the session's connection fails with it (session.go `close`)."""
+        """Close the session, which also fails its pending requests (session.go `close`)."""
         self._observe_failure(self.manager, self._local)
         self.manager = ""
         self._dozing = None
@@ -259,35 +264,36 @@ class Agent(Machine):
         out.cancel_timer("heartbeat")
 
     def _reconnect(self, out: Outbox) -> None:
-        """Another certificate: the session is closed and opened again at once (agent.go, TLS changes)."""
+        """Close the session and open a new one without a backoff, as agent.go does when the TLS info changes."""
         self._close(out)
         self._backoff = 0
         out.start(self._connect(out))
 
     def _observe_failure(self, manager: str | None, local: bool) -> None:
-        """The local socket has no weight; this node's own address has one like any other (connectionbroker/broker.go).
+        """Lower a manager's weight, unless the session used the local socket (connectionbroker/broker.go).
 
-        A manager that was demoted while it was off still knows its own address as a manager's.
+        This node's own address has a weight like any other. That matters for a manager that was demoted while it was
+        down, because it still lists itself as a manager.
         """
         if manager and not local:
             self.remotes.observe(manager, -WEIGHT_OBSERVED)
 
     def _leave(self, out: Outbox) -> None:
-        """Its session ends without a word, and no other follows; an empty complete assignment removes all tasks."""
+        """Leave the swarm: drop the session without notifying the manager, and remove all tasks."""
         self._epoch += 1
         self._close(out)
         out.cancel_timer("report")
         self.worker.replace((), out)
 
-    # -- what the node says of itself --
+    # -- the node's description --
     def _recertified(self, message: Recertified, out: Outbox) -> None:
-        same = message.issuer == self.description.tls_issuer
+        same_issuer = message.issuer == self.description.tls_issuer
         self.description = self.description.evolve(tls_issuer=message.issuer)
-        if not same:
+        if not same_issuer:
             self._reconnect(out)
 
     def _look_at(self, description: NodeDescription, out: Outbox) -> None:
-        """The node is looked at every 20 s (agent.go `nodeUpdatePeriod`); while nothing changed that costs nothing."""
+        """Apply a new description at the next poll (agent.go `nodeUpdatePeriod`). Other polls are not simulated."""
         self._redescribed = description
         out.set_timer("describe", NODE_UPDATE_PERIOD - (out.now - self._started_at) % NODE_UPDATE_PERIOD)
 
@@ -321,7 +327,7 @@ class Agent(Machine):
         elif kind is LeaveSwarm:
             self._leave(out)
         if not self.manager or src.node != self.manager:
-            return None  # of a session that is over
+            return None  # the message belongs to a closed session
         if kind is AssignmentsMessage:
             self._assignments(message, out)
         elif kind is SessionMessage and message.session_id == self.session_id:
@@ -338,33 +344,33 @@ class Agent(Machine):
         return None
 
     def _session_message(self, message: SessionMessage, out: Outbox) -> None:
-        """Who the managers are, and what the node shall be (agent.go `handleSessionMessage`)."""
+        """Update the list of managers, the keys and the node object (agent.go `handleSessionMessage`)."""
         self.session_id = message.session_id
-        before, known = self.node, tuple(self.remotes.weights)
+        old_node, old_managers = self.node, tuple(self.remotes.weights)
         self.node = message.node
         self.remotes.announce(message.managers)
         self._take_keys(message.network_keys, out)
-        self._disturbed(out)  # a manager that it had not heard of may be in trouble
+        self._disturbed(out)  # a newly announced manager may be affected by a fault
         if message.node is None:
             return
         self.service_binding.attachments(message.node, out)
-        others = known != tuple(self.remotes.weights) or message.root != self._root
-        if others or not _same(before, message.node):
+        managers_or_root_changed = old_managers != tuple(self.remotes.weights) or message.root != self._root
+        if managers_or_root_changed or not _same(old_node, message.node):
             self._root = message.root
             out.tell("node", NodeNews(message.node, message.managers, message.root))
 
     def _take_keys(self, keys: tuple[EncryptionKey, ...], out: Outbox) -> None:
-        """All of them, if one is new by its Lamport time; else the agent keeps what it has, as while it is cut off."""
-        known = {key.lamport for key in self.keys}
-        if any(key.lamport not in known for key in keys):
+        """Replace all keys if any of them has a new Lamport time. Otherwise, keep the current keys."""
+        known_times = {key.lamport for key in self.keys}
+        if any(key.lamport not in known_times for key in keys):
             self.keys = keys
             self.set_keys(keys, out.cause)
 
     def _tell_secrets(self, out: Outbox) -> None:
-        held = tuple(sorted({secret.name for secret in self.secrets.values()}))
-        if held != self._held:
-            self._held, cause = held, out.cause
-            out.emit(SecretsHeld(self.host, held))
+        names = tuple(sorted({secret.name for secret in self.secrets.values()}))
+        if names != self._held:
+            self._held, cause = names, out.cause
+            out.emit(SecretsHeld(self.host, names))
             out.cause = cause
 
     def on_stop(self, out: Outbox) -> None:
@@ -380,7 +386,7 @@ class Agent(Machine):
             self.worker.replace(message.tasks, out)
             self.volumes.replace(message.volumes, message.removed_volumes, out)
             return
-        if message.applies_to != self._applied:  # a gap: everything anew
+        if message.applies_to != self._applied:  # a message was missed, so request the complete set again
             out.start(self._open_assignments(out))
             return
         self._applied = message.results_in
@@ -398,7 +404,7 @@ class Agent(Machine):
             self.configs.pop(id, None)
         self.volumes.update(message.volumes, message.removed_volumes, out)
 
-    # -- volumes that are gone from here --
+    # -- reporting unpublished volumes --
     def _volume_gone(self, id: str, out: Outbox) -> None:
         self._unpublished[id] = None
         if self.manager:
@@ -415,7 +421,7 @@ class Agent(Machine):
             self._unpublished.pop(id, None)
         return None
 
-    # -- reports: all that changed in one instant goes in one request --
+    # -- reporting task statuses: simultaneous changes are sent in one request --
     def _queue_report(self, task_id: str, status: TaskStatus, out: Outbox) -> None:
         self.reporter.queue(task_id, status, out.cause)
         if self.manager and self.reporter.ready:
@@ -438,5 +444,5 @@ class Agent(Machine):
 
 
 def _same(a: Node | None, b: Node) -> bool:
-    """Equal but for status and meta data (agent.go `nodesEqual`)."""
+    """Return whether two nodes are equal, ignoring their status and metadata (agent.go `nodesEqual`)."""
     return a is not None and a.evolve(status=b.status, version=b.version, updated_at=b.updated_at) == b

@@ -1,9 +1,10 @@
-"""Mounts that a node refuses. The control API looks for duplicate targets only, so such a service is created, and each
-of its tasks is rejected.
+"""Validates a task's mounts on its node (moby daemon/cluster/executor/container/validate.go `validateMounts`).
 
-moby daemon/cluster/executor/container/validate.go, `validateMounts`. The paths of both operating systems are taken for
-absolute on every node. A client makes the bind sources of a stack file absolute (docker/cli compose/loader,
-`resolveVolumePaths`), while here they stay relative. So only those that came through the Engine API are refused.
+The control API checks only for duplicate targets, so a service with other invalid mounts is created, and each of its
+tasks is then rejected. Here, both Linux and Windows paths count as absolute on every node.
+
+Docker's client makes a stack file's bind sources absolute (docker/cli compose/loader `resolveVolumePaths`), but
+swarmsim leaves them relative. A relative source is therefore rejected only if it came through the Engine API.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from collections.abc import Iterable
 from ..api.specs import Mount
 
 _ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")
-#: The option of a mount whose source no client has made absolute.
+#: A mount option that marks a relative bind source from the Engine API, which no client has made absolute.
 AS_SENT = "source as sent"
 
 
@@ -23,7 +24,7 @@ def is_relative(mount: Mount) -> bool:
 
 
 def refused(mounts: Iterable[Mount]) -> str:
-    """What the engine says of the first mount that is wrong; "" if none is."""
+    """Return the engine's error for the first invalid mount, or "" if all are valid."""
     return next(filter(None, map(_refused, mounts)), "")
 
 

@@ -1,8 +1,8 @@
-"""The reporter: brings the newest status of each task to the dispatcher, however long it takes.
+"""Queues the latest status of each task until the dispatcher has received it.
 
-SwarmKit agent/reporter.go. Never goes back, one request under way at a time; what changes meanwhile joins the next.
-Departure (2026-11-24): the original sends one request a task, this one all that are due; the dispatcher gathers
-them for 100 ms either way.
+Follows SwarmKit's agent/reporter.go. A queued status is never replaced by an earlier state. Only one request is in
+flight at a time, and later changes go into the next one. Difference (2026-11-24): SwarmKit sends one request per task,
+while we send all pending statuses together. The dispatcher batches them for 100 ms either way.
 """
 
 from __future__ import annotations
@@ -18,27 +18,27 @@ class Reporter:
         self._under_way: Updates = ()
 
     def queue(self, task_id: str, status: TaskStatus, cause: int) -> None:
-        known = self._due.get(task_id)
-        if known is None or status.state >= known[0].state:
+        queued = self._due.get(task_id)
+        if queued is None or status.state >= queued[0].state:
             self._due[task_id] = (status, cause)
 
     @property
     def ready(self) -> bool:
-        """Is there something to send, and nothing under way?"""
+        """True if there are statuses to send and no request is in flight."""
         return bool(self._due) and not self._under_way
 
     def take(self) -> Updates:
-        """All that is due is under way now, until `done` or `give_back`."""
+        """Return all pending statuses. They are in flight until `done` or `requeue` is called."""
         assert not self._under_way, "two requests at a time"
-        due, self._due = self._due, {}
-        self._under_way = tuple((id, status, cause) for id, (status, cause) in due.items())
+        pending, self._due = self._due, {}
+        self._under_way = tuple((id, status, cause) for id, (status, cause) in pending.items())
         return self._under_way
 
     def done(self) -> None:
         self._under_way = ()
 
     def give_back(self) -> None:
-        """The request failed, or its session did: all of it is due again, unless a newer status came."""
+        """Queue the statuses of a failed request or session again, except where a newer status has arrived."""
         updates, self._under_way = self._under_way, ()
         newer, self._due = self._due, {id: (status, cause) for id, status, cause in updates}
         for id, (status, cause) in newer.items():

@@ -1,9 +1,9 @@
-"""Tasks that run no container of the swarm's: attachments to a network, and runtimes that this engine does not know.
+"""Advances tasks that have no container: network attachments, and tasks with an unsupported runtime.
 
-SwarmKit agent/exec/controller.go `Resolve`; moby daemon/cluster/executor/container (`Controller`, attachment.go). An
-attachment goes through the same states as a container, has nothing to wait for, and lasts until it is taken away: its
-addresses belong to a container that somebody else runs. An engine knows the runtime `plugin` only if it is an
-experimental one, which the simulated ones are not, so every generic runtime fails where its controller would be made.
+Follows `Resolve` in SwarmKit's agent/exec/controller.go, and moby daemon/cluster/executor/container (`Controller`,
+attachment.go). An attachment task holds the addresses of a container that runs outside the swarm. It goes through the
+usual states without waiting, and runs until it is removed. Only experimental engines support the `plugin` runtime, and
+the simulated engines are not experimental, so every task with a generic runtime fails when its controller is created.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ S = TaskState
 
 UNRESOLVED = "resolving controller failed"
 
-#: What a task without a container becomes, by what it is (`exec.Do` with a controller that does nothing).
+#: The next state and message for each state of an attachment task (`exec.Do` with a controller that does nothing).
 NEXT = {
     S.ACCEPTED: (S.PREPARING, "preparing"),
     S.PREPARING: (S.READY, "prepared"),
@@ -34,7 +34,7 @@ class Next(NamedTuple):
 
 
 def unresolvable(task: Task) -> str:
-    """Why no controller can be made for the task; "" if one can."""
+    """Return the reason why no controller can be created for the task, or "" if one can."""
     runtime = task.spec.runtime
     if not isinstance(runtime, GenericRuntimeSpec):
         return ""
@@ -44,14 +44,14 @@ def unresolvable(task: Task) -> str:
 
 
 def resolve(state: TaskState, error: str) -> Next | None:
-    """A task whose controller cannot be made: a rejection before it starts, a failure until it ends, then nothing."""
+    """Return the status of a task that gets no controller: REJECTED before it starts, FAILED after, None once ended."""
     if state < S.STARTING:
         return Next(S.REJECTED, UNRESOLVED, error)
     return Next(S.FAILED, UNRESOLVED, error) if state <= S.RUNNING else None
 
 
 def advance(task: Task, state: TaskState) -> Next | None:
-    """One step of a task without a container; None: there is nothing to do until the task changes."""
+    """Return the next status of a task without a container, or None if there is nothing to do until it changes."""
     error = unresolvable(task)
     if error:
         return resolve(state, error)
@@ -60,6 +60,5 @@ def advance(task: Task, state: TaskState) -> Next | None:
     if task.desired_state >= S.SHUTDOWN:
         return Next(S.SHUTDOWN, "shutdown") if state < S.COMPLETE else None
     if state >= task.desired_state or state not in NEXT:
-        # PREPARING and STARTING are under way already, whatever is desired now.
         return None
     return Next(*NEXT[state])

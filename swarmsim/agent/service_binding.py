@@ -1,7 +1,7 @@
-"""How a running task's endpoint gets to every node's load balancer: by gossip, from the node that runs it.
+"""Announces the endpoints of a node's running tasks to all load balancers, through gossip.
 
-daemon/libnetwork/agent.go `addServiceInfoToCluster`: added when the task runs, disabled when it is told to stop (new
-connections avoid it), removed when its container has ended. `gossip` spreads the records.
+Follows moby daemon/libnetwork/agent.go `addServiceInfoToCluster`. An endpoint is added when its task starts running,
+disabled when the task is asked to stop (so that new connections avoid it), and removed when the container has exited.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from ..machine import Address, Outbox
 
 
 class ServiceBinding:
-    """Of one node. `ingress` is the first network that the node was attached to."""
+    """The overlay networks and task endpoints of one node. Its first network is `ingress`."""
 
     def __init__(self, host: str) -> None:
         self.gossip = Address(host, "gossip")
@@ -21,37 +21,39 @@ class ServiceBinding:
         self._wanted: dict[str, None] = {}
         self._active: dict[str, tuple[NetworkAttachment, ...]] = {}
 
-    def attachments(self, node: Node, out: Outbox, formed: tuple[str, ...] = ()) -> None:
-        """The node is a member of the networks that it has an address on (dispatcher's session message).
+    def attachments(self, node: Node, out: Outbox, peers: tuple[str, ...] = ()) -> None:
+        """Join the networks on which the node has an address, according to the dispatcher, and leave the others.
 
-        `formed`: the nodes on its network in a cluster that is handed over.
+        In a pre-formed cluster, which is already running when the simulation starts, `peers` lists the network's nodes.
         """
         self._wanted = {a.network_id: None for a in node.attachments}
         for network in self._wanted:
             if network not in self._joined:
                 self._joined[network] = None
-                out.send(self.gossip, JoinNetwork(network, formed))
+                out.send(self.gossip, JoinNetwork(network, peers))
         self._leave_unused(out)
 
     def _leave_unused(self, out: Outbox) -> None:
-        """An engine removes no network on which a container runs (libnetwork `ActiveEndpointsError`)."""
+        """Leave unassigned networks, except those that a container still uses (libnetwork `ActiveEndpointsError`)."""
         for network in [n for n in self._joined if n not in self._wanted]:
-            if not any(one.network_id == network for networks in self._active.values() for one in networks):
+            if not any(
+                attachment.network_id == network for networks in self._active.values() for attachment in networks
+            ):
                 del self._joined[network]
                 out.send(self.gossip, LeaveNetwork(network))
 
     def restore(self, task: Task) -> None:
-        """The task ran before this agent started. Gossip may have outlived the one before, with the endpoints."""
+        """Remember a task that was running before this agent started, because gossip may still have its endpoints."""
         self._active[task.id] = task.networks
 
     def activate(self, task: Task, out: Outbox) -> None:
-        """The task runs: its endpoints take traffic."""
+        """Announce the endpoints of a task that is now running, so that they receive traffic."""
         self._active[task.id] = task.networks
         ports = tuple(p for p in task.endpoint.ports if p.publish_mode is PublishMode.INGRESS) if task.endpoint else ()
         for attachment in task.networks:
             if attachment.addresses:
                 out.send(self.gossip, AddEndpoint(_record(task, attachment, ports)))
-            ports = ()  # they stand in the ingress network's record, which is the first where there are any
+            ports = ()  # only the ingress network's record has ports, and that network comes first
 
     def disable(self, task: Task, out: Outbox) -> None:
         for attachment in self._active.get(task.id, ()):

@@ -1,6 +1,6 @@
-"""Which manager an agent talks to, and how patiently it tries again.
+"""Decides which manager an agent connects to, how long it backs off after a failure, and when it gives up.
 
-SwarmKit remotes/remotes.go (weights), agent/agent.go (backoff).
+Follows SwarmKit's remotes/remotes.go (weights) and agent/agent.go (backoff).
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from ..machine import Micros
 WEIGHT_OBSERVED = 10
 WEIGHT_MAX = 256
 BIAS = 0.001
-#: How today's gRPC begins to say that a server's certificate does not pass.
+#: The start of current gRPC's error message when a server's certificate is rejected.
 HANDSHAKE = "transport: authentication handshake failed: tls: failed to verify certificate: x509:"
 RPC_TIMEOUT: Micros = 5_000_000
 BACKOFF_BASE: Micros = 100_000
@@ -23,7 +23,7 @@ BACKOFF_MAX: Micros = 8_000_000
 
 
 class Remotes:
-    """Known managers with their weights. A healthy one is drawn far more often than one that failed."""
+    """The known managers and their weights. A healthy manager is chosen far more often than one that has failed."""
 
     def __init__(self, hosts: Iterable[str]) -> None:
         self.weights: dict[str, int] = {}
@@ -31,52 +31,55 @@ class Remotes:
             self.observe(host, WEIGHT_OBSERVED)
 
     def observe(self, host: str, weight: int) -> None:
-        """Move the weight half-way to what was observed: `ceil(0.5 * observation + 0.5 * weight)`."""
-        moved = -((-weight - self.weights.get(host, 0)) // 2)
-        self.weights[host] = max(-WEIGHT_MAX, min(WEIGHT_MAX, moved))
+        """Move the host's weight halfway toward `weight`: `ceil(0.5 * observed + 0.5 * current)`."""
+        average = -((-weight - self.weights.get(host, 0)) // 2)
+        self.weights[host] = max(-WEIGHT_MAX, min(WEIGHT_MAX, average))
 
     def announce(self, hosts: Iterable[str]) -> None:
-        """A session message lists all managers: they are observed, others forgotten."""
-        known = dict.fromkeys(hosts)
-        for host in known:
+        """Apply the list of managers from a session message: raise their weights, and forget all other hosts."""
+        managers = dict.fromkeys(hosts)
+        for host in managers:
             self.observe(host, WEIGHT_OBSERVED)
-        for host in [h for h in self.weights if h not in known]:
+        for host in [h for h in self.weights if h not in managers]:
             del self.weights[host]
 
     def pick(self, rng: Random, but: str = "") -> str | None:
-        """Weighted at random; negative weights count as nothing, the bias gives everybody a chance. Never `but`."""
+        """Choose a manager other than `exclude` at random, by weight.
+
+        Negative weights count as zero, and a small bias gives every manager a chance.
+        """
         total = 0.0
-        sums = []
+        cumulative = []
         for host, weight in self.weights.items():
             if host != but:
                 total += max(weight, 0) + BIAS
-                sums.append((total, host))
-        if not sums:
+                cumulative.append((total, host))
+        if not cumulative:
             return None
         point = rng.random() * total
-        return next((host for limit, host in sums if point < limit), sums[-1][1])
+        return next((host for limit, host in cumulative if point < limit), cumulative[-1][1])
 
 
 def next_backoff(backoff: Micros) -> Micros:
-    """100, 300, 700, 1500, 3100, 6300, 8000 ms; the wait is uniform in [0, backoff)."""
+    """Return the next of 100, 300, 700, 1500, 3100, 6300 and 8000 ms. The actual wait is uniform in [0, backoff)."""
     return min(BACKOFF_BASE + 2 * backoff, BACKOFF_MAX)
 
 
 class SessionTracker(Protocol):
-    """Is told what becomes of an agent's sessions, and may end the agent (agent/config.go `SessionTracker`)."""
+    """An observer of an agent's sessions that can stop the agent (agent/config.go `SessionTracker`)."""
 
     def established(self) -> None: ...
 
     def failed(self, error: ApiError) -> None: ...
 
     def closed(self) -> ApiError | None:
-        """The error that the agent shall end with, None: it tries again."""
+        """Return the error with which the agent must stop, or None if it should reconnect."""
 
 
 class FirstSessionTracker:
-    """A node that never had a session and whose certificate nobody trusts need not try again.
+    """A tracker that stops the agent if a certificate is rejected before the node has had its first session.
 
-    SwarmKit node/node.go `firstSessionErrorTracker`.
+    Follows SwarmKit's node/node.go `firstSessionErrorTracker`.
     """
 
     def __init__(self, past: bool = False) -> None:

@@ -1,8 +1,8 @@
-"""The cluster volumes of one node: brought here for the tasks that mount them, and let go of when the managers say so.
+"""Publishes and unpublishes cluster volumes on one node, as assigned by the managers.
 
-SwarmKit agent/csi/volumes.go. What is assigned is put in a queue and worked off one volume at a time; what fails is
-tried again, later each time. Whoever prepares a task waits until its volumes are here. When a volume is gone from the
-node that is reported, and only then may the driver's controller take it away.
+Follows SwarmKit's agent/csi/volumes.go. Assignments are queued and processed one at a time, and failures are retried
+with a growing delay. A task stays in PREPARING until its volumes are published. The node reports each volume that it
+has unpublished, and only then may the storage driver's controller detach the volume.
 """
 
 from __future__ import annotations
@@ -18,26 +18,31 @@ from ..machine import Outbox
 
 class Assigned(NamedTuple):
     volume: VolumeAssignment
-    wanted: bool  # else it shall go
+    wanted: bool  # False if the volume must be unpublished
 
 
 class Volumes:
-    """`secrets` gives those that the node was assigned; `gone` is told of each volume that the node let go of."""
+    """The cluster volumes of one node.
 
-    def __init__(self, secrets: Callable[[], Mapping[str, Secret]], gone: Callable[[str, Outbox], None]) -> None:
+    `secrets()` returns the node's secrets, and `on_unpublished` is called for each volume that has been unpublished.
+    """
+
+    def __init__(
+        self, secrets: Callable[[], Mapping[str, Secret]], on_unpublished: Callable[[str, Outbox], None]
+    ) -> None:
         self._secrets = secrets
-        self._gone = gone
+        self._gone = on_unpublished
         self._assigned: dict[str, Assigned] = {}
         self._here: dict[str, None] = {}
         self._queue = VolumeWork(self._handle)
         self.go_on = self._queue.go_on
 
     def ready_for(self, task: Task) -> bool:
-        return all(given.id in self._here for given in task.volumes)
+        return all(volume.id in self._here for volume in task.volumes)
 
-    # -- what the managers say --
+    # -- assignments from the managers --
     def replace(self, volumes: Iterable[VolumeAssignment], removed: Iterable[VolumeAssignment], out: Outbox) -> None:
-        """A complete assignment. One that is not in it any more was let go of before, and that was confirmed."""
+        """Apply a complete set of assignments. An unlisted volume was already unpublished, and that was confirmed."""
         listed = {volume.id: volume for volume in (*volumes, *removed)}
         for id in [id for id in self._assigned if id not in listed]:
             del self._assigned[id]
@@ -53,7 +58,7 @@ class Volumes:
             self._queue.enqueue(volume.id, 0, out.now)
         self.go_on(out)
 
-    # -- one volume --
+    # -- processing one volume --
     def _handle(self, id: str, out: Outbox) -> Generator[Any, Any, None]:
         assigned = self._assigned.get(id)
         if assigned is None:
@@ -70,5 +75,5 @@ class Volumes:
         self._gone(id, out)
 
     def _values(self, volume: VolumeAssignment) -> Secrets:
-        known = self._secrets()
-        return tuple((key, known[id].spec.data) for key, id in volume.secrets if id in known)
+        secrets = self._secrets()
+        return tuple((key, secrets[id].spec.data) for key, id in volume.secrets if id in secrets)

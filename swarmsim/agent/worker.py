@@ -1,9 +1,8 @@
-"""The worker: the tasks of one node, each carried by a handler of its own, kept over restarts of the engine.
+"""Runs the tasks of one node, each in its own handler, and saves them so that they survive an engine restart.
 
-SwarmKit agent/worker.go, agent/task.go, agent/storage.go. There is one operation a task at a time. A change of the task
-cancels one that waits, and an operation that was cancelled is tried again after a second: so a running container that
-is told to stop runs on for that second. A lower desired state than the known one is ignored. Nothing is restarted here:
-a container that exits ends its task for good.
+Follows SwarmKit's agent/worker.go, agent/task.go and agent/storage.go. Each task has at most one operation at a time.
+A change to the task cancels a waiting operation, which is retried after one second, so a container keeps running for
+a second after it is asked to stop. The worker never restarts a container: when it exits, its task has ended.
 """
 
 from __future__ import annotations
@@ -21,14 +20,13 @@ from .controller import RETRY_DELAY, Binding, DeadlineExceeded, Operation, Step,
 
 @dataclass(slots=True)
 class Managed:
-    """One task with its own idea of its status. `epoch` grows when a change ends what was under way.
-
-    `operation`: None while there is nothing to do, or a pause before the next try.
-    """
+    """A task and the worker's own view of its status."""
 
     task: Task
     status: TaskStatus
+    #: Incremented to stop the handler that is currently running this task.
     epoch: int = 0
+    #: None while the task is idle or waiting for a retry.
     operation: Operation | None = None
 
 
@@ -36,19 +34,19 @@ Report = Callable[[str, TaskStatus, Outbox], None]
 
 
 class Worker:
-    def __init__(self, binding: Binding, report: Report) -> None:
+    def __init__(self, callbacks: Binding, report: Report) -> None:
         self.tasks: dict[str, Managed] = {}
-        self._binding = binding
+        self._binding = callbacks
         self._report = report
 
     def restore(self, saved: Mapping[Any, Any], out: Outbox) -> None:
-        """After a restart: assigned tasks go on with the saved status (agent/worker.go `Init`)."""
+        """Resume the saved tasks with their saved statuses after a restart (agent/worker.go `Init`)."""
         for task, status in saved.values():
             managed = self.tasks[task.id] = Managed(task, status)
             out.start(self._run(managed, out))
 
     def replace(self, tasks: tuple[tuple[Task, int], ...], out: Outbox) -> None:
-        """A complete assignment: tasks that are not listed are removed, after the others have begun (`reconcile`)."""
+        """Apply a complete set of assignments: start the listed tasks, and then remove all others (`reconcile`)."""
         listed = {task.id for task, _ in tasks}
         for task, cause in tasks:
             self.assign(task, cause, out)
@@ -61,7 +59,7 @@ class Worker:
         if managed is None:
             managed = self.tasks[task.id] = Managed(task, task.status)
         elif task.desired_state < managed.task.desired_state:
-            return  # never goes back
+            return  # the desired state never decreases
         elif task.desired_state == managed.task.desired_state and task.spec == managed.task.spec:
             managed.task = task
             self._save(managed, out)
@@ -71,7 +69,7 @@ class Worker:
         self._changed(managed, out)
 
     def _changed(self, managed: Managed, out: Outbox) -> None:
-        """Cancel an operation that waits; what is no wait goes to its end, and the step after it heeds the change."""
+        """Cancel a waiting operation. Any other operation finishes, and the next step then sees the change."""
         operation = managed.operation
         if operation is None:
             out.start(self._run(managed, out))
@@ -81,11 +79,11 @@ class Worker:
             self._took(managed, fatal(managed.status, operation.error_if_cancelled), out)
         elif operation.waits:
             operation.cancelled = True
-            ends_well = managed.task.spec.container.behaviour.on_stop == "complete"
-            out.start(self._run(managed, out, pause=0 if ends_well else RETRY_DELAY))
+            completes_on_stop = managed.task.spec.container.behaviour.on_stop == "complete"
+            out.start(self._run(managed, out, pause=0 if completes_on_stop else RETRY_DELAY))
 
     def remove(self, task_id: str, out: Outbox) -> None:
-        """The managers deleted the task: its container goes, and it is forgotten."""
+        """Forget a task that the managers deleted, and remove its container."""
         managed = self.tasks.pop(task_id, None)
         if managed is None:
             return
@@ -97,7 +95,7 @@ class Worker:
         out.save({managed.task.id: (managed.task, managed.status)})
 
     def _run(self, managed: Managed, out: Outbox, pause: Micros = 0) -> Generator[Any, Any, None]:
-        """Step after step until there is nothing to do, or a change begins another run."""
+        """Take steps until there is nothing left to do, or until a change to the task starts a new handler."""
         managed.epoch += 1
         epoch = managed.epoch
         if pause:
@@ -120,7 +118,7 @@ class Worker:
             self._took(managed, step, out)
 
     def _took(self, managed: Managed, step: Step, out: Outbox) -> None:
-        """The task is in its next state: that is kept, and reported."""
+        """Save and report the task's new status, and update the load balancers."""
         state = step.state
         managed.status = TaskStatus(state, step.message, step.err, out.now, step.exit_code)
         self._save(managed, out)
