@@ -1,7 +1,8 @@
-"""Words: what happened. One catalogue of events (`events`), one recorder (`recorder`).
+"""The trace: the list of all events in a run, each with its time and its cause. Read `events` first.
 
-Everything that judges, draws or explains a run reads only this: checks, plots, reports, exports. The same file and
-seed give the same bytes in every process and under every PYTHONHASHSEED.
+`events` defines the events, `recorder` collects them, `saved` defines the file format, and `reader` reads such files.
+Checks, plots, reports and exports read only the trace. The same scenario and seed give the same trace, byte for byte,
+in every process and under every PYTHONHASHSEED.
 """
 
 from .recorder import Recorded, Trace, first_difference

@@ -1,9 +1,11 @@
-"""The catalogue of trace events: facts, in the past tense, with ids, numbers, enums and the store's own texts.
+"""Defines the events of a trace. Each is a fact in the past tense, and contains only ids, numbers, enums and text.
 
-One class an event; its docstring says who emits it and where in the paper or in SwarmKit it happens. Checks,
-figures, exports and reports read only these: if one of them needs to look inside the cluster, an event is
-missing. `node` is always the host's name. Tasks are named as people do (`web.3`, `agent.w1` when bound to a node)
-and told apart by `task` (the id) and `generation` (the how-manieth task of that slot or node, from 1).
+An event's docstring names the code that emits it, and its source in the Raft paper or SwarmKit. Checks, figures,
+exports and reports read only events; if one of them needs to look inside the cluster, an event is missing.
+
+`node` is always the name of a host, and `entry` the label of a timeline entry. A task's `name` is as Docker shows it
+(`web.3`, or `agent.w1` for a global service). Tasks with the same name differ in `task` (the id) and in `generation`,
+which counts the tasks of that slot or node from 1.
 """
 
 from __future__ import annotations
@@ -26,7 +28,7 @@ from ..api.values import Micros
 class SwarmReady(NamedTuple):
     """The run starts at 0 s with a formed cluster (docs/scenarios.md#time). Emitted by cluster.py.
 
-    `heartbeat_period` is the dispatcher's, `election_tick` Raft's: the check *convergence* needs them for its bound.
+    The dispatcher's `heartbeat_period` and Raft's `election_tick` are needed to compute the convergence bound.
     """
 
     leader: str
@@ -45,7 +47,7 @@ class HostsReady(NamedTuple):
 
 
 class SteadyReached(NamedTuple):
-    """For the first time, all nodes are READY and all services have converged. Emitted by scenario/watch."""
+    """For the first time, all nodes are READY and all services have converged. Emitted by runner/watch."""
 
 
 class EndlessLoopFound(NamedTuple):
@@ -57,13 +59,13 @@ class EndlessLoopFound(NamedTuple):
 
 
 class RunEnded(NamedTuple):
-    """The run ended; `why` gives the reason. Emitted by scenario/runner."""
+    """The run ended; `why` gives the reason. Emitted by runner/live."""
 
     why: str
 
 
 class DrawMade(NamedTuple):
-    """A timeline entry chose a random value for its `at`, its targets or its `for`. Emitted by scenario/timeline."""
+    """A timeline entry chose a random value for its `at`, its targets or its `for`. Emitted by runner/timeline."""
 
     entry: str
     what: str
@@ -78,18 +80,18 @@ class EntryNotFired(NamedTuple):
 
 
 class StepSent(NamedTuple):
-    """The client sent an operator's command to the manager `via`. Emitted by workload.
-
-    `nodes`: its targets, if they are nodes. What it may lead to: `stops` containers; `updates` services task by task.
-    """
+    """The client sent an operator's command to the manager `via`. Emitted by workload."""
 
     entry: str
     verb: str
     target: str
     detail: str
     via: str
+    #: Its targets, if they are nodes.
     nodes: tuple[str, ...] = ()
+    #: Whether it may stop containers.
     stops: bool = False
+    #: Whether it may start a rolling update.
     updates: bool = False
 
 
@@ -105,7 +107,7 @@ class StepAnswered(NamedTuple):
 class ClientSaid(NamedTuple):
     """The client printed a line while running a command. Emitted by workload.
 
-    `kind` and `name`: the service, network, secret or config that it is about to make, change or remove, if any.
+    `kind` and `name` identify the service, network, secret or config that it is about to create, change or remove.
     """
 
     entry: str
@@ -117,8 +119,8 @@ class ClientSaid(NamedTuple):
 class ClientStarted(NamedTuple):
     """A client starts sending `count` requests every `per` to a service. Emitted by workload/request.
 
-    `source`: the service whose containers send them; "" for clients outside of the swarm, who ask these `nodes` by
-    turns for the published `port`. `takes`: how long an answer takes. `encrypted`: so is the network.
+    `source` is the service whose containers send them. It is empty for an external client, which sends to the published
+    `port` of each of `nodes` in turn. `takes` is the response time, and `encrypted` refers to the network.
     """
 
     entry: str
@@ -149,7 +151,7 @@ class ProxyListsTasks(NamedTuple):
 class ConnectionsIdle(NamedTuple):
     """The client that has just started reuses connections without a keepalive. Emitted by workload/request.
 
-    The load balancer forgets a connection that has been idle for `limit`, and tells neither end.
+    The load balancer drops a connection that has been idle for `limit`, without notifying either end.
     """
 
     entry: str
@@ -165,7 +167,7 @@ class NodeLeft(NamedTuple):
 class NodeStopped(NamedTuple):
     """A running node's swarm component stopped with an error, as `docker info` shows.
 
-    If a manager that cannot start is the reason, `ManagerStopped` tells it instead.
+    If the reason is that its manager cannot start, `ManagerStopped` is recorded instead.
     """
 
     node: str
@@ -180,27 +182,26 @@ class RoleTaken(NamedTuple):
     role: NodeRole
 
 
-#: Faults that leave the swarm as it is.
+#: The kinds of faults that do not affect the swarm.
 HARMLESS = frozenset({"eavesdrop"})
 
 
 class FaultStarted(NamedTuple):
-    """A fault started. Without a `duration` it lasts until the run ends, unless it is `at_once`. Emitted by faults.
-
-    `peers`: those on the other side, if it is a fault of links. `tasks`: those whose containers it hits, if it hits
-    containers and not their nodes. `stops`: orderly stops of containers may follow from it. `off`: how it ends the
-    engines of its nodes (`HostCrashed.how`), if it does.
-    """
+    """A fault started. Without a `duration` it lasts until the run ends, unless it is `at_once`. Emitted by faults."""
 
     entry: str
     kind: str
     nodes: tuple[str, ...]
+    #: For a network fault, the nodes at the other end of the links.
     peers: tuple[str, ...]
     duration: Micros | None
     detail: str
     at_once: bool = False
+    #: The affected tasks, for a fault that targets containers instead of nodes.
     tasks: tuple[str, ...] = ()
+    #: Whether it may cause containers to be stopped gracefully.
     stops: bool = False
+    #: How it stops the nodes' engines (see `HostCrashed.how`), if it does.
     off: str = ""
 
     @property
@@ -209,14 +210,14 @@ class FaultStarted(NamedTuple):
 
     @property
     def is_partition(self) -> bool:
-        """A loss of 100% is one, too. The percentage is only in `detail`, whose text is part of the trace format."""
+        """True for a partition or 100% packet loss. The percentage is only in `detail`, part of the trace format."""
         return self.kind == "partition" or (self.kind == "loss" and self.detail.startswith("100%"))
 
 
 class PortBlocked(NamedTuple):
     """The fault that has just started drops only packets to this port, or ESP packets. Emitted by faults/partition.
 
-    `port`: `4789`, `7946/udp`, `esp`.
+    Examples of `port` are `4789`, `7946/udp` and `esp`.
     """
 
     entry: str
@@ -224,8 +225,7 @@ class PortBlocked(NamedTuple):
 
 
 class FaultEnded(NamedTuple):
-    """A fault ended. The engines in `off` (see `FaultStarted`) start again. Emitted by faults. `off` as in
-    `FaultStarted`: now these engines start."""
+    """A fault ended. If it had stopped its nodes' engines (`off`), they now start again. Emitted by faults."""
 
     entry: str
     kind: str
@@ -235,8 +235,9 @@ class FaultEnded(NamedTuple):
 
 # ---- hosts, network, disk --------------------------------------------------------------------------------
 class HostCrashed(NamedTuple):
-    """A host went off. `how`: `power` (silent, unsynced writes lost, containers dead), `process` or `engine` (the
-    engine died, its containers run on), or `stopped` (it stopped gracefully, its containers are stopped)."""
+    """A host or its engine went down. `how` is `power` (no warning; containers and unsynced writes are lost),
+    `process` or `engine` (the engine died, but its containers keep running), or `stopped` (a graceful shutdown).
+    """
 
     node: str
     how: str
@@ -291,7 +292,7 @@ class MessageDropped(NamedTuple):
 class NewClusterForced(NamedTuple):
     """A manager formed a new cluster from its own state; the `former` managers are no longer members.
 
-    What these do until they join anew is the old swarm's, and not followed. Emitted by cluster (SwarmKit storage.go).
+    Until they rejoin, they belong to the old swarm and are not traced. Emitted by cluster (SwarmKit storage.go).
     """
 
     node: str
@@ -313,13 +314,13 @@ class ConnectionDelayed(NamedTuple):
 class ConnectionRefused(NamedTuple):
     """A certificate was rejected: `node` cannot connect to `peer`, or its call is refused. `why` is the error.
 
-    Told once for each reason. Emitted by node/guard (SwarmKit ca/auth.go, and crypto/tls).
+    Recorded once per reason. Emitted by node/guard (SwarmKit ca/auth.go, and crypto/tls).
     """
 
     node: str
     peer: str
     why: str
-    holder: str  # whose certificate it is
+    holder: str  # the owner of the rejected certificate
 
 
 # ---- Raft ------------------------------------------------------------------------------------------------
@@ -371,8 +372,8 @@ class VoteGranted(NamedTuple):
 class VoteRefused(NamedTuple):
     """A vote request was rejected (Raft Figure 2, RequestVote). Emitted by manager/raft_node.
 
-    `why`: whom the node voted for in that term, or where its own log ends, which is further than the candidate's. A
-    server that hears its leader does not answer at all (CheckQuorum's lease).
+    `why` names the candidate that the node already voted for, or the end of the node's more up-to-date log. A server
+    with an active leader does not respond at all (CheckQuorum's lease).
     """
 
     node: str
@@ -415,14 +416,14 @@ class RaftRestarted(NamedTuple):
     voted_for: str
     commit: int
     last_index: int
-    last_term: int = 0  # of the entry at `last_index`; 0: not told
+    last_term: int = 0  # the term of the entry at `last_index`, or 0 if it was not recorded
 
 
 class LogRepaired(NamedTuple):
     """At startup, a torn record was truncated from the write-ahead log (SwarmKit storage `ReadRepairWAL`)."""
 
     node: str
-    lost: str  # the record that was half there: `entry 57`, `state`
+    lost: str  # the partly written record, such as `entry 57` or `state`
 
 
 class SnapshotBroken(NamedTuple):
@@ -435,7 +436,7 @@ class SnapshotBroken(NamedTuple):
 class MembershipChanged(NamedTuple):
     """A configuration change was applied on a node (Raft section 6). `members` are host names, sorted.
 
-    `outgoing`: those of C_old, while the configuration is a joint one.
+    While the configuration is joint, `outgoing` lists the members of C_old.
     """
 
     node: str
@@ -462,7 +463,7 @@ class ReadAnswered(NamedTuple):
 class ManagerStopped(NamedTuple):
     """A manager ended with an error (SwarmKit node.go, `manager stopped: …`).
 
-    `with_node`: it could not start, so all of its node has ended, its agent too; else the manager is started again.
+    If `with_node` is true, it failed to start, and the whole node stopped, including its agent. Otherwise it restarts.
     """
 
     node: str
@@ -492,8 +493,7 @@ class LeaderUnknown(NamedTuple):
 
 
 class TicksDiffer(NamedTuple):
-    """A manager started with ticks that differ from the stored cluster object's, and uses its own (manager.go
-    `Run`)."""
+    """A manager started with its own Raft ticks, which differ from those in the cluster object (manager.go `Run`)."""
 
     node: str
     heartbeat_tick: int
@@ -516,7 +516,7 @@ class LeadershipEnded(NamedTuple):
 
 # ---- the store, once per Raft index, when the first manager applies it --------------------------------------
 class TaskChanged(NamedTuple):
-    """A task object was written. `was` is None for CREATE; `template` fingerprints what would make it dirty."""
+    """A task object was written. `was` is None for CREATE; a change of `template` makes a task outdated."""
 
     index: int  # type: ignore[assignment]
     task: str
@@ -540,17 +540,17 @@ class TaskChanged(NamedTuple):
 
 
 class ServiceChanged(NamedTuple):
-    """A service object was written. `mode`: replicated, global, replicated-job, global-job.
+    """A service object was written. `mode` is replicated, global, replicated-job or global-job.
 
-    From `restart_delay` on: how long things may take at most, in microseconds, for the bound of *convergence*.
+    The durations are upper limits in microseconds, from which the convergence bound is computed.
     """
 
     index: int  # type: ignore[assignment]
     service: str
     action: str
     mode: str
-    replicas: int  # wanted tasks at once (jobs: max concurrent); 0 for global
-    completions: int  # jobs: total wanted; else 0
+    replicas: int  # the desired tasks; for a job, the maximum running at a time; 0 for a global service
+    completions: int  # a job's total completions; otherwise 0
     spec_version: int
     template: str
     constraints: tuple[str, ...]
@@ -559,18 +559,18 @@ class ServiceChanged(NamedTuple):
     update: UpdateState | None
     message: str
     iteration: int | None
-    ends_alone: bool  # its containers exit by themselves (x-sim run)
+    ends_alone: bool  # whether its containers exit without being stopped (x-sim `run`)
     restart_delay: Micros = 5_000_000
-    start_time: Micros = 2_500_000  # x-sim: the longest pull and the longest start
+    start_time: Micros = 2_500_000  # the longest pull plus the longest start (x-sim)
     stop_grace: Micros = 10_000_000
-    parallelism: int = 1  # of a rolling update; 0: all at once
+    parallelism: int = 1  # for a rolling update; 0 means no limit
     update_delay: Micros = 0
     monitor: Micros = 5_000_000
     id: str = ""
     image: str = ""
-    ports: tuple[str, ...] = ()  # published, as docker shows them: `*:8080->80/tcp`
-    run_time: Micros = 0  # x-sim: the longest run of a container that exits by itself
-    max_per_node: int = 0  # replicas on one node; 0: no limit
+    ports: tuple[str, ...] = ()  # the published ports, in Docker's format: `*:8080->80/tcp`
+    run_time: Micros = 0  # the longest time until a container exits without being stopped (x-sim)
+    max_per_node: int = 0  # the most replicas on one node; 0 means no limit
 
 
 class NodeChanged(NamedTuple):
@@ -591,12 +591,12 @@ class NodeChanged(NamedTuple):
     os: str
     arch: str
     addr: str
-    engine: str = ""  # its version
+    engine: str = ""  # the engine's version
     engine_labels: tuple[tuple[str, str], ...] = ()
 
 
 class ClusterChanged(NamedTuple):
-    """The cluster object was written. `heartbeat_period` is the dispatcher's, for the bound of *convergence*."""
+    """The cluster object was written. The dispatcher's `heartbeat_period` affects the convergence bound."""
 
     index: int  # type: ignore[assignment]
     id: str
@@ -640,8 +640,8 @@ class RequestRefused(NamedTuple):
 class TaskPlaced(NamedTuple):
     """The scheduler chose a node; records how many nodes tied for best and how many each filter rejected.
 
-    `ranks`: how the nodes stood just before, best first: (failures that count, tasks of the service, all tasks, nodes).
-    `refusals`: by filter, how many nodes it refused, and the names of the first.
+    `ranks` groups the nodes just before the choice, best first: (penalized failures, tasks of this service, all tasks,
+    number of nodes). `refusals` has (filter, number of rejected nodes, names of the first few).
     """
 
     task: str
@@ -656,23 +656,21 @@ class TaskPlaced(NamedTuple):
 
 
 class TaskNotPlaced(NamedTuple):
-    """No node is suitable; includes the explanation that `docker service ps` shows (SwarmKit scheduler/pipeline.go).
-
-    `refusals` as in `TaskPlaced`; they cover all nodes, where the explanation leaves out those asked before one passed.
-    `holder`: the node that would do if the old task of the slot were gone, which a start-first update keeps.
-    `asked_last`: where others of its batch were placed, the node at which the first look at all nodes ended.
-    """
+    """No node is suitable; includes the explanation that `docker service ps` shows (SwarmKit scheduler/pipeline.go)."""
 
     task: str
     name: str
     explanation: str
+    #: As in `TaskPlaced`. It covers all nodes, while `explanation` omits those that were checked before one passed.
     refusals: tuple[tuple[str, int, tuple[str, ...]], ...] = ()
+    #: The node that would be suitable without the slot's old task, which a start-first update keeps running.
     holder: str = ""
+    #: If other tasks of the batch were placed, the last node that the first pass over all nodes checked.
     asked_last: str = ""
 
     @property
     def held(self) -> str:
-        """Who holds what the task needs, in words; "" where that is not the old task of its slot."""
+        """A sentence saying that the slot's old task holds the needed resources, or "" if it does not."""
         if not self.holder:
             return ""
         return f"the old {self.name} on {self.holder} holds what it needs, and with start-first stays until it runs"
@@ -721,7 +719,7 @@ class NodeRegistered(NamedTuple):
 
 
 class HeartbeatExpired(NamedTuple):
-    """The dispatcher heard nothing from a node for the grace period (dispatcher.go `nodeDown`)."""
+    """The dispatcher got no heartbeat from a node for the grace period (dispatcher.go `nodeDown`)."""
 
     node: str
     silent: Micros
@@ -769,8 +767,7 @@ class ImagePulled(NamedTuple):
 
 
 class TagFollowed(NamedTuple):
-    """A container's image is given only by tag; `image` is what the tag resolves to on the node.
-    Emitted by sim/engine."""
+    """A container's image has only a tag; `image` is what the tag resolves to on the node. Emitted by sim/engine."""
 
     node: str
     task: str
@@ -790,7 +787,7 @@ class ContainerStarted(NamedTuple):
 class ContainerHealthChanged(NamedTuple):
     """A container's health status changed (moby daemon/health.go). Emitted by sim/engine.
 
-    `health`: starting, just before a container starts that has a health check; then healthy or unhealthy.
+    `health` is `starting` just before a container with a health check starts, and later `healthy` or `unhealthy`.
     """
 
     node: str
@@ -812,7 +809,7 @@ class ContainerBoots(NamedTuple):
 class DataMounted(NamedTuple):
     """A container is about to start with writable storage that is local to its node. Emitted by sim/engine.
 
-    `sources`: `volume data` for a local volume, `/srv/db` for a path of the host.
+    `sources` has items such as `volume data` for a local volume, and `/srv/db` for a host path.
     """
 
     node: str
@@ -822,7 +819,7 @@ class DataMounted(NamedTuple):
 
 
 class ContainerExited(NamedTuple):
-    """A running container stopped. `why`: exited, killed, stopped, crash."""
+    """A running container stopped. `why` is exited, killed, stopped or crash."""
 
     node: str
     task: str
@@ -835,8 +832,8 @@ class ContainerExited(NamedTuple):
 class ContainerFailing(NamedTuple):
     """A container runs, or is about to, and fails its requests. Emitted by sim/program.
 
-    `needs`: the service that it misses; "" if it hangs. `reaction`: `exit` or `unhealthy`, which happens after at most
-    `within` unless it recovers; or `fail`, which the swarm never notices.
+    `needs` is the unavailable service that it depends on, or "" if it hangs. `reaction` is `exit` or `unhealthy`, which
+    happens after at most `within` unless it recovers; or `fail`, which the swarm never notices.
     """
 
     node: str
@@ -849,7 +846,7 @@ class ContainerFailing(NamedTuple):
 
 
 class ContainerRecovered(NamedTuple):
-    """A container that was failing works again. `needs`: the service that is back, if any. Emitted by sim/program."""
+    """A failing container works again. `needs` is the service that came back, if any. Emitted by sim/program."""
 
     node: str
     task: str
@@ -861,7 +858,7 @@ class ContainerRecovered(NamedTuple):
 class OutOfMemory(NamedTuple):
     """The kernel is about to kill a container. Emitted by sim/memory.
 
-    `scope`: `limit` if it exceeded its own limit, `node` if its node is full. `size`: how many bytes that is.
+    `scope` is `limit` if it exceeded its own limit, or `node` if its node is full. `size` is that limit in bytes.
     """
 
     node: str
@@ -904,11 +901,11 @@ class PeerRecovered(NamedTuple):
 class GossipKeysOutdated(NamedTuple):
     """A node's gossip keys are so old that it and the other nodes can no longer decrypt each other's gossip.
 
-    Emitted by node/keyrings. The leader replaces one of three keys every 12 hours; who misses that twice is cut off.
+    Emitted by node/keyrings. One of three keys is replaced every 12 hours; a node that misses two is cut off.
     """
 
     node: str
-    silent: Micros  # how old its keys are
+    silent: Micros  # the age of its keys
 
 
 class GossipKeysRenewed(NamedTuple):
@@ -937,14 +934,14 @@ class EndpointDropped(NamedTuple):
 
 Event = NamedTuple
 
-#: What nodes hear of one another by gossip. Runs without gossip lack it, so the digest leaves it out.
+#: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 BY_GOSSIP: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
 )
 
-#: The catalogue, in the order of this page.
+#: All event classes, in the order of this file.
 EVENTS: tuple[type, ...] = tuple(
-    thing
-    for thing in list(globals().values())
-    if isinstance(thing, type) and issubclass(thing, tuple) and hasattr(thing, "_fields")
+    value
+    for value in list(globals().values())
+    if isinstance(value, type) and issubclass(value, tuple) and hasattr(value, "_fields")
 )

@@ -29,7 +29,7 @@ _HOW = "write one with swarmsim run --trace"
 
 
 def is_trace_file(file: str) -> bool:
-    """Whether a file begins like a trace. A pipe is not looked into, because it can be read only once."""
+    """Return whether a file starts like a trace. A pipe is not inspected, because it can be read only once."""
     if not os.path.isfile(file):
         return False
     try:
@@ -46,8 +46,10 @@ def read_trace_file(file: str) -> SavedTrace:
         with _opened(file) as text:
             return read_trace(_until_cut_off(text), file)
     except _UNREADABLE as error:
-        why = "it is not UTF-8 text" if isinstance(error, UnicodeError) else getattr(error, "strerror", None) or error
-        raise SwarmsimError(f"{file}: cannot be read: {why}") from None
+        reason = (
+            "it is not UTF-8 text" if isinstance(error, UnicodeError) else getattr(error, "strerror", None) or error
+        )
+        raise SwarmsimError(f"{file}: cannot be read: {reason}") from None
 
 
 @contextmanager
@@ -59,31 +61,31 @@ def _opened(file: str) -> Iterator[TextIO]:
 
 
 def _until_cut_off(lines: Iterable[str]) -> Iterator[str]:
-    with suppress(EOFError):  # of a truncated gzip file
+    with suppress(EOFError):  # raised by a truncated gzip file
         yield from lines
 
 
 def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
-    """The trace of these lines. `name`: of the file, for messages. What a verbose run noted is left out."""
+    """Parse the lines of a trace, skipping the notes of a verbose run. `name` is the file name for error messages."""
     trace, digest = SavedTrace(), UnversionedDigest()
     numbered = ((number, line) for number, line in enumerate(lines, 1) if line.strip())
     for number, line in numbered:
         try:
-            words = json.loads(line)
-            if not len(trace) and "ev" in words:
-                trace.version = str(words.get(VERSION_KEY, trace.version))
-            if "note" not in words:
-                _record(trace, words, f"{name}:{number}")
+            data = json.loads(line)
+            if not len(trace) and "ev" in data:
+                trace.version = str(data.get(VERSION_KEY, trace.version))
+            if "note" not in data:
+                _record(trace, data, f"{name}:{number}")
                 if not trace.version:
-                    digest.add(words)
-            if isinstance(words.get(RESULT_KEY), dict):
-                trace.result = words[RESULT_KEY]
+                    digest.add(data)
+            if isinstance(data.get(RESULT_KEY), dict):
+                trace.result = data[RESULT_KEY]
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
-            if any(trace.of(RunEnded)):  # such as the report, after `--trace /dev/stdout`
+            if any(trace.of(RunEnded)):  # for example the report, which follows the trace with `--trace /dev/stdout`
                 trace.ignored_from = number
             elif not (len(trace) and isinstance(error, json.JSONDecodeError) and next(numbered, None) is None):
                 raise SwarmsimError(f"{name}:{number}: {_not_an_event(line, trace)}") from None
-            break  # only the last line was cut off
+            break  # the rest is a truncated last line, or follows the end of the run
     if not len(trace):
         raise SwarmsimError(f"{name}: no events; write a trace with swarmsim run --trace")
     if not trace.version and not trace.is_truncated:
@@ -91,13 +93,13 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
     return trace
 
 
-def _record(trace: SavedTrace, words: dict[str, Any], where: str) -> None:
-    event = _event(words)
-    seq, at, cause = (int(_number(words[key])) for key in ("seq", "at", "cause"))
+def _record(trace: SavedTrace, data: dict[str, Any], location: str) -> None:
+    event = _event(data)
+    seq, at, cause = (int(_number(data[key])) for key in ("seq", "at", "cause"))
     if seq == 1 and len(trace):
-        raise SwarmsimError(f"{where}: a second trace begins here; keep each trace in a file of its own")
+        raise SwarmsimError(f"{location}: a second trace begins here; keep each trace in a file of its own")
     if seq != len(trace) + 1 or not 0 <= cause < seq:
-        raise SwarmsimError(f"{where}: event {seq} is out of order; the file has lost lines")
+        raise SwarmsimError(f"{location}: event {seq} is out of order; the file has lost lines")
     trace.record(event, at, cause)
 
 
@@ -114,11 +116,11 @@ def _not_an_event(line: str, trace: SavedTrace) -> str:
     return f"{_NO_EVENT}; {_HOW}"
 
 
-def _event(words: dict[str, Any]) -> Any:
-    """Fields that an older trace does not have yet keep their defaults."""
-    kind = _KINDS[words["ev"]]
-    known = _converters(kind)
-    return kind(**{field: known[field](words[field]) for field in known if field in words})
+def _event(data: dict[str, Any]) -> Any:
+    """Build an event from its JSON object. Fields that are missing in an older trace keep their defaults."""
+    kind = _KINDS[data["ev"]]
+    converters = _converters(kind)
+    return kind(**{field: converters[field](data[field]) for field in converters if field in data})
 
 
 @cache
@@ -129,17 +131,17 @@ def _converters(kind: type) -> dict[str, Callable[[Any], Any]]:
 
 
 def _converter(hint: Any) -> Callable[[Any], Any]:
-    """From what JSON has to what the event has: enums by name, lists as tuples."""
+    """Return a function that converts a JSON value to the type `hint`: names to enums, and lists to tuples."""
     if isinstance(hint, type) and issubclass(hint, IntEnum):
         return lambda value: hint[value]
     if get_origin(hint) in (Union, UnionType):
-        inner = _converter(next(one for one in get_args(hint) if one is not type(None)))
+        inner = _converter(next(arg for arg in get_args(hint) if arg is not type(None)))
         return lambda value: None if value is None else inner(value)
     if get_origin(hint) is tuple:
-        parts = [_converter(one) for one in get_args(hint) if one is not Ellipsis]
+        converters = [_converter(arg) for arg in get_args(hint) if arg is not Ellipsis]
         if Ellipsis in get_args(hint):
-            return lambda value: tuple(map(parts[0], value))
-        return lambda value: tuple(part(one) for part, one in zip(parts, value, strict=True))
+            return lambda value: tuple(map(converters[0], value))
+        return lambda value: tuple(convert(item) for convert, item in zip(converters, value, strict=True))
     return lambda value: value
 
 

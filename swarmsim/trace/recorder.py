@@ -1,8 +1,8 @@
-"""The recorder: stamps events with `seq`, `at` and `cause`, keeps them, and gives them back as lines or a digest.
+"""Collects the events of a run, and formats them as JSON lines or as a digest.
 
-`cause` is the `seq` of the latest recorded event in the chain that led here; 0 means that nothing
-recorded came before. Optional events (asked for with `verbose`) carry no `seq` and are outside the
-digest, so asking for more changes nothing.
+Each event gets a sequence number (`seq`), a time (`at`) and a `cause`, which is the `seq` of the event that led to it,
+or 0 if there is none. A verbose run also keeps *notes* about very frequent events. Notes have no `seq` and are not part
+of the digest, so making a run verbose does not change its digest.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ from ..api.states import TaskState
 from ..api.values import Micros
 from . import events as catalogue
 
-#: So many lines are hashed at a time: all of them as one text would be the largest object of a long run.
+#: Lines are hashed in chunks, because the whole trace as one string would be the largest object in a long run.
 PIECE = 1_000
 
 
 class Recorded(NamedTuple):
-    """An event with its stamps. `at` is in simulated microseconds since the swarm was ready."""
+    """An event with its sequence number, time and cause. `at` is in microseconds since the swarm was ready."""
 
     seq: int
     at: Micros
@@ -35,7 +35,7 @@ class Recorded(NamedTuple):
 
 
 def plain(value: Any) -> Any:
-    """An event's field as JSON has it: enums by name, tuples as lists."""
+    """Convert an event's field for JSON: enums become their names, and tuples become lists."""
     if isinstance(value, IntEnum):
         return value.name
     if isinstance(value, tuple):
@@ -44,7 +44,7 @@ def plain(value: Any) -> Any:
 
 
 def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
-    """A line formatter for one event class, generated once: JSON with sorted keys, faster than `dumps`."""
+    """Generate a function that formats one event class as JSON with sorted keys, faster than `json.dumps`."""
     hints = get_type_hints(cls)
     parts: list[tuple[str, str]] = [
         ("at", "{r.at}"),
@@ -64,7 +64,7 @@ def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
 
 
 def _field(hint: Any, value: str) -> str:
-    """What stands for `value`, an expression, in the f-string of a formatter."""
+    """Return the f-string fragment that formats the expression `value`, whose type is `hint`, as JSON."""
     if hint is int:
         return f"{{{value}}}"
     if hint is str:
@@ -72,7 +72,7 @@ def _field(hint: Any, value: str) -> str:
     if hint is bool:
         return f"{{b[{value}]}}"
     if isinstance(hint, type) and issubclass(hint, IntEnum):
-        return f'"{{{value}._name_}}"'  # `name` is looked up in Python
+        return f'"{{{value}._name_}}"'  # faster than the `name` property
     if hint == int | None:
         return f"{{'null' if {value} is None else {value}}}"
     if hint == tuple[str, ...]:
@@ -88,7 +88,7 @@ _FORMATTERS: dict[type, Callable[[Recorded, Any], str]] = {}
 
 
 def line(recorded: Recorded) -> str:
-    """The event as one JSON line, without the newline."""
+    """Format an event as one line of JSON, without the newline."""
     cls = type(recorded.event)
     formatter = _FORMATTERS.get(cls)
     if formatter is None:
@@ -97,7 +97,7 @@ def line(recorded: Recorded) -> str:
 
 
 class Unheard:
-    """A trace of things that are not followed: nothing is recorded, and causes go through."""
+    """A trace that discards all events. `record` returns the given cause, so chains of causes stay intact."""
 
     def record(self, event: Any, at: Micros, cause: int) -> int:
         return cause
@@ -107,23 +107,23 @@ class Unheard:
 
 
 class Trace:
-    """All recorded events of a run, in order; `seq` starts at 1. Listeners are told of each at once."""
+    """All events of a run, in order. `seq` starts at 1. Listeners are called as soon as an event is recorded."""
 
     def __init__(self, verbose: bool = False) -> None:
         self.events: list[Recorded] = []
-        self.optional: list[tuple[int, Micros, str, tuple[Any, ...]]] = []  # (after seq, at, kind, fields)
+        self.optional: list[tuple[int, Micros, str, tuple[Any, ...]]] = []  # (preceding seq, at, kind, fields)
         self.counts: dict[str, int] = {}
         self.listeners: list[Callable[[Recorded], None]] = []
         self.verbose = verbose
         self._digest: str | None = None
         self._by_kind: dict[type, list[Recorded]] = {}
-        self._sorted = 0  # so many events are in `_by_kind`
+        self._sorted = 0  # the number of events in `_by_kind`
 
     def record(self, event: Any, at: Micros, cause: int) -> int:
-        """Stamp and keep `event`; returns its `seq`."""
+        """Append an event, notify the listeners, and return the event's `seq`."""
         events = self.events
         seq = len(events) + 1
-        recorded = tuple.__new__(Recorded, (seq, at, cause, event))  # in half the time of `Recorded(…)`
+        recorded = tuple.__new__(Recorded, (seq, at, cause, event))  # twice as fast as `Recorded(…)`
         events.append(recorded)
         self._digest = None
         for listener in self.listeners:
@@ -131,23 +131,23 @@ class Trace:
         return seq
 
     def amend(self, seq: int, event: Any) -> None:
-        """Replace an event, for a fact that is known only later: how long a fault lasted that was ended by hand."""
+        """Replace an event when a detail becomes known later, such as the duration of a manually ended fault."""
         old = self[seq]
         assert type(event) is type(old.event), f"event {seq} cannot become a {type(event).__name__}"
         self.events[seq - 1] = new = old._replace(event=event)
         self._digest = None
         if seq <= self._sorted:
-            same = self._by_kind[type(event)]
-            same[bisect_left(same, (seq,))] = new
+            same_kind = self._by_kind[type(event)]
+            same_kind[bisect_left(same_kind, (seq,))] = new
 
     def copy(self) -> Trace:
-        """The events so far, without the listeners."""
-        made = Trace(self.verbose)
-        made.events, made.optional, made.counts = list(self.events), list(self.optional), dict(self.counts)
-        return made
+        """Return a copy of the trace so far, without the listeners."""
+        clone = Trace(self.verbose)
+        clone.events, clone.optional, clone.counts = list(self.events), list(self.optional), dict(self.counts)
+        return clone
 
     def note(self, kind: str, at: Micros, *fields: Any) -> None:
-        """Count something too frequent to record; kept as well when the run is verbose, outside the digest."""
+        """Count an event that is too frequent to record. A verbose run also keeps it as a note."""
         self.counts[kind] = self.counts.get(kind, 0) + 1
         if self.verbose:
             self.optional.append((len(self.events), at, kind, fields))
@@ -159,65 +159,66 @@ class Trace:
         return iter(self.events)
 
     def __getitem__(self, seq: int) -> Recorded:
-        """The event with that `seq` (1-based)."""
+        """Return the event with this `seq`, which starts at 1."""
         assert 1 <= seq <= len(self.events), f"no event {seq}; the trace has {len(self.events)}"
         return self.events[seq - 1]
 
     def is_raft_alone(self) -> bool:
-        """Is a Raft group all there is? In a swarm nodes are told of from the beginning."""
-        of_a_swarm = (catalogue.NodeChanged, catalogue.ServiceChanged)
-        return any(self.of(catalogue.SwarmReady)) and not any(self.of(*of_a_swarm))
+        """Return whether the run is a Raft-only cluster. A swarm's trace has node events from the start."""
+        swarm_events = (catalogue.NodeChanged, catalogue.ServiceChanged)
+        return any(self.of(catalogue.SwarmReady)) and not any(self.of(*swarm_events))
 
     def of(self, *kinds: type) -> Iterator[Recorded]:
-        """The recorded events of these classes, in order."""
+        """Iterate over the recorded events of these classes, in order."""
         by_kind = self._by_kind
         for recorded in self.events[self._sorted :]:
             by_kind.setdefault(type(recorded.event), []).append(recorded)
         self._sorted = len(self.events)
-        found = [by_kind[kind] for kind in dict.fromkeys(kinds) if kind in by_kind]
-        return iter(found[0] if len(found) == 1 else sorted(chain.from_iterable(found)))
+        groups = [by_kind[kind] for kind in dict.fromkeys(kinds) if kind in by_kind]
+        return iter(groups[0] if len(groups) == 1 else sorted(chain.from_iterable(groups)))
 
     def chain(self, seq: int) -> list[Recorded]:
-        """Why did this happen? The event and its causes, latest first, to the first cause."""
-        out = []
+        """Return the event followed by its cause, that event's cause, and so on."""
+        events = []
         while seq:
             recorded = self[seq]
             assert recorded.cause < seq, f"event {seq} has a cause after it: {recorded.cause}"
-            out.append(recorded)
+            events.append(recorded)
             seq = recorded.cause
-        return out
+        return events
 
     def lines(self) -> Iterator[str]:
-        """The trace as JSON lines: recorded events, and between them what a verbose run noted."""
-        noted = iter(self.optional)
-        pending = next(noted, None)
+        """Yield the trace as JSON lines. The notes of a verbose run appear between the events."""
+        notes = iter(self.optional)
+        pending = next(notes, None)
         for recorded in self.events:
             while pending is not None and pending[0] < recorded.seq:
                 yield json.dumps({"at": pending[1], "note": pending[2], "fields": plain(pending[3])}, sort_keys=True)
-                pending = next(noted, None)
+                pending = next(notes, None)
             yield line(recorded)
         while pending is not None:
             yield json.dumps({"at": pending[1], "note": pending[2], "fields": plain(pending[3])}, sort_keys=True)
-            pending = next(noted, None)
+            pending = next(notes, None)
 
     def digest(self) -> str:
-        """SHA-256 over the recorded lines, 64 hex digits: the same file and seed give the same, anywhere.
+        """Return the SHA-256 hash of the events as 64 hex digits. It depends only on the scenario and the seed.
 
-        What gossip brings is left out, and the rest numbered without it: it is not simulated where nobody looks.
+        Gossip events are left out and the others renumbered, because gossip is not simulated if no result depends on
+        it.
         """
         if self._digest is None:
-            rest = self._without_gossip()
-            hashed = hashlib.sha256("\n".join(map(line, islice(rest, PIECE))).encode())
-            while more := "\n".join(map(line, islice(rest, PIECE))):
-                hashed.update(("\n" + more).encode())
-            self._digest = hashed.hexdigest()
+            events = self._without_gossip()
+            hasher = hashlib.sha256("\n".join(map(line, islice(events, PIECE))).encode())
+            while chunk := "\n".join(map(line, islice(events, PIECE))):
+                hasher.update(("\n" + chunk).encode())
+            self._digest = hasher.hexdigest()
         return self._digest
 
     def _without_gossip(self) -> Iterator[Recorded]:
         if {type(recorded.event) for recorded in self.events}.isdisjoint(catalogue.BY_GOSSIP):
             yield from self.events
             return
-        numbers = [0]  # by seq; what gossip brought has the number of its cause
+        numbers = [0]  # the new number for each `seq`; a gossip event takes the number of its cause
         last = 0
         for _, at, cause, event in self.events:
             if type(event) in catalogue.BY_GOSSIP:
@@ -229,7 +230,7 @@ class Trace:
 
 
 def first_difference(a: Trace, b: Trace) -> tuple[Recorded | None, Recorded | None] | None:
-    """The first pair of events in which two traces differ (None where one is shorter), or None if they do not."""
+    """Return the first pair of events that differ, or None. A trace that ends early contributes None to the pair."""
     for x, y in zip(a.events, b.events, strict=False):
         if x != y:
             return x, y
@@ -240,6 +241,6 @@ def first_difference(a: Trace, b: Trace) -> tuple[Recorded | None, Recorded | No
 
 
 def describe_events() -> list[tuple[str, str]]:
-    """The name of every event and the first paragraph of its docstring, without the note on who emits it."""
+    """Return each event's name and the first paragraph of its docstring, without the "Emitted by" sentence."""
     summaries = ((cls.__name__, " ".join((cls.__doc__ or "").split("\n\n")[0].split())) for cls in catalogue.EVENTS)
     return [(name, re.sub(r" Emitted by .*?\.(?= |$)", "", text)) for name, text in summaries]

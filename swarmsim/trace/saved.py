@@ -1,8 +1,7 @@
-"""The format of a trace file (docs/viewer.md#saved-traces).
+"""Defines the format of a trace file (docs/viewer.md#saved-traces).
 
-Every line is one event. What is known about the run as a whole is added as keys to two of those lines, so a program
-that reads the events sees no new kind of line: the first line has the kind of file and the swarmsim version, and the
-last has the result.
+Every line is one event, so a program that reads the file needs to handle only one kind of line. Data about the whole
+run is added as extra keys: the first line has the file kind and the swarmsim version, and the last line has the result.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ RESULT_KEY = "result"
 
 
 def file_lines(trace: Trace, version: str, result: Mapping[str, Any]) -> Iterator[str]:
-    """The lines of a trace file, without line ends."""
+    """Yield the lines of a trace file, without newlines."""
     lines = trace.lines()
     previous = _with_key(_with_key(next(lines), KIND_KEY, "trace"), VERSION_KEY, version)
     for line in lines:
@@ -39,10 +38,10 @@ class SavedTrace(Trace):
 
     def __init__(self) -> None:
         super().__init__()
-        self.version = ""  # of the swarmsim that wrote it; empty if it was written before versions were recorded
+        self.version = ""  # the swarmsim version that wrote the file; empty for files that predate this key
         self.result: Mapping[str, Any] | None = None  # None if the file is truncated or has no version
-        self.run_digest = ""  # as the run printed it; `digest()` differs if events have gained fields since
-        self.ignored_from = 0  # the number of the first line after the end of the run, if there is one
+        self.run_digest = ""  # the digest that the run printed; `digest()` differs if events have new fields
+        self.ignored_from = 0  # the line number of the first line after the end of the run, or 0
 
     @property
     def is_truncated(self) -> bool:
@@ -50,9 +49,9 @@ class SavedTrace(Trace):
 
 
 class UnversionedDigest:
-    """Recomputes the digest that a run printed, from the lines of a trace that does not record it.
+    """A digest calculator for old trace files, which do not contain the digest that their run printed.
 
-    The earliest releases hashed every line. Later ones leave out gossip, and are recognised by the fields they added.
+    The earliest releases hashed every line. Later ones leave out gossip, and are recognized by the fields they added.
     """
 
     _GOSSIP = ("PeerSuspected", "PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped")
@@ -60,7 +59,7 @@ class UnversionedDigest:
 
     def __init__(self) -> None:
         self._all, self._without_gossip = hashlib.sha256(), hashlib.sha256()
-        self._numbers = [0]  # by seq: the number that an event has when gossip is left out
+        self._numbers = [0]  # for each `seq`, the event's number when gossip is left out
         self._count = 0
         self._is_earliest = False
 
