@@ -1,13 +1,15 @@
-"""Words: the nouns of SwarmKit, spelled as it spells them. This page is the glossary.
+"""SwarmKit's data types, and the pure functions on them that several packages share. Read `objects` first.
 
-*spec*: what the user wants (`specs`). *Object*: what the cluster keeps in its replicated store (`objects`).
-*status*: what was observed. *desired state*: what the orchestrator wants of a task (`states`). *service*: a
-container image with a number of replicas and rules. *task*: one attempt to run it; never restarted, only replaced,
-so never called a job, pod, replica or container. *slot*: the place of a task in its service (1..replicas), held by
-one live task at a time. *node*: a member of the swarm; *host*: the simulated computer it lives on. *manager* and
-*worker*: roles. *session*: an agent's registered connection to the dispatcher. *assignments*: what a node shall run.
-*store action*: one change of an object in a proposal.
+A *spec* is what the user asked for, a *status* is what was observed, and an *object* holds both in the replicated
+store. A *service* is a container image with a replica count and rules. A *task* is one attempt to run it, and is never
+restarted, only replaced. (We never call a task a job, pod, replica or container.) Its *desired state* is set by the
+orchestrator, and its *slot* is its position in the service (1..replicas), which has one live task at a time. A *node*
+is a member of the swarm, with the role *manager* or *worker*, and a *host* is the simulated computer that it runs on. A
+*session* is an agent's connection to the dispatcher, which sends it *assignments*: the tasks that the node must run.
 
-Files: `states` (enumerations, the transition table), `specs`, `objects`, `messages`, `values` (durations and
-ranges as text), `constraints` (placement constraint language).
+- Data: `specs`, `objects`, `states` (enums and task transitions), `task_state`, `ids`.
+- Messages and commands: `messages` (between machines), `engine` (to containers), `csi` (to storage drivers).
+- Parsing: `values` (durations and sizes), `constraints`, `image_names`, `behaviour` (`x-sim`), `empty_values`.
+- Shared rules: `health`, `heartbeat`, `mounts`, `volume_queue`, `container_checks`, `ipam_checks`.
+- `docker_json` converts to and from the JSON of the Docker Engine API.
 """

@@ -1,7 +1,7 @@
-"""`x-sim`: how the simulated containers of a service behave (docs/scenarios.md#services-and-stacks).
+"""Parses `x-sim`, which sets the behaviour of a service's containers (docs/scenarios.md#services-and-stacks).
 
-Docker ignores the key, as it ignores every `x-…`, so a stack file that carries it still deploys. Values are those of
-the scenario language (`api.values`), not Docker's: TIMES with their units, to the microsecond.
+Docker ignores every `x-…` key, so a stack file with `x-sim` still deploys. The values use the syntax of the scenario
+language (`api.values`), not Docker's: durations or ranges with units, exact to the microsecond.
 
 The Engine API has no `x-sim` field, so the same settings can be given as labels, or for all services of an image.
 """
@@ -18,10 +18,10 @@ from .values import Micros, parse_duration, parse_size, parse_times
 
 KeyPath = tuple[Any, ...]
 
-#: Told of what is wrong: the path of the key, and the words.
+#: Called for each invalid setting, with the path of its key and the error message.
 Tell = Callable[[KeyPath, str], None]
 
-#: How long a job runs if nothing says so.
+#: The default run time of a job's container.
 JOB_RUN: Micros = 10_000_000
 
 _MAX_EXIT = 255
@@ -29,94 +29,94 @@ _MAX_LABEL = 4096
 
 
 class CommandResult(NamedTuple):
-    """What `docker run` or `docker exec` of a command gives."""
+    """The result of running a command with `docker run` or `docker exec`."""
 
     exit: int = 0
     output: str = ""
     takes: Micros = 0
 
 
-def settings(words: Any, path: KeyPath, tell: Tell, **more: Callable[[Any], Any]) -> dict[str, Any]:
-    """The settings that `words` give, for `ContainerBehaviour`; what is wrong is told and left out.
+def settings(data: Any, path: KeyPath, report_error: Tell, **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
+    """Parse an `x-sim` mapping into fields of `ContainerBehaviour`. Invalid settings are reported and left out.
 
-    `more` are the readers of further keys, which the caller has a use for.
+    `extra_readers` parse additional keys that the caller supports.
     """
-    readers = _READERS | more
-    if words is None:
+    readers = _READERS | extra_readers
+    if data is None:
         return {}
-    if not isinstance(words, Mapping):
-        tell(path, f"`x-sim` must be a mapping, not {said(words)}; write x-sim: {{start: 200ms}}")
+    if not isinstance(data, Mapping):
+        report_error(path, f"`x-sim` must be a mapping, not {said(data)}; write x-sim: {{start: 200ms}}")
         return {}
-    found: dict[str, Any] = {}
-    for key, value in words.items():
+    result: dict[str, Any] = {}
+    for key, value in data.items():
         reader = readers.get(key) if isinstance(key, str) else None
         if reader is None:
-            tell((*path, key), _unknown(key, list(readers)))
+            report_error((*path, key), _unknown(key, list(readers)))
             continue
         try:
-            found[key] = reader(value)
+            result[key] = reader(value)
         except ValueError as error:
-            tell((*path, key), f"`x-sim`: `{key}`: {error}")
-    return found
+            report_error((*path, key), f"`x-sim`: `{key}`: {error}")
+    return result
 
 
 def resembles(key: str, value: Any) -> bool:
-    """Is this extension meant to be `x-sim`? Its name is similar, and so is at least half of what it contains."""
+    """Return whether an extension is probably a misspelled `x-sim`: its name and half of its keys are similar."""
     name = key.lower().removeprefix("x-").partition(".")[0]
     if not (is_near(key) or name.startswith(("sim", "swarmsim"))):
         return False
     keys = key.split(".")[1:2] or (list(value) if isinstance(value, Mapping) else [])
-    known = [one for one in keys if difflib.get_close_matches(str(one), _READERS, cutoff=0.8)]
-    return bool(known) and 2 * len(known) >= len(keys)
+    recognized = [subkey for subkey in keys if difflib.get_close_matches(str(subkey), _READERS, cutoff=0.8)]
+    return bool(recognized) and 2 * len(recognized) >= len(keys)
 
 
 def is_near(key: str) -> bool:
-    """Is the name `x-sim`, or one slip of the finger away from it?"""
+    """Return whether the name is `x-sim`, or differs from it by a typo."""
     return bool(difflib.get_close_matches(key.lower().partition(".")[0], ["x-sim"], cutoff=0.8))
 
 
-def of_labels(labels: Mapping[str, str], **more: Callable[[Any], Any]) -> dict[str, Any]:
-    """The settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`.
+def of_labels(labels: Mapping[str, str], **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
+    """Parse the settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`.
 
-    The keys that only `survive` or `serve` read are left out, unless `more` has their readers.
+    The keys that only `survive` or `serve` use are left out, unless `extra_readers` has readers for them.
     """
-    found: dict[str, Any] = {}
-    others: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **ANSWERS}
-    unread = {key: read for key, read in others.items() if key not in more}
+    result: dict[str, Any] = {}
+    tool_readers: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **ANSWERS}
+    ignored = {key: read for key, read in tool_readers.items() if key not in extra_readers}
     for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
         value, key = _label_value(label, labels[label]), label.partition(".")[2]
-        found |= settings({key: value} if key else value, (), _refuse, **more, **unread)
-    return {key: value for key, value in found.items() if key not in unread}
+        result |= settings({key: value} if key else value, (), _refuse, **extra_readers, **ignored)
+    return {key: value for key, value in result.items() if key not in ignored}
 
 
 def of_image(image: str, images: Mapping[str, Mapping[str, Any]], answers: bool = False) -> dict[str, Any]:
-    """The settings of every pattern in `images` that matches, with or without the tag. Raises `ValueError`.
+    """Return the settings of all patterns that match the image, with or without its tag. Raises `ValueError`.
 
-    The keys of `ANSWERS` are left out, unless `answers` is set.
+    The keys of `SERVE_READERS` are left out, unless `for_serve` is set.
     """
     tagged = image.partition("@")[0]
     folder, slash, last = tagged.rpartition("/")
     names = (image, tagged, folder + slash + last.partition(":")[0])
-    found: dict[str, Any] = {}
-    for pattern, words in images.items():
+    result: dict[str, Any] = {}
+    for pattern, data in images.items():
         if any(fnmatchcase(name, pattern) for name in names):
-            found |= settings(words, (), _refuse, **ANSWERS)
-    return {key: value for key, value in found.items() if answers or key not in ANSWERS}
+            result |= settings(data, (), _refuse, **ANSWERS)
+    return {key: value for key, value in result.items() if answers or key not in ANSWERS}
 
 
 def reachable(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
-    """What a service needs, directly or through others, nearest first."""
-    found = dict.fromkeys(needs.get(service, ()))
-    queue = list(found)
+    """Return the services that `service` needs, directly or indirectly, nearest first."""
+    seen = dict.fromkeys(needs.get(service, ()))
+    queue = list(seen)
     for name in queue:
-        new = [one for one in needs.get(name, ()) if one not in found]
-        found |= dict.fromkeys(new)
+        new = [dependency for dependency in needs.get(name, ()) if dependency not in seen]
+        seen |= dict.fromkeys(new)
         queue += new
-    return list(found)
+    return list(seen)
 
 
 def cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...]]:
-    """The groups of services that need each other. A service that needs itself is a group of one."""
+    """Return the groups of services that need each other. A service that needs itself is a group of one."""
     reached = {name: set(reachable(needs, name)) for name in needs}
     looping = [name for name in needs if name in reached[name]]
     return list(dict.fromkeys(tuple(b for b in looping if b in reached[a] and a in reached[b]) for a in looping))
@@ -158,7 +158,7 @@ def _fail(value: Any) -> str:
 
 
 def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
-    """`{w1: /srv/data, w2: [/a, ./b]}`: paths as the stack file has them."""
+    """Parse a mapping such as `{w1: /srv/data, w2: [/a, ./b]}`. Paths are kept as they are written."""
     if not isinstance(value, Mapping):
         raise ValueError(f"{said(value)} is not valid; write paths by node: {{w1: /srv/data}}")
     return tuple((str(node), _paths(paths)) for node, paths in value.items())
@@ -173,16 +173,16 @@ def _paths(value: Any) -> tuple[str, ...]:
 
 
 def _needs(value: Any) -> tuple[tuple[str, str], ...]:
-    """`db`, `[db, cache]` or `{db: exit, cache: fail}`: each service with the reaction to its absence."""
+    """Parse `db`, `[db, cache]` or `{db: exit, cache: fail}` into (service, reaction when it is unavailable)."""
     names = value if isinstance(value, list | tuple | Mapping) else [value]
     for name in names:
         if not isinstance(name, str) or not name:
             raise ValueError(f"{said(name)} is not a service; write needs: [db], or needs: {{db: exit, cache: fail}}")
-    found = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
-    for name, reaction in found.items():
+    reactions = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
+    for name, reaction in reactions.items():
         if reaction not in ("exit", "unhealthy", "fail"):
             raise ValueError(f"{said(reaction)} is not valid for {name}; write exit, unhealthy or fail")
-    return tuple(found.items())
+    return tuple(reactions.items())
 
 
 def _nodes(value: Any) -> tuple[str, ...]:
@@ -201,18 +201,18 @@ def _refresh(value: Any) -> int:
 
 
 def _commands(value: Any) -> tuple[tuple[str, CommandResult], ...]:
-    """`{"migrate*": {exit: 0, output: done, takes: 5s}}`."""
+    """Parse a mapping such as `{"migrate*": {exit: 0, output: done, takes: 5s}}`."""
     readers: dict[Any, Callable[[Any], Any]] = {"exit": _exit, "output": _output, "takes": parse_duration}
     if not isinstance(value, Mapping):
         raise ValueError(f"{said(value)} is not valid; write results by command: {{migrate: {{exit: 0, output: ok}}}}")
-    found = []
-    for pattern, words in value.items():
+    results = []
+    for pattern, fields in value.items():
         if not isinstance(pattern, str):
             raise ValueError(f"the command {said(pattern)} must be in quotes")
-        if not isinstance(words, Mapping) or not words.keys() <= readers.keys():
+        if not isinstance(fields, Mapping) or not fields.keys() <= readers.keys():
             raise ValueError(f"the result of `{pattern}` must be a mapping with the keys exit, output or takes")
-        found.append((pattern, CommandResult(**{key: readers[key](one) for key, one in words.items()})))
-    return tuple(found)
+        results.append((pattern, CommandResult(**{key: readers[key](item) for key, item in fields.items()})))
+    return tuple(results)
 
 
 def _output(value: Any) -> str:
@@ -227,7 +227,7 @@ def _cpu(value: Any) -> float:
     return float(value)
 
 
-#: What `serve` answers to `docker run`, `exec` and `stats`. The simulation does not read these.
+#: The readers for the settings that only `serve` uses, to answer `docker run`, `exec` and `stats`.
 ANSWERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
 
 _READERS: dict[Any, Callable[[Any], Any]] = {
@@ -252,9 +252,9 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
 }
 
 
-def _unknown(key: Any, known: list[str]) -> str:
-    close = difflib.get_close_matches(str(key), known, n=1)
-    instead = f"did you mean `{close[0]}`?" if close else f"valid keys are {', '.join(known)}"
-    if isinstance(key, str) and key.split(":")[0] in known and ":" in key:
-        instead = "a space is missing after the colon"
-    return f"unknown key `{key}` in `x-sim`; {instead}"
+def _unknown(key: Any, valid_keys: list[str]) -> str:
+    close = difflib.get_close_matches(str(key), valid_keys, n=1)
+    hint = f"did you mean `{close[0]}`?" if close else f"valid keys are {', '.join(valid_keys)}"
+    if isinstance(key, str) and key.split(":")[0] in valid_keys and ":" in key:
+        hint = "a space is missing after the colon"
+    return f"unknown key `{key}` in `x-sim`; {hint}"

@@ -1,8 +1,8 @@
-"""The placement constraint language: `node.labels.zone == a`, `node.role != manager`.
+"""Parses and evaluates placement constraints, such as `node.labels.zone == a` or `node.role != manager`.
 
-SwarmKit manager/constraint/constraint.go. Used by the control API (parse only), the scheduler's filter, the global
-orchestrator, jobs, the constraint enforcer, the dirty test and the check *convergence*. A value is a plain text: its
-special characters have no meaning.
+Follows SwarmKit's manager/constraint/constraint.go. Values are plain text, without wildcards or special characters.
+Used by the control API (to validate), the scheduler, the global and job orchestrators, the constraint enforcer, the
+test for outdated tasks, and the convergence check.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ Subnet = ipaddress.IPv4Network | ipaddress.IPv6Network
 
 
 class ConstraintError(ValueError):
-    """The text is no constraint; the message is SwarmKit's."""
+    """The error for an invalid constraint, with SwarmKit's message."""
 
 
 class Constraint(NamedTuple):
@@ -36,13 +36,13 @@ class Constraint(NamedTuple):
     value: str
 
     def matches(self, *candidates: str) -> bool:
-        """Does the value equal one of these (or none, for `!=`), whole and without regard to case?"""
+        """Return whether the value equals one of the candidates (none of them, for `!=`), ignoring case."""
         value = self.value.lower()
         return any(candidate.lower() == value for candidate in candidates) == self.equal
 
 
 class Subject(NamedTuple):
-    """What constraints are matched against; `of_node` reads it off a node object, checks off the trace."""
+    """The node properties that constraints can test. They come from a node object or, in checks, from the trace."""
 
     id: str
     hostname: str
@@ -59,8 +59,8 @@ def parse_constraint(text: str) -> Constraint:
     """Parse one constraint; raises `ConstraintError` with SwarmKit's text."""
     equal = "==" in text
     operator = "==" if equal else "!="
-    key, found, value = text.partition(operator)
-    if not found:
+    key, separator, value = text.partition(operator)
+    if not separator:
         raise ConstraintError("constraint expected one operator from ==, !=")
     key, value = key.strip(), value.strip()
     if not _KEY.fullmatch(key):
@@ -72,28 +72,28 @@ def parse_constraint(text: str) -> Constraint:
 
 @lru_cache(maxsize=4096)
 def parse_constraints(texts: tuple[str, ...]) -> tuple[Constraint, ...]:
-    """Parse all, or raise `ConstraintError` for the first that is wrong."""
+    """Parse all constraints, or raise `ConstraintError` for the first invalid one."""
     return tuple(map(parse_constraint, texts))
 
 
 # -- matching --
 def of_node(node: Node) -> Subject:
-    d = node.description
+    description = node.description
     return Subject(
         node.id,
-        d.hostname if d else "",
+        description.hostname if description else "",
         node.status.addr,
         node.role,
-        d.platform.os if d else "",
-        d.platform.architecture if d else "",
+        description.platform.os if description else "",
+        description.platform.architecture if description else "",
         node.spec.labels,
-        d.engine_labels if d else {},
+        description.engine_labels if description else {},
     )
 
 
-def matches(constraints: Iterable[Constraint], subject: Subject) -> bool:
-    """Do all hold? An unknown property equals nothing; an unknown key fails for `==` and for `!=`."""
-    return all(_meaning(c)(subject) for c in constraints)
+def matches(constraints: Iterable[Constraint], properties: Subject) -> bool:
+    """Return whether all constraints hold. A missing property equals nothing, and an unknown key never matches."""
+    return all(_meaning(c)(properties) for c in constraints)
 
 
 def node_matches(constraints: tuple[Constraint, ...], node: Node) -> bool:
@@ -101,17 +101,17 @@ def node_matches(constraints: tuple[Constraint, ...], node: Node) -> bool:
 
 
 def compile_constraints(constraints: tuple[Constraint, ...]) -> Callable[[Node], bool]:
-    """The same as `node_matches`, for asking many nodes."""
-    meanings = [_meaning(c) for c in constraints]
+    """Return a predicate like `node_matches` that is faster for testing many nodes."""
+    predicates = [_meaning(c) for c in constraints]
 
-    def holds(node: Node) -> bool:
-        subject = of_node(node)
-        return all(meaning(subject) for meaning in meanings)
+    def matches_node(node: Node) -> bool:
+        properties = of_node(node)
+        return all(predicate(properties) for predicate in predicates)
 
-    return holds
+    return matches_node
 
 
-#: Keys with one value, compared without regard to case. `node.platform.arch` knows no synonyms.
+#: The keys that have a single value, which is compared ignoring case. `node.platform.arch` has no aliases.
 _PROPERTIES: dict[str, Callable[[Subject], str]] = {
     "node.id": lambda s: s.id,
     "node.hostname": lambda s: s.hostname,
@@ -122,15 +122,15 @@ _PROPERTIES: dict[str, Callable[[Subject], str]] = {
 
 
 def is_known(key: str) -> bool:
-    """Is it the name of something that nodes have? SwarmKit accepts any, and no node ever matches the others."""
+    """Return whether `key` names a node property. SwarmKit accepts other keys, but no node ever matches them."""
     key = key.lower()
-    labels = any(key.startswith(prefix) and len(key) > len(prefix) for prefix in (_NODE_LABEL, _ENGINE_LABEL))
-    return key in _PROPERTIES or key == "node.ip" or labels
+    is_label = any(key.startswith(prefix) and len(key) > len(prefix) for prefix in (_NODE_LABEL, _ENGINE_LABEL))
+    return key in _PROPERTIES or key == "node.ip" or is_label
 
 
 @lru_cache(maxsize=4096)
 def _meaning(c: Constraint) -> Callable[[Subject], bool]:
-    """What the constraint asks of a subject (constraint.go `NodeMatches`)."""
+    """Return the predicate for one constraint (constraint.go `NodeMatches`)."""
     key = c.key.lower()
     if key == "node.ip":
         return _ip_meaning(c)
@@ -140,7 +140,7 @@ def _meaning(c: Constraint) -> Callable[[Subject], bool]:
         read = _PROPERTIES[key]
         return lambda s: c.matches(read(s))
     if key.startswith(_NODE_LABEL) and len(key) > len(_NODE_LABEL):
-        label = c.key[len(_NODE_LABEL) :]  # a label's name keeps its case
+        label = c.key[len(_NODE_LABEL) :]  # label names are case-sensitive
         return lambda s: c.matches(s.labels.get(label, ""))
     if key.startswith(_ENGINE_LABEL) and len(key) > len(_ENGINE_LABEL):
         label = c.key[len(_ENGINE_LABEL) :]
@@ -149,10 +149,10 @@ def _meaning(c: Constraint) -> Callable[[Subject], bool]:
 
 
 def _ip_meaning(c: Constraint) -> Callable[[Subject], bool]:
-    """An address or a subnet; a node without a proper address equals nothing and is in no subnet."""
-    wanted = _parse_ip(c.value)
-    if wanted is not None:
-        return lambda s: (_parse_ip(s.addr) == wanted) == c.equal
+    """Return the predicate for an address or subnet. An invalid node address equals nothing and is in no subnet."""
+    address = _parse_ip(c.value)
+    if address is not None:
+        return lambda s: (_parse_ip(s.addr) == address) == c.equal
     subnet = _parse_subnet(c.value)
     if subnet is None:
         return lambda s: False
@@ -164,7 +164,7 @@ def _is_within(ip: Ip | None, subnet: Subnet) -> bool:
 
 
 def _parse_ip(text: str) -> Ip | None:
-    """As Go's `net.ParseIP`: no zone; an IPv4 address in IPv6 clothes is the IPv4 address."""
+    """Parse an address like Go's `net.ParseIP`: reject zones, and convert IPv4-mapped addresses to IPv4."""
     try:
         ip = ipaddress.ip_address(text)
     except ValueError:
@@ -175,7 +175,7 @@ def _parse_ip(text: str) -> Ip | None:
 
 
 def _parse_subnet(text: str) -> Subnet | None:
-    """As Go's `net.ParseCIDR`: a prefix length, never a mask; host bits may be set."""
+    """Parse a subnet like Go's `net.ParseCIDR`: require a prefix length instead of a mask, and allow host bits."""
     address, slash, length = text.partition("/")
     if not slash or not length.isdigit():
         return None

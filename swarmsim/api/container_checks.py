@@ -1,6 +1,6 @@
-"""What a Linux engine checks before it creates a container (moby daemon/container.go `verifyContainerSettings`).
+"""Validates a container's settings as a Linux engine does (moby daemon/container.go `verifyContainerSettings`).
 
-The managers accept a service that fails these checks, and each of its tasks is rejected.
+The managers accept a service that fails these checks, and each of its tasks is then rejected.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ CAPABILITIES = frozenset(_CAPABILITIES.split())
 
 
 def signal_number(text: str) -> int:
-    """Of `9`, `kill` or `SIGKILL`; 0 if there is no such signal."""
+    """Return the number of a signal such as `9`, `kill` or `SIGKILL`, or 0 if there is no such signal."""
     return int(text) if text.isdecimal() and len(text) < 19 else SIGNALS.get(text.upper().removeprefix("SIG"), 0)
 
 
 def refusal(spec: TaskSpec, cpus: int) -> str:
-    """Why a host with that many CPUs does not create the container; "" if it does."""
+    """Return the error with which a host with `cpus` CPUs refuses to create the container, or "" if there is none."""
     return next(_problems(spec, cpus), "")
 
 
@@ -49,7 +49,9 @@ def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
         yield f"the working directory '{container.dir}' is invalid, it needs to be an absolute path"
     if container.stop_signal and not signal_number(container.stop_signal):
         yield f"invalid signal: {container.stop_signal}"
-    yield from (f"invalid environment variable: {one}" for one in container.env if not one.partition("=")[0])
+    yield from (
+        f"invalid environment variable: {variable}" for variable in container.env if not variable.partition("=")[0]
+    )
     for mount in container.mounts:
         yield from (f'invalid mount config for type "{mount.type}": {text}' for text in _mount_problems(mount))
     for address, *names in filter(None, map(str.split, options.get("extra_hosts", ()))):
@@ -70,7 +72,7 @@ def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
 
 
 def _mount_problems(mount: Mount) -> Iterator[str]:
-    """volume/mounts/linux_parser.go `ValidateMountConfig`."""
+    """Yield a mount's errors, as `ValidateMountConfig` in volume/mounts/linux_parser.go does."""
     options, subpath = mount.options, mount.options.get("subpath", "")
     if not posixpath.normpath(mount.target).strip("/"):
         yield "invalid specification: destination can't be '/'"

@@ -1,8 +1,8 @@
-"""What is asked of a storage driver, a CSI plugin on a node (`out.execute(...)`), and its errors.
+"""Defines the commands that are sent to a storage driver (a CSI plugin on a node) with `out.execute(...)`.
 
-The Container Storage Interface's calls as SwarmKit makes them (manager/csi/plugin.go, agent/csi/plugin). The
-*controller* calls are made by the leader, through the plugin on its own host; the *node* calls by the agent of the node
-that uses the volume. A driver that does not answer within `RPC_TIMEOUT` has failed. The drivers are `sim.storage`.
+They are the Container Storage Interface's calls as SwarmKit makes them (manager/csi/plugin.go, agent/csi/plugin). The
+leader makes the *controller* calls through the plugin on its own host, and the agent that uses a volume makes the
+*node* calls. A call fails if the driver does not respond within `RPC_TIMEOUT`. `sim.storage` simulates the drivers.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Secrets = tuple[tuple[str, bytes], ...]  # (the driver's key, value)
 
 
 class MakeVolume(NamedTuple):
-    """CreateVolume. Answered with a `VolumeInfo`; one that was made before is the same again."""
+    """The CreateVolume call. Returns a `VolumeInfo`, which is the same if the volume already exists."""
 
     driver: str
     volume: Volume
@@ -26,7 +26,7 @@ class MakeVolume(NamedTuple):
 
 
 class DestroyVolume(NamedTuple):
-    """DeleteVolume. Answered with None."""
+    """The DeleteVolume call. Returns None."""
 
     driver: str
     volume: Volume
@@ -34,7 +34,7 @@ class DestroyVolume(NamedTuple):
 
 
 class ControllerPublish(NamedTuple):
-    """ControllerPublishVolume: let the node reach it. Answered with the publish context, a mapping."""
+    """The ControllerPublishVolume call, which attaches a volume to a node. Returns the publish context, a mapping."""
 
     driver: str
     volume: Volume
@@ -43,7 +43,7 @@ class ControllerPublish(NamedTuple):
 
 
 class ControllerUnpublish(NamedTuple):
-    """ControllerUnpublishVolume. Answered with None."""
+    """The ControllerUnpublishVolume call. Returns None."""
 
     driver: str
     volume: Volume
@@ -52,7 +52,7 @@ class ControllerUnpublish(NamedTuple):
 
 
 class VolumeAssignment(NamedTuple):
-    """A volume as its node is told of it: `volume_id` is the driver's name of it (api/types.proto)."""
+    """A volume as it is sent to a node (api/types.proto). `volume_id` is the driver's own id for it."""
 
     id: str
     volume_id: str
@@ -63,20 +63,20 @@ class VolumeAssignment(NamedTuple):
 
 
 class NodePublish(NamedTuple):
-    """NodeStageVolume and NodePublishVolume: the volume is on the node, ready to be mounted. Answered with None."""
+    """The NodeStageVolume and NodePublishVolume calls, which make a volume ready to mount. Returns None."""
 
     assignment: VolumeAssignment
     secrets: Secrets
 
 
 class NodeUnpublish(NamedTuple):
-    """NodeUnpublishVolume and NodeUnstageVolume. Answered with None."""
+    """The NodeUnpublishVolume and NodeUnstageVolume calls. Returns None."""
 
     assignment: VolumeAssignment
 
 
 class CsiError(Exception):
-    """The driver failed, or is not there; it may be asked again."""
+    """The error for a driver that failed or is missing. The call may be retried."""
 
     def __init__(self, text: str) -> None:
         self.text = text

@@ -1,7 +1,7 @@
-"""Zero, false and empty values in the Compose keys of an `update` step, which replace the values of the service.
+"""Applies the zero, false and empty values in an `update` step's Compose keys, which clear a service's settings.
 
-That is what a flag such as `docker service update --update-delay 0s` does. Docker's merge of two stack files
-(compose/merge.py) ignores most such values, so they are applied before that merge.
+Flags such as `docker service update --update-delay 0s` have the same effect. Docker's merge of two stack files
+(compose/merge.py) ignores most such values, so they must be applied before that merge.
 """
 
 from __future__ import annotations
@@ -9,22 +9,22 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-#: Keys of a service that only group unrelated settings. An empty one names no setting, so it clears none.
+#: Service keys that only group unrelated settings. An empty group names no setting, so it clears nothing.
 _GROUPS = ("deploy", "x-sim")
 
 
-def cleared(service: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a copy of a service's keys in which each value is empty that `over` gives as zero, false or empty."""
-    return _cleared(service, {key: value for key, value in over.items() if value or key not in _GROUPS})
+def cleared(service: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a copy of a service's keys, with every value cleared that is zero, false or empty in `overrides`."""
+    return _cleared(service, {key: value for key, value in overrides.items() if value or key not in _GROUPS})
 
 
-def _cleared(base: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
-    found = dict(base)
-    for key, value in over.items():
+def _cleared(base: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
+    result = dict(base)
+    for key, value in overrides.items():
         if value is None or key not in base:
             continue
         if not value:
-            found[key] = type(base[key])()
+            result[key] = type(base[key])()
         elif isinstance(value, Mapping) and isinstance(base[key], Mapping):
-            found[key] = _cleared(base[key], value)
-    return found
+            result[key] = _cleared(base[key], value)
+    return result

@@ -1,6 +1,6 @@
-"""Commands from an agent's controller to its node's container engine (`out.execute(...)`), and their errors.
+"""Defines the commands that an agent sends to its node's container engine with `out.execute(...)`.
 
-SwarmKit agent/exec/controller.go `Controller`; the engine that obeys is `sim.engine` (physics: how long things take).
+They follow `Controller` in SwarmKit's agent/exec/controller.go. `sim.engine` executes them, and simulates their timing.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from .objects import Task
 
 
 class Prepare(NamedTuple):
-    """Pull the image where the node lacks it, and create the container. May fail with `ContainerError`."""
+    """A command to create the container, first pulling the image if necessary. May raise `ContainerError`."""
 
     task: Task
 
 
 class Start(NamedTuple):
-    """Start the container; answered when it runs. Answered with `STARTED_BEFORE` if it ever ran (`ErrTaskStarted`)."""
+    """A command that returns when the container runs, or `STARTED_BEFORE` if it ever ran before (`ErrTaskStarted`)."""
 
     task: Task
 
@@ -27,32 +27,32 @@ STARTED_BEFORE = "started before"
 
 
 class Wait(NamedTuple):
-    """Answered with the exit code when the container has ended (at once if it has already)."""
+    """A command that returns the container's exit code as soon as the container has exited."""
 
     task: Task
 
 
 class WatchHealth(NamedTuple):
-    """Answered when the container's health is another than `known`: with it, or with None when it has ended."""
+    """A command that returns the container's health once it differs from `known`, or None once it has exited."""
 
     task: Task
     known: Health
 
 
 class Stop(NamedTuple):
-    """Stop the container within its grace period; answered with how it ended: its exit code, None if it never ran."""
+    """A command to stop the container within its grace period. Returns the exit code, or None if it never ran."""
 
     task: Task
 
 
 class Remove(NamedTuple):
-    """Remove what is left of the container; answered at once."""
+    """A command to remove the container. Returns immediately."""
 
     task_id: str
 
 
 class ContainerError(Exception):
-    """The engine could not do it, for good; the text goes into the task's `err`."""
+    """A permanent failure of a command. The text becomes the task's `err`."""
 
     def __init__(self, text: str, exit_code: int | None = None) -> None:
         self.text = text

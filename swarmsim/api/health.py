@@ -1,8 +1,8 @@
-"""Container health checks: when a container's health is known, and what it is (moby daemon/health.go).
+"""Computes when a container's health check makes it healthy or unhealthy (moby daemon/health.go).
 
-The engine probes a container one interval after another, more often while it may still be starting. The first probe
-that succeeds makes it healthy; so many failures in a row make it unhealthy, those of its start period not counted. A
-probe takes no time here.
+The engine probes a container at a fixed interval, and more often during its start period. The first successful probe
+makes the container healthy. `retries` consecutive failures make it unhealthy, not counting failures during the start
+period. Here, a probe takes no time.
 """
 
 from __future__ import annotations
@@ -25,50 +25,50 @@ class Health(Enum):
 
 
 class Verdict(NamedTuple):
-    """What becomes of a container that is STARTING, and how long after its start."""
+    """The first health status of a container after STARTING, and how long after its start it gets that status."""
 
     after: Micros
     health: Health
 
 
 def health_check(container: ContainerSpec) -> HealthConfig | None:
-    """None where nothing is checked.
+    """Return the container's effective health check, or None if it has none.
 
-    A `healthcheck:` that names no test only tunes the image's own check (daemon/commit.go `merge`). Most images have
-    none; `x-sim: {health: ...}` says that this one has.
+    A `healthcheck:` without a test only adjusts the image's own check (daemon/commit.go `merge`). Most images have no
+    check; `x-sim: {health: ...}` declares that this one does.
     """
-    given = container.healthcheck or HealthConfig()
-    if given.test:
-        return None if given.test[0] == "NONE" else given
-    return None if container.behaviour.health is None else given
+    check = container.healthcheck or HealthConfig()
+    if check.test:
+        return None if check.test[0] == "NONE" else check
+    return None if container.behaviour.health is None else check
 
 
-def first_verdict(health: HealthConfig, able: Micros) -> Verdict:
-    """Of a container whose probes succeed from `able` after its start on."""
+def first_verdict(health: HealthConfig, ready_after: Micros) -> Verdict:
+    """Return the first verdict for a container whose probes succeed from `ready_after` after its start."""
     interval = health.interval or DEFAULT_INTERVAL
     start_interval = health.start_interval or DEFAULT_START_INTERVAL
     start_period = health.start_period or 0
     retries = health.retries or DEFAULT_RETRIES
-    # A probe is due so much after the one before; which interval counts is asked when that one is over.
-    early = _up(start_period, start_interval)
-    needed = max(_up(able, start_interval), 1)
-    if needed <= early:
-        return Verdict(needed * start_interval, Health.HEALTHY)
-    last_early = early * start_interval
-    failures = 1 if early else 0  # the last of the early ones falls outside of the start period
+    # Each probe schedules the next one, using the start interval if it ran during the start period.
+    early_probes = _up(start_period, start_interval)
+    probes_needed = max(_up(ready_after, start_interval), 1)
+    if probes_needed <= early_probes:
+        return Verdict(probes_needed * start_interval, Health.HEALTHY)
+    last_early_at = early_probes * start_interval
+    failures = 1 if early_probes else 0  # the last early probe is already outside the start period
     if failures >= retries:
-        return Verdict(last_early, Health.UNHEALTHY)
-    needed = max(_up(able - last_early, interval), 1)
-    allowed = retries - failures
-    if needed <= allowed:
-        return Verdict(last_early + needed * interval, Health.HEALTHY)
-    return Verdict(last_early + allowed * interval, Health.UNHEALTHY)
+        return Verdict(last_early_at, Health.UNHEALTHY)
+    probes_needed = max(_up(ready_after - last_early_at, interval), 1)
+    retries_left = retries - failures
+    if probes_needed <= retries_left:
+        return Verdict(last_early_at + probes_needed * interval, Health.HEALTHY)
+    return Verdict(last_early_at + retries_left * interval, Health.UNHEALTHY)
 
 
 class Probes:
-    """The same rules, one probe at a time, for a container whose probes may fail at any moment.
+    """A probe-by-probe simulation of a health check, for a container whose probes may start failing at any time.
 
-    All times are ages: microseconds since the container started.
+    All times are ages, in microseconds since the container started.
     """
 
     def __init__(self, check: HealthConfig) -> None:
@@ -81,21 +81,21 @@ class Probes:
         self._failures = 0
 
     @classmethod
-    def until(cls, check: HealthConfig, able: Micros, age: Micros) -> Probes:
-        """The state at `age` of a container whose probes have succeeded from `able` on."""
+    def until(cls, check: HealthConfig, ready_after: Micros, age: Micros) -> Probes:
+        """Return the state at `age` of a container whose probes have succeeded since `ready_after`."""
         probes = cls(check)
         while probes.health is Health.STARTING and (due := probes.next_after(probes._last)) < age:
-            probes.record(due, due >= able)
+            probes.record(due, due >= ready_after)
         return probes
 
     @property
     def longest_to_notice(self) -> Micros:
-        """How long probes can fail before the container is unhealthy."""
+        """The longest time for which probes can fail before the container becomes unhealthy."""
         starting = self._start_period + self._start_interval if self.health is Health.STARTING else 0
         return starting + self._retries * self._interval
 
     def next_after(self, age: Micros) -> Micros:
-        """When the first probe that has not been recorded is due, at `age` or later."""
+        """Return the time of the next probe that has not been recorded, which is at `age` or later."""
         if self.health is Health.STARTING and self._last < self._start_period:
             return self._last + self._start_interval
         return self._last + max(_up(age - self._last, self._interval), 1) * self._interval
@@ -112,5 +112,4 @@ class Probes:
 
 
 def _up(amount: Micros, step: Micros) -> int:
-    """How many steps reach `amount`."""
     return -(-amount // step)

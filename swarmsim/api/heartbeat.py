@@ -1,9 +1,9 @@
-"""Heartbeats of agents that need not be sent: when they would have been.
+"""Computes when an agent's skipped heartbeats would have been sent.
 
-While no fault can touch them, a heartbeat's outcome is certain, so an agent and its dispatcher skip them (they *doze*).
-When the network is disturbed, both work out from one random stream when the last one was and when the next is due:
-as SwarmKit manager/dispatcher/period.go draws them, one after another. Where the dispatcher has something to say that
-only the answer to a heartbeat would bring (another period, the removal of the node), it rouses the agent first.
+While no fault can affect them, heartbeats always succeed, so an agent and its dispatcher skip them to save time. When
+the network is disturbed, both sides replay the same random stream to find the last heartbeat and the next one. The
+periods are generated as in SwarmKit's manager/dispatcher/period.go. If the response to a heartbeat would change (a new
+period, or the node's removal), the dispatcher first wakes the agent.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ DEFAULT_PERIOD: Micros = 5_000_000
 
 
 class Pulse(NamedTuple):
-    """A heartbeat as the dispatcher received it: `at`, and the `period` that the agent was told to wait.
+    """A heartbeat that the dispatcher received at time `at`, and the `period` until the agent's next one.
 
-    `dozing`: the dispatcher agrees that the next ones are skipped. The agent must not doze on its own account, for
-    one of the two may know of a manager that the other does not.
+    `skipping` means that the dispatcher agrees to skip the following heartbeats. The agent cannot decide this alone,
+    because each side may know about a manager that the other does not.
     """
 
     at: Micros
     period: Micros
-    mean: Micros = DEFAULT_PERIOD  # the configured period that each is drawn around
+    mean: Micros = DEFAULT_PERIOD  # the configured period, around which each actual period varies
     dozing: bool = False
 
 
@@ -37,20 +37,20 @@ class Streams(Protocol):
 
 
 def draw_period(mean: Micros, rng: Random) -> Micros:
-    """The next heartbeat's period: uniform within EPSILON of the configured one, redrawn at every beat."""
+    """Return the next heartbeat period, which is uniformly distributed within `EPSILON` of the configured one."""
     epsilon = min(EPSILON, mean)
     return mean - epsilon + int(rng.random() * (2 * epsilon + 1))
 
 
 def first_pulse(session_id: str, out: Streams, mean: Micros = DEFAULT_PERIOD) -> Pulse:
-    """The last heartbeat before a cluster was handed over formed: its phase is drawn."""
+    """Return a randomly timed last heartbeat for a cluster that is already running when the simulation starts."""
     stream = out.stream(f"heartbeat/{session_id}")
     period = draw_period(mean, stream)
     return Pulse(-int(stream.random() * period), period, mean)
 
 
 def catch_up(pulse: Pulse, session_id: str, out: Streams) -> Pulse:
-    """The latest heartbeat that would have been received by now, `pulse` being the last that was."""
+    """Return the latest heartbeat that would have been received by now, given that `pulse` was the last real one."""
     at, period, mean, _ = pulse
     if at + period > out.now:
         return pulse

@@ -1,4 +1,4 @@
-"""Identifiers as SwarmKit makes them: 25 characters of base 36 (identity/randomid.go), from a given stream."""
+"""Generates ids in SwarmKit's format, which is 25 characters in base 36 (identity/randomid.go)."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ _PAIRS = [high + low for high in _DIGITS for low in _DIGITS]
 
 
 def new_id(rng: Random) -> str:
-    """A fresh object id; 128 bits of the stream, as in the original."""
+    """Return a new object id, made from 128 random bits as in SwarmKit."""
     return _base36(rng.getrandbits(128))
 
 
 @lru_cache(maxsize=16384)
 def docker_id(node_id: str) -> str:
-    """The ID under which the Engine API shows a node. Inside the simulation, a node's ID is a readable name."""
+    """Return the id that the Engine API shows for a node. Inside the simulation, a node's id is a readable name."""
     return _base36(int.from_bytes(hashlib.sha256(node_id.encode()).digest()[:16], "big"))
 
 
 def _base36(n: int) -> str:
-    """The 25 digits of a number of 128 bits, two at a time."""
+    """Format a 128-bit number as 25 digits, converting two digits at a time."""
     text = ""
     for _ in range(12):
         n, pair = divmod(n, 1296)
@@ -36,5 +36,5 @@ def _base36(n: int) -> str:
 
 
 def by_id(objects: Iterable[T]) -> list[T]:
-    """The objects in the order in which SwarmKit's store lists them: that of their random ids, not of their age."""
+    """Sort objects as SwarmKit's store lists them: by their random ids, not by their age."""
     return sorted(objects, key=attrgetter("id"))

@@ -1,7 +1,7 @@
-"""Image references: which texts are one, and how the client sends them (github.com/distribution/reference).
+"""Validates image references, and normalizes them as Docker's client does (github.com/distribution/reference).
 
-The name is shortened as docker shows it (`docker.io/library/nginx` is `nginx`), and gets `:latest` where it has neither
-tag nor digest.
+The name is shortened to its familiar form (`docker.io/library/nginx` becomes `nginx`), and `:latest` is added if there
+is neither a tag nor a digest.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _MAX_TEXT = 4096
 
 
 def sent(text: str) -> str:
-    """The reference as the client sends it; raises `ValueError` with Docker's words where it is none."""
+    """Return the reference as the client sends it, or raise `ValueError` with Docker's message if it is invalid."""
     if not text:
         raise ValueError("no image specified")
     if _IDENTIFIER.fullmatch(text):
@@ -34,27 +34,27 @@ def sent(text: str) -> str:
     host, path = _split(name)
     if path != path.lower() and _PATH.fullmatch(path.lower()) and _HOST.fullmatch(host):
         raise ValueError(f"invalid reference format: repository name ({path}) must be lowercase")
-    fits = _HOST.fullmatch(host) and _PATH.fullmatch(path) and (not colon or _TAG.fullmatch(tag))
-    if not fits or (at and not _DIGEST.fullmatch(digest)):
+    is_valid = _HOST.fullmatch(host) and _PATH.fullmatch(path) and (not colon or _TAG.fullmatch(tag))
+    if not is_valid or (at and not _DIGEST.fullmatch(digest)):
         raise ValueError("invalid reference format")
     _check_digest(digest)
     if len(path if host == _HUB else f"{host}/{path}") > _MAX_NAME:
         raise ValueError(f"repository name must not be more than {_MAX_NAME} characters")
-    shown = path.removeprefix("library/") if host == _HUB and path.count("/") == 1 else path
-    shown = shown if host == _HUB else f"{host}/{shown}"
-    rest = f":{tag}" * bool(colon) + f"@{digest}" * bool(at)
-    return shown + (rest or ":latest")
+    familiar = path.removeprefix("library/") if host == _HUB and path.count("/") == 1 else path
+    familiar = familiar if host == _HUB else f"{host}/{familiar}"
+    suffix = f":{tag}" * bool(colon) + f"@{digest}" * bool(at)
+    return familiar + (suffix or ":latest")
 
 
 def _tag(name: str) -> tuple[str, str, str]:
-    """A colon after the last slash begins the tag."""
+    """Split a name into (name, colon, tag). Only a colon after the last slash starts a tag."""
     head, slash, last = name.rpartition("/")
     last, colon, tag = last.partition(":")
     return head + slash + last, colon, tag
 
 
 def _split(name: str) -> tuple[str, str]:
-    """Registry and path: what stands before the first slash is a registry if it looks like one."""
+    """Split a name into (registry, path). The part before the first slash is a registry if it looks like a host."""
     first, slash, rest = name.partition("/")
     if not slash or not (set(".:") & set(first) or first == "localhost" or first != first.lower()):
         first, rest = _HUB, name
@@ -65,10 +65,10 @@ def _split(name: str) -> tuple[str, str]:
 def _check_digest(digest: str) -> None:
     if not digest:
         return
-    algorithm, _, figures = digest.partition(":")
+    algorithm, _, digits = digest.partition(":")
     if algorithm not in _LENGTHS:
         raise ValueError("unsupported digest algorithm")
-    if len(figures) != _LENGTHS[algorithm] or figures != figures.lower():
+    if len(digits) != _LENGTHS[algorithm] or digits != digits.lower():
         raise ValueError(
-            "invalid checksum digest length" if figures == figures.lower() else "invalid checksum digest format"
+            "invalid checksum digest length" if digits == digits.lower() else "invalid checksum digest format"
         )

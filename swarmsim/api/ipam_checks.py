@@ -1,4 +1,4 @@
-"""What a daemon checks in the address pools of a new network (moby api/types/network/ipam.go `ValidateIPAM`)."""
+"""Validates the address pools of a new network as the daemon does (moby api/types/network/ipam.go `ValidateIPAM`)."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ Prefix = IPv4Interface | IPv6Interface
 
 
 def check_pools(spec: NetworkSpec) -> None:
-    """Raises `EngineError`."""
+    """Raise an `EngineError` that lists all errors in the network's address pools, if there are any."""
     pools = network_spec_to_json(spec)["IPAM"].get("Config", ())
-    if found := [text for pool in pools for text in _problems(pool, spec.enable_ipv6)]:
-        lines = found if len(found) == 1 else [f"* {text}" for text in found]
+    if errors := [text for pool in pools for text in _problems(pool, spec.enable_ipv6)]:
+        lines = errors if len(errors) == 1 else [f"* {text}" for text in errors]
         raise EngineError("\n".join(["invalid network config:", *lines]), "InvalidArgument")
 
 
@@ -36,12 +36,12 @@ def _problems(pool: Mapping[str, Any], with_ipv6: bool) -> Iterator[str]:
         if subnet.ip != subnet.network.network_address:
             yield f"invalid subnet {subnet}: it should be {subnet.network}"
         if text := pool.get("IPRange"):
-            yield from (f"invalid ip-range {text}: {why}" for why in _range_problems(_prefix(text), subnet))
-        if (text := pool.get("Gateway")) and (why := _address_problem(text, subnet)):
-            yield f"invalid gateway {text}: {why}"
+            yield from (f"invalid ip-range {text}: {reason}" for reason in _range_problems(_prefix(text), subnet))
+        if (text := pool.get("Gateway")) and (reason := _address_problem(text, subnet)):
+            yield f"invalid gateway {text}: {reason}"
         for name, text in pool.get("AuxiliaryAddresses", {}).items():
-            if text and (why := _address_problem(text, subnet)):
-                yield f"invalid auxiliary address {name}: {why}"
+            if text and (reason := _address_problem(text, subnet)):
+                yield f"invalid auxiliary address {name}: {reason}"
 
 
 def _range_problems(inner: Prefix | None, subnet: Prefix) -> Iterator[str]:

@@ -1,7 +1,7 @@
-"""Messages: what machines on different hosts say to one another (SwarmKit api/*.proto).
+"""Defines the messages that machines send to each other. Most follow SwarmKit's api/*.proto.
 
-Requests are answered (`machine.Call`); everything else is pushed. Raft's own messages are in `raft.messages`
-and travel inside `RaftEnvelope`; gossip's are in `gossip.messages`.
+A request gets a response (`machine.Call`); all other messages are one-way. Raft's messages are defined in
+`raft.messages` and travel inside a `RaftEnvelope`. Gossip's messages are in `gossip.messages`.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ from .values import Micros
 
 
 class RaftEnvelope(NamedTuple):
-    """Raft.StreamRaftMessage: one message of the Raft core, with the sender's member id in it."""
+    """A wrapper for one message of the Raft core, which includes the sender's id (Raft.StreamRaftMessage)."""
 
     message: Any
 
 
 class Doze(NamedTuple):
-    """No message of Raft's, but of the simulation: the leader skips healthy heartbeats from now on, in this term.
+    """The simulator's notice that the leader skips healthy heartbeats in this term. It is not a Raft message.
 
-    `commit`: what is committed. A follower that does not know it, or does not agree otherwise, answers `WakeUp`. So
-    does one that was disturbed since `at`: the leader may have died on the way of this message, and be back.
+    A follower responds with `ResumeHeartbeats` if it does not know that `commit` is committed, or disagrees in another
+    way. It also does if a fault affected it after `at`, because the leader may have restarted in the meantime.
     """
 
     term: int
@@ -36,60 +36,60 @@ class Doze(NamedTuple):
 
 
 class WakeUp(NamedTuple):
-    """The leader skips no more."""
+    """The simulator's notice that the leader must no longer skip heartbeats."""
 
 
 class JoinRequest(NamedTuple):
-    """RaftMembership.Join: make me a member (answered with `JoinResponse`)."""
+    """A request to become a Raft member (RaftMembership.Join). Returns a `JoinResponse`."""
 
     node_id: str
     addr: str
 
 
 class ResolveAddress(NamedTuple):
-    """Raft.ResolveAddress: on which host is the member with that Raft id?"""
+    """A request for the host of the member with this Raft id (Raft.ResolveAddress)."""
 
     raft_id: int
 
 
 class JoinResponse(NamedTuple):
-    """The new member's Raft id, and all members: (raft id, `manager.membership.Member`)."""
+    """The new member's Raft id, and all members as (Raft id, `manager.membership.Member`)."""
 
     raft_id: int
     members: tuple[tuple[int, Any], ...]
 
 
 class LeaveRequest(NamedTuple):
-    """RaftMembership.Leave: remove a member."""
+    """A request to remove a Raft member (RaftMembership.Leave)."""
 
     node_id: str
 
 
 class TransferLeadership(NamedTuple):
-    """The role manager asks its own Raft member to hand over. Answered when another leads."""
+    """The role manager's request that its own Raft member give up leadership. Returns when another member leads."""
 
 
 class StartElection(NamedTuple):
-    """Of experiments: the member shall campaign now (etcd raft/node.go, `Campaign`)."""
+    """An experiment's request that the member start an election now (etcd raft/node.go, `Campaign`)."""
 
 
 class SetElectionTimer(NamedTuple):
-    """Of experiments: the member's election timer shall run out after so many microseconds."""
+    """An experiment's request that the member's election timer expire after `remaining` microseconds."""
 
     left: int
 
 
 class ProposeEntries(NamedTuple):
-    """Of experiments: so many entries for the log. Answered when the leader's log has them, committed or not."""
+    """An experiment's request to append this number of entries. Returns when they are appended, not committed."""
 
     entries: int
     value: str = "entry"
 
 
 class ChangeMembers(NamedTuple):
-    """Of experiments: another configuration. `add` is (raft id, `manager.membership.Member`), `remove` raft ids.
+    """An experiment's request for a membership change. Returns when the change is appended, not committed.
 
-    One member is changed by a plain entry, several through joint consensus. Answered as `ProposeEntries` is.
+    `add` has (Raft id, `manager.membership.Member`), and `remove` Raft ids. Several changes use joint consensus.
     """
 
     add: tuple[tuple[int, Any], ...]
@@ -97,27 +97,27 @@ class ChangeMembers(NamedTuple):
 
 
 class AskToRead(NamedTuple):
-    """Of experiments: a linearizable read. Answered with the index as of which the member may read."""
+    """An experiment's request for a linearizable read. Returns the index at which the member may read."""
 
 
 class Received(NamedTuple):
-    """The transport's answer to a Raft message. It is sent only where Raft itself will not answer."""
+    """The transport's acknowledgment of a Raft message. It is sent only if Raft itself will not respond."""
 
 
 class MemberRemoved(NamedTuple):
-    """Answer to a Raft message of a member that was removed: `raft: member was removed from the cluster`."""
+    """The response to a Raft message from a removed member: `raft: member was removed from the cluster`."""
 
 
 class Forwarded(NamedTuple):
-    """A request that a follower passes on to the leader; one hop at most (protobuf/plugin/raftproxy)."""
+    """A request that a follower forwards to the leader, with at most one hop (protobuf/plugin/raftproxy)."""
 
     request: Any
-    origin: str  # the host of the first caller
-    certificate: Any = None  # and what that has shown
+    origin: str  # the original caller's host
+    certificate: Any = None  # the original caller's credentials
 
 
 class IssueCertificate(NamedTuple):
-    """NodeCA.IssueNodeCertificate by a node without a certificate. Answered with the new node's id."""
+    """A request for a first certificate (NodeCA.IssueNodeCertificate). Returns the new node's id."""
 
     host: str
     token: str
@@ -125,43 +125,43 @@ class IssueCertificate(NamedTuple):
 
 
 class RenewCertificate(NamedTuple):
-    """NodeCA.IssueNodeCertificate by a node that has one: the role is what the store says. Answered with its id."""
+    """A request for a new certificate with the stored role (NodeCA.IssueNodeCertificate). Returns the node's id."""
 
     node_id: str
 
 
 class GetRootCaCertificate(NamedTuple):
-    """CA.GetRootCACertificate, by anybody. Answered with a `RootCaAnswer`."""
+    """A request for the root, which needs no certificate (CA.GetRootCACertificate). Returns a `RootCaAnswer`."""
 
 
 class RootCaAnswer(NamedTuple):
-    """The root in force: its name, and the digest that join tokens have of it."""
+    """The name of the current root, and its digest as it appears in join tokens."""
 
     name: str
     digest: str
 
 
 class CertificateStatus(NamedTuple):
-    """NodeCA.NodeCertificateStatus: waits until the certificate is issued. Answered with its `Certificate`."""
+    """A request that returns the node's `Certificate` once it is issued (NodeCA.NodeCertificateStatus)."""
 
     node_id: str
 
 
 class GetUnlockKey(NamedTuple):
-    """CA.GetUnlockKey, for managers only. Answered with an `UnlockKey`."""
+    """A manager's request for the unlock key (CA.GetUnlockKey). Returns an `UnlockKey`."""
 
     node_id: str
 
 
 class UnlockKey(NamedTuple):
-    """`key` empty: autolock is off. `version` is the cluster object's, by which managers tell newer keys from older."""
+    """The unlock key, which is empty if autolock is off. `version` is the cluster object's, and orders the keys."""
 
     key: str
     version: int
 
     @property
     def shown(self) -> str:
-        """As the raw API renders it (manager/encryption `HumanReadableKey`)."""
+        """The key as the raw API formats it (manager/encryption `HumanReadableKey`)."""
         return f"SWMKEY-1-{self.key}"
 
 
@@ -169,44 +169,44 @@ class UnlockKey(NamedTuple):
 
 
 class SessionRequest(NamedTuple):
-    """Dispatcher.Session: register, or go on with `session_id`. Answered with a `SessionMessage`."""
+    """A request to open a session or resume `session_id` (Dispatcher.Session). Returns a `SessionMessage`."""
 
     node_id: str
     description: NodeDescription | None
     session_id: str
-    addr: str = ""  # where the connection comes from, as the transport tells the dispatcher
-    stream: int = 0  # numbers the streams of one agent, as the transport tells them apart
+    addr: str = ""  # the connection's source address, which the transport would provide
+    stream: int = 0  # a number that distinguishes one agent's streams, as the transport would
 
 
 class SessionMessage(NamedTuple):
-    """Answer to a session request, and pushed again whenever one of its fields changes."""
+    """The response to a session request. It is sent again whenever one of its fields changes."""
 
     session_id: str
     node: Node | None
     managers: tuple[str, ...]  # host names of all Raft members
     network_keys: tuple[EncryptionKey, ...]
     ca_digest: str
-    root: str = ""  # the name of the root in force
+    root: str = ""  # the name of the current root
 
 
 class SessionEnded(NamedTuple):
-    """The dispatcher (or a proxy on the way) ended the stream: `node must disconnect`, connection lost."""
+    """A notice that the dispatcher or a proxy ended the stream, for example with `node must disconnect`."""
 
     session_id: str
     why: str
 
 
 class Rouse(NamedTuple):
-    """No message of SwarmKit's: to an agent that dozes, because its next heartbeat would be answered with news."""
+    """The simulator's request that an agent resume its skipped heartbeats, because the next response would differ."""
 
     session_id: str
 
 
 class HeartbeatRequest(NamedTuple):
-    """Dispatcher.Heartbeat. Answered with a `heartbeat.Pulse`.
+    """An agent's heartbeat (Dispatcher.Heartbeat). Returns a `heartbeat.Pulse`.
 
-    `dozing`: all ways were free of faults `at` that moment, so the sender skips healthy heartbeats until the network is
-    disturbed. If it has been since, that holds no more: the sender may not even be there.
+    If `skipping` is true, there were no network faults at time `at`, and the sender will skip heartbeats until there is
+    one. The flag is void if a fault has occurred since `at`, because the sender may be gone.
     """
 
     node_id: str
@@ -216,7 +216,7 @@ class HeartbeatRequest(NamedTuple):
 
 
 class UpdateTaskStatusRequest(NamedTuple):
-    """Dispatcher.UpdateTaskStatus; `updates` are (task id, status, cause). Answered with None."""
+    """An agent's report of (task id, status, cause) updates (Dispatcher.UpdateTaskStatus). Returns None."""
 
     node_id: str
     session_id: str
@@ -224,7 +224,7 @@ class UpdateTaskStatusRequest(NamedTuple):
 
 
 class UpdateVolumeStatusRequest(NamedTuple):
-    """Dispatcher.UpdateVolumeStatus: the node has let go of these volumes, by id. Answered with None."""
+    """An agent's report of the ids of unpublished volumes (Dispatcher.UpdateVolumeStatus). Returns None."""
 
     node_id: str
     session_id: str
@@ -232,7 +232,7 @@ class UpdateVolumeStatusRequest(NamedTuple):
 
 
 class AssignmentsRequest(NamedTuple):
-    """Dispatcher.Assignments: open the stream. Answered with a complete `AssignmentsMessage`."""
+    """A request to open the assignments stream (Dispatcher.Assignments). Returns a complete `AssignmentsMessage`."""
 
     node_id: str
     session_id: str
@@ -240,7 +240,7 @@ class AssignmentsRequest(NamedTuple):
 
 
 class AssignmentsMessage(NamedTuple):
-    """COMPLETE replaces the agent's world; INCREMENTAL applies to the state that `applies_to` left."""
+    """A node's assignments. A complete message replaces them all; an incremental one changes version `applies_to`."""
 
     complete: bool
     applies_to: str
@@ -256,7 +256,7 @@ class AssignmentsMessage(NamedTuple):
 
 
 class ToAgent(NamedTuple):
-    """A dispatcher's push, passed through the manager that the agent is connected to."""
+    """A message from the dispatcher to an agent, relayed by the manager that the agent is connected to."""
 
     node: str  # the agent's host
     message: Any
@@ -270,7 +270,7 @@ class CreateService(NamedTuple):
 
 
 class UpdateService(NamedTuple):
-    """`version` is the object's version the caller saw; `rollback`: swap with the previous spec."""
+    """A request to update a service that the caller read at `version`. `rollback` swaps in the previous spec."""
 
     service_id: str
     version: int | None
@@ -283,19 +283,19 @@ class RemoveService(NamedTuple):
 
 
 class GetService(NamedTuple):
-    """By id or name. Answered with the service object."""
+    """A request for a service object, by id or name."""
 
     service: str
 
 
 class ListServiceStatuses(NamedTuple):
-    """How many tasks each service has and should have: answered with a `ServiceStatus` for each id."""
+    """A request for the task counts of services. Returns a `ServiceStatus` for each id."""
 
     services: tuple[str, ...]
 
 
 class ServiceStatus(NamedTuple):
-    """`running`: tasks that are RUNNING, whatever is desired of them. `completed`: of a job's present iteration."""
+    """A service's task counts. `running` ignores the desired state, and `completed` is for a job's current run."""
 
     service_id: str
     desired: int = 0
@@ -315,13 +315,13 @@ class RemoveNode(NamedTuple):
 
 
 class GetNode(NamedTuple):
-    """By id or hostname."""
+    """A request for a node object, by id or hostname."""
 
     node: str
 
 
 class ListManagers(NamedTuple):
-    """What ListNodes says of the managers: (node id, can the leader reach it?) of each member (`ManagerStatus`)."""
+    """A request for (node id, reachable from the leader) of each Raft member, like `ManagerStatus` in ListNodes."""
 
 
 class GetTask(NamedTuple):
@@ -329,7 +329,7 @@ class GetTask(NamedTuple):
 
 
 class RemoveTask(NamedTuple):
-    """The object goes at once; the agent notices."""
+    """A request to delete a task object immediately. The agent then removes its container."""
 
     task_id: str
 
@@ -347,7 +347,7 @@ class CreateSecret(NamedTuple):
 
 
 class UpdateSecret(NamedTuple):
-    """Only its labels may change."""
+    """A request to update a secret. Only its labels may change."""
 
     secret_id: str
     version: int | None
@@ -363,7 +363,7 @@ class CreateConfig(NamedTuple):
 
 
 class UpdateConfig(NamedTuple):
-    """Only its labels may change."""
+    """A request to update a config. Only its labels may change."""
 
     config_id: str
     version: int | None
@@ -375,13 +375,13 @@ class RemoveConfig(NamedTuple):
 
 
 class CreateVolume(NamedTuple):
-    """A cluster (CSI) volume: `docker volume create --driver` with any of the flags of cluster volumes."""
+    """A request for a cluster (CSI) volume: `docker volume create --driver` with any cluster volume flag."""
 
     spec: VolumeSpec | None
 
 
 class UpdateVolume(NamedTuple):
-    """Only its labels and its availability may change."""
+    """A request to update a volume. Only its labels and its availability may change."""
 
     volume_id: str
     version: int | None
@@ -389,20 +389,20 @@ class UpdateVolume(NamedTuple):
 
 
 class RemoveVolume(NamedTuple):
-    """Without `force` it is marked, and goes when its driver has deleted it."""
+    """A request to remove a volume. Without `force`, the object stays until the driver has deleted the volume."""
 
     volume_id: str
     force: bool = False
 
 
 class GetVolume(NamedTuple):
-    """By id or name. Answered with the volume object."""
+    """A request for a volume object, by id or name."""
 
     volume: str
 
 
 class AttachNetwork(NamedTuple):
-    """ResourceAllocator.AttachNetwork, by any node: its own container joins a network. Answered with a task's id."""
+    """A node's request to attach a standalone container (ResourceAllocator.AttachNetwork). Returns a task id."""
 
     node_id: str
     container_id: str
@@ -415,7 +415,7 @@ class DetachNetwork(NamedTuple):
 
 
 class UpdateCluster(NamedTuple):
-    """`docker swarm update`, `swarm join-token --rotate`, `swarm unlock-key --rotate`: of the cluster "default"."""
+    """A request from `docker swarm update`, `swarm join-token --rotate` or `swarm unlock-key --rotate`."""
 
     version: int | None
     spec: ClusterSpec | None
@@ -425,35 +425,35 @@ class UpdateCluster(NamedTuple):
 
 
 class ListObjects(NamedTuple):
-    """Docker's `ls`: `kind` is a table of the store. Answered with a tuple of objects, in the order of their ids.
+    """A request for the objects in the store's table `kind`, as in Docker's `ls`. Returns a tuple sorted by id.
 
-    Each filter that is given must be met, by any of its words; of labels (and `node_labels`, of a node's spec) all are
-    needed, an empty value stands for any. Names are compared letter by letter.
+    An object must match at least one value of every non-empty filter. For `labels` and `node_labels` it must match all,
+    and an empty label value matches any value. Names are compared exactly.
     """
 
     kind: str
     names: tuple[str, ...] = ()
     name_prefixes: tuple[str, ...] = ()
     id_prefixes: tuple[str, ...] = ()
-    labels: tuple[tuple[str, str], ...] = ()  # of a node its engine's, of a task its service's
-    # Of nodes:
+    labels: tuple[tuple[str, str], ...] = ()  # for a node, the engine's labels; for a task, the service's
+    # For nodes only (`node_labels` are those in the node's spec):
     node_labels: tuple[tuple[str, str], ...] = ()
     roles: tuple[NodeRole, ...] = ()
     memberships: tuple[Membership, ...] = ()
-    # Of tasks:
+    # For tasks only:
     services: tuple[str, ...] = ()
     nodes: tuple[str, ...] = ()
     desired_states: tuple[TaskState, ...] = ()
 
 
 class GetNetwork(NamedTuple):
-    """By id or name, as the next three."""
+    """A request for a network object, by id or name."""
 
     network: str
 
 
 class GetSecret(NamedTuple):
-    """Answered without its data."""
+    """A request for a secret object without its data, by id or name."""
 
     secret: str
 
@@ -463,7 +463,7 @@ class GetConfig(NamedTuple):
 
 
 class GetCluster(NamedTuple):
-    """Answered without keys."""
+    """A request for the cluster object without its keys, by id or name."""
 
     cluster: str = "default"
 
@@ -472,7 +472,7 @@ class GetCluster(NamedTuple):
 
 
 class WatchEntry(NamedTuple):
-    """Of what a client wants to hear: `actions` are CREATE, UPDATE, REMOVE, none: all; `ids`, none: all objects."""
+    """A filter for a watch. `actions` are CREATE, UPDATE or REMOVE. An empty `actions` or `ids` matches everything."""
 
     kind: str
     actions: tuple[str, ...] = ()
@@ -480,7 +480,10 @@ class WatchEntry(NamedTuple):
 
 
 class WatchRequest(NamedTuple):
-    """Watch.Watch. Answered with an empty `WatchMessage`; others are pushed. `resume_from`: after which version."""
+    """A request to watch the store, optionally from just after the version `resume_from` (Watch.Watch).
+
+    Returns an empty `WatchMessage`. Changes then arrive as further messages.
+    """
 
     entries: tuple[WatchEntry, ...]
     resume_from: int | None = None
@@ -494,7 +497,7 @@ class WatchEvent(NamedTuple):
 
 
 class WatchMessage(NamedTuple):
-    """What one commit changed."""
+    """The changes of one commit."""
 
     events: tuple[WatchEvent, ...]
     version: int | None
@@ -504,9 +507,9 @@ class WatchMessage(NamedTuple):
 
 
 class Committed(NamedTuple):
-    """A commit, told to each subscribed machine of the manager as one message (store/watch).
+    """The changes of one commit, sent to each subscribed machine of the manager (store/watch).
 
-    `changes` are `store.actions.Change`; `cause` is the trace's, and `index` the Raft index.
+    `index` is the Raft index, and `changes` are `store.actions.Change` tuples.
     """
 
     index: int  # type: ignore[assignment]
@@ -514,57 +517,57 @@ class Committed(NamedTuple):
 
 
 class StoreNews(NamedTuple):
-    """To the watch API of this manager: somebody watches its store, and it has changed."""
+    """A notice to this manager's watch API that the store has changed while a watch is open."""
 
 
 class LeadershipChanged(NamedTuple):
-    """raft_node tells its manager: start or stop the leader-only components (raft.go `IsLeader`/`IsFollower`)."""
+    """A notice from raft_node to start or stop the leader-only components (raft.go `IsLeader`, `IsFollower`)."""
 
     leader: bool
     term: int
 
 
 class MembersChanged(NamedTuple):
-    """The Raft member list changed (the dispatcher sends it to every session)."""
+    """A notice that the list of Raft members changed. The dispatcher sends the list to every session."""
 
     hosts: tuple[str, ...]
 
 
 class RemovedFromRaft(NamedTuple):
-    """raft_node tells its node: this member was removed, its manager ends (raft.go `RemovedFromRaft`)."""
+    """A notice from raft_node that this member was removed, so its manager must stop (raft.go `RemovedFromRaft`)."""
 
 
 class UnlockKeyNews(NamedTuple):
-    """A manager's store has another unlock key than before: its node encrypts its own key with it. "": with none."""
+    """A notice that the store has a new unlock key, with which the node must encrypt its own key ("" for none)."""
 
     key: str
-    version: int  # of the cluster object
+    version: int  # the version of the cluster object
 
 
 class RotateLogKey(NamedTuple):
-    """The node asks its Raft member to write its log with another key from now on. Answered at once."""
+    """A node's request that its Raft member encrypt the log with a new key from now on. Returns immediately."""
 
     pending: str
 
 
 class LogRewritten(NamedTuple):
-    """Nothing on the disk needs the old key any more."""
+    """A notice that no data on disk is encrypted with the old key anymore."""
 
     key: str
 
 
 class ManagerFailed(NamedTuple):
-    """raft_node tells its node that its loop ended with an error: the manager ends (manager.go `Run`)."""
+    """A notice from raft_node that its loop failed, so its manager must stop (manager.go `Run`)."""
 
     why: str
 
 
 class LeaveSwarm(NamedTuple):
-    """To the agent of this node: all its tasks go, and no manager hears of it (agent/agent.go `Leave`)."""
+    """A command to the local agent to remove all tasks without notifying a manager (agent/agent.go `Leave`)."""
 
 
 class NodeNews(NamedTuple):
-    """The agent tells its node what the dispatcher says: what it is, which managers there are, which root (node.go)."""
+    """The node object, managers and root from a session message, which the agent passes to its node (node.go)."""
 
     node: Node
     managers: tuple[str, ...]
@@ -572,28 +575,28 @@ class NodeNews(NamedTuple):
 
 
 class Recertified(NamedTuple):
-    """A node tells its agent that it has another certificate: the session begins anew, with new TLSInfo.
+    """A notice to the agent that its node has a new certificate.
 
-    Only if another root issued it than before; a new role leaves the session open.
+    If the issuer has changed, the agent opens a new session with the new TLSInfo. A new role keeps the session open.
     """
 
     issuer: str = ""
 
 
 class Redescribed(NamedTuple):
-    """To an agent: its node is another than it said (a hostname, a label of the engine, a plugin)."""
+    """A notice to the agent that its node's description has changed, such as the hostname, labels or plugins."""
 
     description: NodeDescription
 
 
 class AgentFailed(NamedTuple):
-    """The agent tells its node that it will not try again (agent.go `a.err`)."""
+    """A notice to the node that its agent has stopped and will not reconnect (agent.go `a.err`)."""
 
     error: Exception
 
 
 class KeepAlive(NamedTuple):
-    """Health service: are you there? Answered with True ("Raft" SERVING)."""
+    """A request to the gRPC health service. Returns True, which means that "Raft" is SERVING."""
 
     service: str = "Raft"
     sent_at: Micros = 0

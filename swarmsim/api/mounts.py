@@ -1,4 +1,4 @@
-"""Which data a container can write to, and whether it is on one node or on shared storage."""
+"""Finds the data that a container can write, and decides whether it is local to a node or on shared storage."""
 
 from __future__ import annotations
 
@@ -8,42 +8,42 @@ from .specs import ContainerSpec, Mount, is_within
 
 
 def local_data(container: ContainerSpec) -> tuple[str, ...]:
-    """The writable volumes and host paths that each node has its own copy of: `volume data`, `/srv/db`."""
-    shares = container.behaviour.shares
-    return tuple(mount.local_data for mount in container.mounts if mount.local_data and not shares(mount.source))
+    """Return the writable volumes and host paths of which each node has its own copy: `volume data`, `/srv/db`."""
+    is_shared = container.behaviour.shares
+    return tuple(mount.local_data for mount in container.mounts if mount.local_data and not is_shared(mount.source))
 
 
 def shared_data(container: ContainerSpec) -> tuple[str, ...]:
-    """The writable volumes and host paths that are the same on every node: NFS, volume plugins, `x-sim: {shared}`."""
-    found = []
+    """Return the writable volumes and host paths that all nodes share: NFS, volume plugins, `x-sim: {shared}`."""
+    labels = []
     for mount in container.mounts:
         if mount.read_only or not mount.source or mount.is_in_memory:
             continue
         if mount.local_data and container.behaviour.shares(mount.source):
-            found.append(mount.local_data)
+            labels.append(mount.local_data)
         elif mount.type in ("volume", "cluster") and not mount.local_data:
-            found.append(f"volume {mount.source}")
-    return tuple(found)
+            labels.append(f"volume {mount.source}")
+    return tuple(labels)
 
 
 def remote_mounts(container: ContainerSpec) -> list[Mount]:
-    """Its mounts of shared storage, including those that it only reads."""
+    """Return the container's mounts of shared storage, including read-only ones."""
     return [m for m in container.mounts if shared_data(replace(container, mounts=(replace(m, read_only=False),)))]
 
 
 @dataclass(eq=False)
 class StorageOutage:
-    """`path` is a host path, an export or the name of a volume; "" is all shared storage."""
+    """An outage of a host path, an export or a named volume. An empty `path` means all shared storage."""
 
     path: str
     hits: int = 0
 
     def blocks(self, container: ContainerSpec) -> Mount | None:
-        """The first of its mounts that is away. Counts as a hit."""
+        """Return the container's first unavailable mount, or None, and count it."""
         mounts = filter(self._includes, container.mounts) if self.path else remote_mounts(container)
-        found = next(iter(mounts), None)
-        self.hits += found is not None
-        return found
+        blocked = next(iter(mounts), None)
+        self.hits += blocked is not None
+        return blocked
 
     def _includes(self, mount: Mount) -> bool:
         device = str(dict(mount.options.get("driver_opts") or {}).get("device", "")).rpartition(":")[2]

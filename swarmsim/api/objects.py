@@ -1,9 +1,9 @@
-"""Objects: what the cluster keeps in its replicated store (SwarmKit api/objects.proto).
+"""Defines the objects in the cluster's replicated store (SwarmKit api/objects.proto).
 
-Stored objects are shared by the stores of all managers, so they are never changed in place: `evolve` gives
-a copy. (They are plain slotted classes rather than frozen ones because a run makes hundreds of thousands;
-a test runs a scenario with frozen twins.) `version` is the Raft index read at the start of the transaction
-that last wrote the object; `created_at` and `updated_at` are simulated microseconds of the leader.
+All managers' stores share the same objects, so never change one in place; `evolve` returns a changed copy. The classes
+are not frozen, for speed, because a run creates hundreds of thousands of objects. A test runs a scenario with frozen
+versions instead. An object's `version` is the Raft index at the start of the transaction that last wrote it.
+`created_at` and `updated_at` are the leader's simulated time in microseconds.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from .values import Micros
 
 
 def _evolver(cls: Any) -> Any:
-    """`evolve` as straight-line code for one class, with a parameter for each field."""
+    """Generate a fast `evolve` method for one class, with a parameter for each field."""
     lines = [
         f"def evolve(self, {''.join(f'{name}=_same, ' for name in cls.__slots__)}**_unknown):",
         "_made = _new(self.__class__)",
@@ -49,19 +49,20 @@ def _evolver(cls: Any) -> Any:
 
 
 class Evolving:
-    """Copy with changes, faster than `dataclasses.replace` because no `__init__` runs."""
+    """A base class that provides `evolve`, which is faster than `dataclasses.replace` because it skips `__init__`."""
 
     __slots__ = ()
 
     def evolve(self, **changes: Any) -> Self:
-        """Raises AttributeError where there is no such field. The first call puts the class's own in its place."""
+        """Return a copy with these changes. Raises AttributeError for an unknown field."""
+        # The first call replaces this method with one that is generated for the class.
         type(self).evolve = _evolver(type(self))  # type: ignore[method-assign]
         return self.evolve(**changes)
 
 
 @dataclass(slots=True)
 class TaskStatus(Evolving):
-    """Observed state, by the agent's clock (`timestamp`); `applied_at`: when the leader stored the report."""
+    """A task's observed state. `timestamp` is by the agent's clock, and `applied_at` is when the leader stored it."""
 
     state: TaskState
     message: str = ""
@@ -69,12 +70,12 @@ class TaskStatus(Evolving):
     timestamp: Micros = 0
     exit_code: int | None = None
     applied_by: str = ""
-    applied_at: Micros = 0  # 0: not reported by an agent yet
+    applied_at: Micros = 0  # 0 until an agent has reported
 
 
 @dataclass(slots=True)
 class NetworkAttachment(Evolving):
-    """A network with the address that was given on it (CIDR text)."""
+    """A network, and the addresses in CIDR notation that were allocated on it."""
 
     network_id: str
     addresses: tuple[str, ...] = ()
@@ -83,7 +84,7 @@ class NetworkAttachment(Evolving):
 
 @dataclass(slots=True)
 class Endpoint(Evolving):
-    """What the allocator gave a service: ports with their numbers, a virtual IP for each network."""
+    """A service's allocated ports, and its virtual IP on each network."""
 
     spec: EndpointSpec
     ports: tuple[PortConfig, ...] = ()
@@ -92,7 +93,7 @@ class Endpoint(Evolving):
 
 @dataclass(slots=True)
 class VolumeAttachment(Evolving):
-    """Which cluster volume the scheduler chose for a mount of the task."""
+    """The cluster volume that the scheduler chose for one of a task's mounts."""
 
     id: str
     source: str
@@ -101,10 +102,10 @@ class VolumeAttachment(Evolving):
 
 @dataclass(slots=True)
 class Task(Evolving):
-    """One attempt to run a service's container: it is never restarted, only replaced.
+    """One attempt to run a service's container. A task is never restarted, only replaced.
 
-    `slot` numbers a replicated service's tasks (1..); a global service's tasks have slot 0 and are told
-    apart by `node_id`. `spec_version` is the service's spec version that the task was made from.
+    `slot` numbers a replicated service's tasks from 1. A global service's tasks have slot 0, and differ in `node_id`.
+    `spec_version` is the version of the service's spec from which the task was created.
     """
 
     id: str
@@ -117,7 +118,7 @@ class Task(Evolving):
     spec_version: int | None = None
     service_name: str = ""
     service_labels: Mapping[str, str] = field(default_factory=dict)
-    endpoint_spec: EndpointSpec | None = None  # of the service, for the dirty test
+    endpoint_spec: EndpointSpec | None = None  # copied from the service, to detect when the task is outdated
     networks: tuple[NetworkAttachment, ...] = ()
     endpoint: Endpoint | None = None
     log_driver: Driver | None = None
@@ -134,10 +135,9 @@ class Task(Evolving):
 
     @property
     def name(self) -> str:
-        """`web.3`, or `agent.w1` for a task of slot 0 (docker/cli task/print.go).
+        """The display name: `web.3`, or `agent.w1` for a task in slot 0 (docker/cli task/print.go).
 
-        So the first task of a replicated job, whose slots begin with 0, is named after its node, too: `job.w1`, then
-        `job.1`, `job.2`; and it is `job.` until it has one.
+        A replicated job's slots start at 0, so its tasks are `job.w1` (`job.` until it is scheduled), `job.1`, `job.2`.
         """
         return f"{self.service_name}.{self.slot or self.node_id}"
 
@@ -172,7 +172,7 @@ class Service(Evolving):
 
 LINUX = Platform("linux", "x86_64")
 FOUR_CORES = Resources(4_000_000_000, 8 << 30)
-#: What an engine brings without any plugin installed (`docker info`, Plugins).
+#: The drivers that an engine has without any installed plugins (`docker info`, Plugins).
 LOG_DRIVERS = ("awslogs", "fluentd", "gcplogs", "gelf", "journald", "json-file", "local", "splunk", "syslog")
 NETWORK_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "null", "overlay")
 BUILT_IN = (
@@ -184,7 +184,7 @@ BUILT_IN = (
 
 @dataclass(slots=True)
 class NodeCsiInfo(Evolving):
-    """What a CSI driver on a node says of it: the driver's own id for the node, and where the node is."""
+    """A CSI driver's description of a node: the driver's own id for the node, and the node's location."""
 
     plugin: str
     node_id: str = ""
@@ -192,13 +192,13 @@ class NodeCsiInfo(Evolving):
     max_volumes: int = 0
 
 
-#: Whose engine and client are simulated; docs/fidelity.md says which parts follow a newer one.
+#: The Docker version whose engine and client are simulated. docs/fidelity.md lists the parts that follow a newer one.
 DOCKER_VERSION = "28.2.2"
 
 
 @dataclass(slots=True)
 class NodeDescription(Evolving):
-    """What a node says of itself when it registers."""
+    """The description that a node sends when it registers."""
 
     hostname: str
     platform: Platform = LINUX
@@ -219,7 +219,7 @@ class NodeStatus(Evolving):
 
 @dataclass(slots=True)
 class Certificate(Evolving):
-    """A node's certificate as the store holds it; keys and bytes are not modelled, their state is."""
+    """The state of a node's certificate in the store. Keys and bytes are not modelled."""
 
     role: NodeRole = NodeRole.WORKER
     status: IssuanceState = IssuanceState.ISSUED
@@ -227,14 +227,14 @@ class Certificate(Evolving):
     serial: int = 0
     issuer: str = ""
     not_after: Micros = 0
-    vouched_by: str = ""  # the root that cross-signed the issuer, if another one was in force then
+    vouched_by: str = ""  # the previous root, if it cross-signed the issuer during a rotation
     organisation: str = ""  # the id of the cluster
     not_before: Micros = 0
 
 
 @dataclass(slots=True)
 class Node(Evolving):
-    """A member of the swarm. `role` is observed (who it is), `spec.desired_role` is wanted."""
+    """A member of the swarm. `role` is its observed role, and `spec.desired_role` is the requested one."""
 
     id: str
     spec: NodeSpec
@@ -253,7 +253,7 @@ class Node(Evolving):
 
 
 class Subnet(NamedTuple):
-    """What the allocator gave a network: CIDR, gateway, VXLAN id."""
+    """A subnet that was allocated to a network: its CIDR, gateway and VXLAN id."""
 
     subnet: str
     gateway: str
@@ -262,7 +262,7 @@ class Subnet(NamedTuple):
 
 @dataclass(slots=True)
 class Network(Evolving):
-    """`subnet`, `gateway` and `vni` are those of the first subnet, once allocated."""
+    """A network. Once it is allocated, `subnet`, `gateway` and `vni` describe its first subnet."""
 
     id: str
     spec: NetworkSpec
@@ -282,7 +282,7 @@ class Network(Evolving):
 
 @dataclass(slots=True)
 class Secret(Evolving):
-    """`internal`: a driver's value for one task, of which only that task's node knows."""
+    """A secret. An `internal` one is a driver's value for a single task, and is sent only to that task's node."""
 
     id: str
     spec: SecretSpec
@@ -311,17 +311,17 @@ class Config(Evolving):
 
 @dataclass(slots=True)
 class VolumeInfo(Evolving):
-    """What the driver said when it had created the volume: `volume_id` is the driver's own name of it."""
+    """The driver's description of a volume that it has created. `volume_id` is the driver's own id for it."""
 
     volume_id: str
     capacity_bytes: int = 0
     context: Mapping[str, str] = field(default_factory=dict)
-    topologies: tuple[Topology, ...] = ()  # where it is accessible; none: everywhere
+    topologies: tuple[Topology, ...] = ()  # where it is accessible; empty means everywhere
 
 
 @dataclass(slots=True)
 class VolumePublishStatus(Evolving):
-    """A volume's life on one node. `context` is what the driver's controller gave for it."""
+    """A volume's state on one node. `context` is returned by the driver's controller when it publishes the volume."""
 
     node_id: str
     state: PublishState = PublishState.PENDING_PUBLISH
@@ -331,7 +331,7 @@ class VolumePublishStatus(Evolving):
 
 @dataclass(slots=True)
 class Volume(Evolving):
-    """A cluster (CSI) volume. `info` None: the driver has not created it yet, so no task can use it."""
+    """A cluster (CSI) volume. `info` is None until the driver has created it, and no task can use it before then."""
 
     id: str
     spec: VolumeSpec
@@ -349,7 +349,7 @@ class Volume(Evolving):
 
 @dataclass(slots=True)
 class RootRotation(Evolving):
-    """The root that a cluster is on its way to. `cross_signed`: its certificate, signed by the present root."""
+    """The new root during a rotation. `cross_signed` is its certificate, signed by the current root."""
 
     ca_cert: RootCertificate
     ca_key: str
@@ -358,7 +358,7 @@ class RootRotation(Evolving):
 
 @dataclass(slots=True)
 class RootCa(Evolving):
-    """The root of trust. `ca_key` empty: only an external CA can sign."""
+    """The cluster's root of trust. If `ca_key` is empty, only an external CA can sign."""
 
     ca_cert: RootCertificate
     ca_key: str = ""
@@ -367,17 +367,17 @@ class RootCa(Evolving):
 
     @property
     def signer(self) -> RootCertificate:
-        """Who issues certificates: during a rotation already the next root (ca/reconciler.go `IssuerFromAPIRootCA`)."""
+        """The root that issues certificates: the new one during a rotation (ca/reconciler.go `IssuerFromAPIRootCA`)."""
         return self.ca_cert if self.rotation is None else self.rotation.ca_cert
 
 
-#: Of a cluster object whose maker does not care.
+#: The root of a cluster object that is created without one.
 FIRST_ROOT = RootCa(RootCertificate("root", "root-key"), "root-key")
 
 
 @dataclass(slots=True)
 class EncryptionKey(Evolving):
-    """A gossip or IPsec key: which it is matters here, its bytes do not."""
+    """A gossip or IPsec key. Only its identity is modelled, not its bytes."""
 
     subsystem: str
     lamport: int
@@ -386,7 +386,7 @@ class EncryptionKey(Evolving):
 
 @dataclass(slots=True)
 class Cluster(Evolving):
-    """The one object "default": settings, root CA, join tokens, keys (SwarmKit `Cluster`)."""
+    """The single cluster object, named "default", with the swarm's settings, root CA, join tokens and keys."""
 
     id: str
     spec: ClusterSpec

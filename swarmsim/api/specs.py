@@ -1,9 +1,9 @@
-"""Specs: what the user wants (SwarmKit api/specs.proto, in the fields that the control plane acts on).
+"""Defines specs, which describe what the user asked for (the fields of SwarmKit's api/specs.proto that we simulate).
 
-All are immutable and compare by value: "is this task dirty?" is a deep comparison of two task specs.
-Durations are whole microseconds, CPUs are nano-CPUs, memory is bytes. None means "not given", which in
-SwarmKit is often not the same as the default. `unsimulated` holds the parts of an Engine API request that have no
-field here (see `docker_json.unsimulated`).
+Specs are immutable and compare by value, so a task is outdated ("dirty") if its spec differs from its service's.
+Durations are in whole microseconds, CPUs in nano-CPUs, and memory in bytes. None means "not set", which SwarmKit often
+treats differently from the default value. `unsimulated` holds the parts of an Engine API request that have no field
+here (see `docker_json.unsimulated`).
 """
 
 from __future__ import annotations
@@ -52,14 +52,14 @@ class ResolutionMode(IntEnum):
 
 
 class VolumeScope(IntEnum):
-    """On how many nodes at once a cluster volume may be used (api/types.proto `VolumeAccessMode.Scope`)."""
+    """The number of nodes that may use a cluster volume at a time (api/types.proto `VolumeAccessMode.Scope`)."""
 
     SINGLE_NODE = 0
     MULTI_NODE = 1
 
 
 class VolumeSharing(IntEnum):
-    """By how many tasks at once, and how (api/types.proto `VolumeAccessMode.Sharing`)."""
+    """The way in which tasks may share a cluster volume (api/types.proto `VolumeAccessMode.Sharing`)."""
 
     NONE = 0
     READ_ONLY = 1
@@ -68,7 +68,7 @@ class VolumeSharing(IntEnum):
 
 
 class Spec:
-    """Specs never change. Like the objects of the store, they are copied with `evolve`."""
+    """The base class of specs. They are immutable, and `evolve` returns a changed copy, as for store objects."""
 
     __slots__ = ()
 
@@ -78,17 +78,18 @@ class Spec:
 
 @dataclass(frozen=True, slots=True)
 class RestartPolicy(Spec):
-    """`condition` ANY is the default of a service without a policy; `delay` None means 5 s (api/defaults)."""
+    """A restart policy. The defaults also apply to a service that has none (api/defaults)."""
 
     condition: RestartCondition = RestartCondition.ANY
+    #: None means 5 s.
     delay: Micros | None = None
-    max_attempts: int = 0  # 0: unlimited
-    window: Micros | None = None  # None or 0: unbounded
+    max_attempts: int = 0  # 0 means unlimited
+    window: Micros | None = None  # None or 0 means unlimited
 
 
 @dataclass(frozen=True, slots=True)
 class UpdateConfig(Spec):
-    """A rolling update's (or rollback's) pace. `parallelism` 0: all at once; `monitor` None means 5 s."""
+    """The settings of a rolling update or rollback. `parallelism` 0 means no limit, and `monitor` None means 5 s."""
 
     parallelism: int = 1
     delay: Micros = 0
@@ -99,13 +100,13 @@ class UpdateConfig(Spec):
 
 
 def monitor_period(config: UpdateConfig | None) -> Micros:
-    """How long an update or rollback watches a new task for failure: the configured period, or SwarmKit's default."""
+    """Return how long an update or rollback watches a new task for failure, using SwarmKit's default if unset."""
     return DEFAULT_MONITOR if config is None or config.monitor is None else config.monitor
 
 
 @dataclass(frozen=True, slots=True)
 class GenericResource(Spec):
-    """One kind of user-defined resource: a count, or named values (`names`); never both."""
+    """A user-defined resource, which has either a `count` or a list of `names`."""
 
     kind: str
     count: int = 0
@@ -146,18 +147,18 @@ def read_platform(value: Any) -> Platform:
 
 
 def read_platforms(value: Any) -> tuple[Platform, ...]:
-    """Of an image: one, or a list of them. A swarm looks at no variant (`linux/arm64/v8`)."""
-    words = value if isinstance(value, list | tuple) else [value]
-    return tuple(read_platform(re.sub(r"/v\d+$", "", one) if isinstance(one, str) else one) for one in words)
+    """Parse an image's platform or list of platforms. Like a swarm, ignore variants, as in `linux/arm64/v8`."""
+    items = value if isinstance(value, list | tuple) else [value]
+    return tuple(read_platform(re.sub(r"/v\d+$", "", item) if isinstance(item, str) else item) for item in items)
 
 
 @dataclass(frozen=True, slots=True)
 class Placement(Spec):
-    """`constraints` as text (`node.role==manager`), `preferences` as spread descriptors (`node.labels.zone`)."""
+    """The placement rules: `constraints` such as `node.role==manager`, and `preferences` such as `node.labels.zone`."""
 
     constraints: tuple[str, ...] = ()
     preferences: tuple[str, ...] = ()
-    max_replicas: int = 0  # per node; 0: no limit
+    max_replicas: int = 0  # per node; 0 means no limit
     platforms: tuple[Platform, ...] = ()
 
 
@@ -166,7 +167,7 @@ class PortConfig(Spec):
     name: str = ""
     protocol: str = "tcp"  # tcp, udp, sctp
     target_port: int = 0
-    published_port: int = 0  # 0: the allocator picks one (ingress mode)
+    published_port: int = 0  # if 0, the allocator picks one (in ingress mode)
     publish_mode: PublishMode = PublishMode.INGRESS
 
 
@@ -178,7 +179,7 @@ class EndpointSpec(Spec):
 
 @dataclass(frozen=True, slots=True)
 class NetworkAttachmentConfig(Spec):
-    """`target` is the network's name as the user wrote it, or its id."""
+    """A service's attachment to a network. `target` is the network's id, or its name as the user wrote it."""
 
     target: str
     aliases: tuple[str, ...] = ()
@@ -187,7 +188,7 @@ class NetworkAttachmentConfig(Spec):
 
 @dataclass(frozen=True, slots=True)
 class HealthConfig(Spec):
-    """None: not given (inherit from the image). `test` ('NONE',) switches the image's check off."""
+    """A health check. Unset values are inherited from the image, and the `test` ('NONE',) disables its check."""
 
     test: tuple[str, ...] = ()
     interval: Micros | None = None
@@ -209,7 +210,7 @@ class Mount(Spec):
 
     @property
     def local_data(self) -> str:
-        """What a container may write here and only this node has: `volume data`, `/srv/db`; "" if nothing."""
+        """A label such as `volume data` or `/srv/db` if this is writable data that is local to a node, or else ""."""
         if self.read_only or not self.source or self.is_in_memory:
             return ""
         if self.type == "bind":
@@ -219,7 +220,7 @@ class Mount(Spec):
 
     @property
     def is_in_memory(self) -> bool:
-        """Is it a tmpfs, or a volume that is one?"""
+        """True for a tmpfs mount, or a volume that is backed by tmpfs."""
         return "tmpfs" in (self.type, self._file_system)
 
     @property
@@ -232,12 +233,12 @@ def _is_of_the_host(path: str) -> bool:
     return path in _WHOLE_HOST or path.startswith(_OF_THE_HOST) or path.endswith(".sock/")
 
 
-#: Paths that belong to the host itself, with all that is below them: sockets, devices, its settings and logs.
+#: Folders that never hold application data, even in subfolders: sockets, devices, settings and logs.
 _OF_THE_HOST = (
     "/var/run/", "/run/", "/dev/", "/proc/", "/sys/", "/etc/", "/lib/", "/var/log/",
     "/usr/bin/", "/usr/sbin/", "/usr/lib/", "/usr/src/", "/usr/local/bin/", "/usr/share/zoneinfo/",
 )  # fmt: skip
-#: Folders that agents mount to watch the host. A folder below one of them can hold an application's data.
+#: Folders that monitoring agents mount to watch the host. Their subfolders can hold application data.
 _WHOLE_HOST = ("/", "/usr/", "/tmp/", "/var/lib/docker/", "/var/lib/docker/volumes/", "/var/lib/docker/containers/")
 _LOCAL = ("", "local", "local-persist")
 #: File systems that the local driver mounts over the network.
@@ -246,9 +247,9 @@ _REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs")
 
 @dataclass(frozen=True, slots=True)
 class FileReference(Spec):
-    """A secret or a config that a container mounts: `name` in the cluster, `target` file, owner and mode.
+    """A secret or config that a container mounts as the file `target`. It cannot be removed while it is in use.
 
-    `id` empty: the one that has the name when the service is created; a file in use cannot be removed.
+    An empty `id` refers to the object that has this `name` when the service is created.
     """
 
     name: str
@@ -259,53 +260,50 @@ class FileReference(Spec):
     id: str = ""
 
 
-Times = tuple[Micros, Micros]  # both ends included; equal ends: always that
+Times = tuple[Micros, Micros]  # an inclusive range for a random duration; fixed if both ends are equal
 
 
 @dataclass(frozen=True, slots=True)
 class ContainerBehaviour(Spec):
-    """How the simulated container of a task behaves (`x-sim`). Assumed, not measured.
-
-    `run` None: until it is told to stop. `stop_exit`: its exit code then. `listen`: how long after its start it accepts
-    connections. `health`: how long after its start the probes of its health check succeed; None: the image has no check
-    of its own. `fail`: what fails, after its time. `on_stop` "complete": as SwarmKit's own executor of containers
-    that do nothing, which no engine keeps.
-
-    For bind mounts: only these nodes have `paths`, these nodes lack `missing`, and `shared` is one folder on all nodes.
-    """
+    """The behaviour of a task's simulated container (`x-sim`). The default durations are assumed, not measured."""
 
     pull: Times = (2_000_000, 2_000_000)
     start: Times = (500_000, 500_000)
     stop: Times = (500_000, 500_000)
+    #: None means that it runs until it is stopped.
     run: Times | None = None
     exit: int = 0
-    on_stop: str = "shutdown"  # or "complete"
-    stop_exit: int = 143  # 128 + SIGTERM
+    on_stop: str = "shutdown"  # or "complete", like SwarmKit's no-op container executor, which no engine uses
+    stop_exit: int = 143  # the exit code when it is stopped; the default is 128 + SIGTERM
+    #: The time until health probes succeed; None if the image has no health check.
     health: Times | None = None
+    #: The time until it accepts connections.
     listen: Times = (0, 0)
-    fail: str = "none"  # or "pull", "start"
-    paths: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, paths)
+    fail: str = "none"  # or "pull" or "start": the step that fails after its usual duration
+    paths: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, bind paths) that no other nodes have
+    #: (node, bind paths) that the node lacks.
     missing: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    #: Bind paths that are the same folder on all nodes.
     shared: tuple[str, ...] = ()
     needs: tuple[tuple[str, str], ...] = ()  # (full name of a service, reaction: exit, unhealthy or fail)
-    needs_timeout: Times = (1_000_000, 1_000_000)  # until it exits
-    memory: int = 0  # bytes that it really uses; 0: its reservation
-    proxy_refresh: Micros | None = None  # of its own list of tasks; 0: it has none; None: decided by its image
+    needs_timeout: Times = (1_000_000, 1_000_000)  # the time until it exits without a needed service
+    memory: int = 0  # the bytes that it really uses; 0 means its reservation
+    proxy_refresh: Micros | None = None  # the refresh period of its task list; 0 if it has none; None to infer it
     starts_on: tuple[str, ...] = ()  # the node of the first task of each slot
 
     def lacks(self, node: str, source: str) -> bool:
-        """Is there no such path on that node? What nobody says of a path is assumed: every node has it."""
+        """Return whether the node lacks this path. Paths that are not mentioned are assumed to exist on every node."""
         if is_within(source, dict(self.missing).get(node, ())):
             return True
-        known = [path for _, paths in self.paths for path in paths]
-        return is_within(source, known) and not is_within(source, dict(self.paths).get(node, ()))
+        listed = [path for _, paths in self.paths for path in paths]
+        return is_within(source, listed) and not is_within(source, dict(self.paths).get(node, ()))
 
     def shares(self, source: str) -> bool:
         return is_within(source, self.shared)
 
 
 def is_within(source: str, paths: Iterable[str]) -> bool:
-    """Is it one of the paths, or below one?"""
+    """Return whether `source` is one of the paths, or inside one of them."""
     return any(PurePosixPath(source).is_relative_to(path) for path in paths)
 
 
@@ -314,7 +312,7 @@ DEFAULT_BEHAVIOUR = ContainerBehaviour()
 
 @dataclass(frozen=True, slots=True)
 class ContainerSpec(Spec):
-    """What runs in a task. Fields the control plane never reads live in `options` under Compose's own keys."""
+    """A task's container. Settings that the control plane never reads are in `options`, under their Compose keys."""
 
     image: str
     command: tuple[str, ...] = ()
@@ -333,9 +331,9 @@ class ContainerSpec(Spec):
     init: bool | None = None
     isolation: str = ""
     options: Mapping[str, Any] = field(default_factory=dict)
-    # Physics, not software: a change of it does not make a task dirty.
+    # This is part of the simulation and not of Docker's spec, so changing it does not make a task outdated.
     behaviour: ContainerBehaviour = field(default=DEFAULT_BEHAVIOUR, compare=False, repr=False)
-    # When registry credentials were sent with it (`PullOptions`). New credentials replace no running task.
+    # The time at which registry credentials were sent (`PullOptions`). New credentials do not make a task outdated.
     credentials: Micros | None = field(default=None, compare=False, repr=False)
 
 
@@ -347,26 +345,26 @@ class Driver(Spec):
 
 @dataclass(frozen=True, slots=True)
 class NetworkAttachmentSpec(Spec):
-    """No container of the swarm's: a node's own container, `container_id`, is attached to a network (`docker run`)."""
+    """The runtime of a task that only attaches a standalone container (`docker run`) to a network."""
 
     container_id: str
 
 
 @dataclass(frozen=True, slots=True)
 class GenericRuntimeSpec(Spec):
-    """Something else than a container; `payload` is (type, content), None where it is missing."""
+    """A runtime other than containers. `payload` is (type, content), or None if it is missing."""
 
     kind: str
     payload: tuple[str, bytes] | None = None
 
 
-#: What stands in `TaskSpec.container` of a task that runs no container: see `TaskSpec.runtime`.
+#: The placeholder in `TaskSpec.container` for a task that has another `runtime`.
 NO_CONTAINER = ContainerSpec("")
 
 
 @dataclass(frozen=True, slots=True)
 class TaskSpec(Spec):
-    """`runtime`: what runs in place of a container, if not None; `container` is then `NO_CONTAINER`."""
+    """The template for a service's tasks. If `runtime` is set, `container` is `NO_CONTAINER`."""
 
     container: ContainerSpec
     resources: ResourceRequirements | None = None
@@ -442,13 +440,13 @@ class NetworkSpec(Spec):
     ingress: bool = False
     ipam: tuple[IpamConfig, ...] = ()
     enable_ipv6: bool = False
-    ipam_driver: str = ""  # "": the default one, as `default`
+    ipam_driver: str = ""  # "" is the same as `default`
     unsimulated: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
 class SecretSpec(Spec):
-    """`templating`: a node expands the data for each task before it is mounted; no manager looks into it."""
+    """A secret. With `templating`, each node expands the data for each task; the managers never interpret it."""
 
     name: str
     labels: Mapping[str, str] = field(default_factory=dict)
@@ -459,7 +457,7 @@ class SecretSpec(Spec):
 
 @dataclass(frozen=True, slots=True)
 class ConfigSpec(Spec):
-    """`templating`: as in `SecretSpec`."""
+    """A config. `templating` works as in `SecretSpec`."""
 
     name: str
     labels: Mapping[str, str] = field(default_factory=dict)
@@ -467,12 +465,12 @@ class ConfigSpec(Spec):
     templating: Driver | None = None
 
 
-Topology = Mapping[str, str]  # of a node or a volume, as a driver tells it: `region` -> `R1`, `zone` -> `Z1`
+Topology = Mapping[str, str]  # a driver's location of a node or volume, such as {"region": "R1", "zone": "Z1"}
 
 
 @dataclass(frozen=True, slots=True)
 class VolumeAccessMode(Spec):
-    """`access`: `mount` (a file system) or `block` (a device); empty where the user said neither."""
+    """A volume's access mode. `access` is `mount` (a file system), `block` (a device), or empty if unset."""
 
     scope: VolumeScope = VolumeScope.SINGLE_NODE
     sharing: VolumeSharing = VolumeSharing.NONE
@@ -481,7 +479,7 @@ class VolumeAccessMode(Spec):
 
 @dataclass(frozen=True, slots=True)
 class VolumeSecret(Spec):
-    """The secret with id `secret`, which the driver knows as `key`."""
+    """A secret for a volume's driver. `secret` is its id, and `key` is the name under which the driver gets it."""
 
     key: str
     secret: str
@@ -516,25 +514,23 @@ class VolumeSpec(Spec):
 
 @dataclass(frozen=True, slots=True)
 class RaftSpec(Spec):
-    """`raft:` of a scenario: whose rules the group follows, how its clocks run, and how it is handed over.
+    """The `raft:` section of a scenario: the Raft dialect, its timing and the cluster's initial state."""
 
-    `by_clock`: no ticks; timeouts are measured by the clock, in units of `tick`, which is then a microsecond.
-    """
-
-    rules: str = "swarmkit"  # a name of raft.dialects
+    rules: str = "swarmkit"  # a key of `raft.dialects.DIALECTS`
     tick: Micros = 1_000_000
+    #: If true, timeouts use the clock instead of ticks, and `tick` is one microsecond.
     by_clock: bool = False
-    election_tick_most: int = 0  # of a timeout's draw; 0: etcd's range, election_tick to twice that less one
+    election_tick_most: int = 0  # the longest election timeout; 0 means 2 * election_tick - 1, as in etcd
     candidate_ticks: tuple[int, int] | None = None
     backoff: bool = False
     pre_vote: bool = False
     check_quorum: bool = True
-    behind: Mapping[str, int] = field(default_factory=dict)  # how many of the last entries a member's log lacks
-    spare: tuple[str, ...] = ()  # servers that are on and no members yet
-    elected: bool = True  # False: the group starts without a leader
-    datagrams: bool = False  # each message of Raft's travels by itself, may be lost and overtake others
-    batch: bool = True  # False: one entry in each message
-    empty_probes: bool = False  # no entries for a peer until it is known where its log agrees
+    behind: Mapping[str, int] = field(default_factory=dict)  # the number of entries missing from a member's log
+    spare: tuple[str, ...] = ()  # servers that are running, but are not members yet
+    elected: bool = True  # if false, the cluster starts without a leader
+    datagrams: bool = False  # if true, Raft messages travel separately, and may be lost or reordered
+    batch: bool = True  # if false, each message has only one entry
+    empty_probes: bool = False  # if true, send no entries until the leader knows where a peer's log matches
 
 
 YEAR: Micros = 365 * 86_400_000_000
@@ -543,10 +539,10 @@ ROOT_LIFE: Micros = 20 * YEAR  # ca/certificates.go `RootCAExpiration`
 
 @dataclass(frozen=True, slots=True)
 class RootCertificate(Spec):
-    """A root certificate as state: which it is (`name`), whose key pair it certifies (`key`), and for how long.
+    """A root certificate, modelled by its `name`, the name of the `key` pair that it certifies, and its validity.
 
-    Keys are named, too: a signing key fits the certificate of the same `key`. `signed_by` is another root's name in a
-    certificate that is cross-signed; `count` is how many certificates the user's text holds.
+    A signing key matches a certificate with the same `key`. For a cross-signed certificate, `signed_by` is the other
+    root's name. `count` is the number of certificates in the text that the user supplied.
     """
 
     name: str
@@ -559,7 +555,7 @@ class RootCertificate(Spec):
 
 @dataclass(frozen=True, slots=True)
 class ExternalCa(Spec):
-    """A signer outside of the swarm. `certificate` None: for the swarm's present root."""
+    """A CA outside the swarm. It signs for `certificate`, or for the swarm's current root if that is None."""
 
     url: str
     certificate: RootCertificate | None = None
@@ -568,7 +564,7 @@ class ExternalCa(Spec):
 
 @dataclass(frozen=True, slots=True)
 class ClusterSpec(Spec):
-    """`swarm:` of a scenario; SwarmKit's defaults (manager/manager.go, manager/state/raft/raft.go)."""
+    """The `swarm:` section of a scenario. Defaults follow manager/manager.go and manager/state/raft/raft.go."""
 
     name: str = "default"
     task_history_limit: int = 5
@@ -579,13 +575,13 @@ class ClusterSpec(Spec):
     log_entries_for_slow_followers: int = 500
     keep_old_snapshots: int = 0
     node_cert_expiry: Micros = 90 * 86_400_000_000
-    default_addr_pool: tuple[str, ...] = ("10.0.0.0/8",)  # networks that ask for no subnet get theirs from here,
-    subnet_size: int = 24  # of this mask length (api/objects.proto `Cluster`)
+    default_addr_pool: tuple[str, ...] = ("10.0.0.0/8",)  # for networks that do not specify a subnet
+    subnet_size: int = 24  # the prefix length of subnets from that pool (api/objects.proto `Cluster`)
     external_cas: tuple[ExternalCa, ...] = ()
-    signing_ca_cert: RootCertificate | None = None  # the root that is wanted; None: any
+    signing_ca_cert: RootCertificate | None = None  # the desired root, or None for any
     signing_ca_key: str = ""
-    force_rotate: int = 0  # another number than at the last rotation asks for a new root
+    force_rotate: int = 0  # changing this number requests a new root
     autolock: bool = False
-    log_driver: Driver | None = None  # of tasks that name none (api/types.proto `TaskDefaults`)
+    log_driver: Driver | None = None  # for tasks that do not specify one (api/types.proto `TaskDefaults`)
     raft: RaftSpec = RaftSpec()
     unsimulated: str = field(default="", repr=False)

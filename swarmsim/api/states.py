@@ -1,7 +1,7 @@
-"""The enumerations of the control plane, with SwarmKit's own numbers (api/types.proto).
+"""Defines the enums of the control plane, with SwarmKit's numbers (api/types.proto), and the legal task transitions.
 
-Every comparison of task states in the original is numeric, so the gaps matter: REMOVE (800) sits just
-above REJECTED (768), and nothing is ever observed there, it occurs only as a desired state.
+SwarmKit compares task states numerically, so their order matters. REMOVE (800) is just above REJECTED (768), and is
+only ever a desired state.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from enum import IntEnum
 
 
 class TaskState(IntEnum):
-    """Where a task is (observed) or shall be (desired). Observed states only grow."""
+    """A task's observed or desired state. The observed state only increases."""
 
     NEW = 0
     PENDING = 64
@@ -29,7 +29,7 @@ class TaskState(IntEnum):
 
 
 class NodeState(IntEnum):
-    """What the managers believe of a node (api/types.proto NodeStatus.State)."""
+    """A node's state as seen by the managers (api/types.proto NodeStatus.State)."""
 
     UNKNOWN = 0
     DOWN = 1
@@ -38,7 +38,7 @@ class NodeState(IntEnum):
 
 
 class Availability(IntEnum):
-    """What the operator allows on a node, or with a volume (api/specs.proto NodeSpec.Availability, VolumeSpec)."""
+    """The operator's setting for whether a node or volume accepts tasks (api/specs.proto NodeSpec, VolumeSpec)."""
 
     ACTIVE = 0
     PAUSE = 1
@@ -79,21 +79,21 @@ class UpdateState(IntEnum):
 
 
 class PublishState(IntEnum):
-    """Where a cluster volume is in its life on one node (api/types.proto VolumePublishStatus.State)."""
+    """A cluster volume's state on one node (api/types.proto VolumePublishStatus.State)."""
 
     PENDING_PUBLISH = 0
     PUBLISHED = 1
-    PENDING_NODE_UNPUBLISH = 2  # its node's agent must let go of it
-    PENDING_UNPUBLISH = 3  # the driver's controller must
+    PENDING_NODE_UNPUBLISH = 2  # waiting for the node's agent to unpublish it
+    PENDING_UNPUBLISH = 3  # waiting for the driver's controller to unpublish it
 
 
 class Component(IntEnum):
-    """Who may move a task between states; the rows of the transition table."""
+    """A part of the manager that writes tasks. `TRANSITIONS` lists the state changes that each may make."""
 
     ORCHESTRATOR = 0
     ALLOCATOR = 1
     SCHEDULER = 2
-    DISPATCHER = 3  # carries the agent's reports into the store
+    DISPATCHER = 3  # writes the agents' reports to the store
     CONTROL_API = 4
     ENFORCER = 5
     REAPER = 6
@@ -102,24 +102,25 @@ class Component(IntEnum):
 _S = TaskState
 _AGENT_PATH = (_S.ASSIGNED, _S.ACCEPTED, _S.PREPARING, _S.READY, _S.STARTING, _S.RUNNING)
 
-# What the agent may report, as the store sees it: the dispatcher keeps only the last status of each 100 ms, so
-# any later state of the path may follow any earlier one (dispatcher.go, `processUpdates`).
+# The dispatcher keeps only the last reported status of each 100 ms, so in the store a task may skip any number of the
+# agent's states (dispatcher.go, `processUpdates`).
 _REPORTED = frozenset(
     (a, b) for a in _AGENT_PATH for b in (*_AGENT_PATH, _S.COMPLETE, _S.SHUTDOWN, _S.FAILED, _S.REJECTED) if b > a
 )
 
-#: Changes of observed state by component (design/tla/Tasks.tla `Transitions`, widened by what the code does).
+#: The changes of observed state that each component may make (design/tla/Tasks.tla `Transitions`, extended to match
+#: SwarmKit's code).
 TRANSITIONS: dict[Component, frozenset[tuple[TaskState, TaskState]]] = {
     Component.ORCHESTRATOR: frozenset(),
     Component.ALLOCATOR: frozenset({(_S.NEW, _S.PENDING)}),
     # The shortcut PENDING -> SHUTDOWN is for an unplaceable task of an older spec version (scheduler.go).
     Component.SCHEDULER: frozenset({(_S.PENDING, _S.ASSIGNED), (_S.PENDING, _S.SHUTDOWN)}),
-    # ORPHANED: a node DOWN for 24 h (dispatcher.go moveTasksToOrphaned).
+    # Tasks become ORPHANED when their node has been DOWN for 24 h (dispatcher.go moveTasksToOrphaned).
     Component.DISPATCHER: _REPORTED | frozenset((s, _S.ORPHANED) for s in _AGENT_PATH),
-    # ORPHANED: the node was removed (controlapi/node.go orphanNodeTasks), from any state below COMPLETE.
+    # Unfinished tasks become ORPHANED when their node is removed (controlapi/node.go orphanNodeTasks).
     Component.CONTROL_API: frozenset((s, _S.ORPHANED) for s in (_S.NEW, _S.PENDING, *_AGENT_PATH)),
-    # The constraint enforcer's transaction checks only the desired state (constraint_enforcer.go), so it also
-    # overwrites an end that was written after it chose the task. ORPHANED -> REJECTED is the only backward change.
+    # The constraint enforcer's transaction checks only the desired state (constraint_enforcer.go), so it may overwrite
+    # a final state that was written after it chose the task. ORPHANED -> REJECTED is the only decrease.
     Component.ENFORCER: frozenset((s, _S.REJECTED) for s in _S if s not in (_S.REJECTED, _S.REMOVE)),
     Component.REAPER: frozenset(),
 }

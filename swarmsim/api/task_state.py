@@ -1,7 +1,7 @@
-"""The members of `TaskState`, for code that runs at every change of a task.
+"""Provides the members of `TaskState` as module constants, for code that runs on every change of a task.
 
-Python 3.11 takes ten times as long to find `TaskState.RUNNING` as `task_state.RUNNING`, and a task's way to RUNNING has
-some 300 such comparisons. Later versions are as quick with both.
+In Python 3.11, looking up `TaskState.RUNNING` takes ten times as long as `task_state.RUNNING`, and starting one task
+takes about 300 such comparisons. In later versions, both are equally fast.
 """
 
 from typing import Final

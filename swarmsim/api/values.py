@@ -1,8 +1,8 @@
-"""Durations and ranges of them as text: DURATION and TIMES of the scenario language (docs/scenarios.md#values).
+"""Parses and formats durations, ranges of durations and sizes in scenarios (docs/scenarios.md#values).
 
-Exact to the microsecond, both ways: `parse_duration(format_duration(us)) == us`. What is wrong is a `ValueError` in the
-form of all our errors, `what is wrong; what to write`; the caller adds file, line and key. Compose's own durations are
-Go's, and live in `compose.units`.
+Durations are exact to the microsecond: `parse_duration(format_duration(us)) == us`. Invalid input raises a `ValueError`
+of the form `the mistake; how to fix it`, to which the caller adds the file, line and key. Compose files use Go's
+durations instead, which `compose.units` parses.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any
 
 Micros = int
 
-#: Units, large to small, as they may follow each other.
+#: The units of a duration, in the order in which they must appear.
 UNITS: dict[str, Micros] = {
     "d": 86_400_000_000,
     "h": 3_600_000_000,
@@ -24,7 +24,7 @@ UNITS: dict[str, Micros] = {
     "us": 1,
 }
 _ORDER = list(UNITS)
-#: From here on, days, hours and minutes read better than seconds.
+#: Durations of at least this length are formatted in days, hours and minutes instead of seconds.
 _LONG: Micros = 600_000_000
 
 _PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d)", re.ASCII)
@@ -34,7 +34,7 @@ _SPACED = re.compile(r"\s+")
 
 
 def parse_duration(text: Any) -> Micros:
-    """`250ms`, `16.5s`, `1m30s`, `90d`: numbers with units, large to small, no spaces, never a bare number."""
+    """Parse `250ms`, `16.5s`, `1m30s` or `90d`. Units are required, and go from large to small without spaces."""
     if isinstance(text, int | float) and not isinstance(text, bool):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
@@ -57,7 +57,7 @@ def _parse_text(text: str) -> Micros:
 
 
 def parse_times(text: Any) -> tuple[Micros, Micros]:
-    """TIMES: a DURATION, or `A..B`, both ends with their unit and included."""
+    """Parse a duration or an inclusive range `A..B` into (low, high). Both ends of a range need a unit."""
     if not isinstance(text, str) or ".." not in text:
         micros = parse_duration(text)
         return micros, micros
@@ -73,7 +73,7 @@ def parse_times(text: Any) -> tuple[Micros, Micros]:
 
 
 def format_duration(us: Micros) -> str:
-    """The shortest exact form: `250ms`, `16.5s`, `90s`, `1h30m`, `90d`; a minus before what is negative."""
+    """Return the shortest exact form of a duration, such as `250ms`, `16.5s`, `90s`, `1h30m` or `-90d`."""
     if us < 0:
         return "-" + format_duration(-us)
     if us == 0:
@@ -93,17 +93,17 @@ _POWERS = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4, "p": 5}
 
 
 def parse_size(value: Any) -> int:
-    """SIZE: Docker's sizes, powers of 1024 (github.com/docker/go-units `RAMInBytes`)."""
+    """Parse a size as Docker does, in powers of 1024 (github.com/docker/go-units `RAMInBytes`)."""
     if isinstance(value, int) and not isinstance(value, bool):
         raise ValueError(f"`{value}` has no unit; write {value}GiB or {value}M")
-    found = _SIZE.fullmatch(value) if isinstance(value, str) else None
-    if found is None or not (found[2] or found[3]):
+    match = _SIZE.fullmatch(value) if isinstance(value, str) else None
+    if match is None or not (match[2] or match[3]):
         raise ValueError(f"`{value}` is not a valid size; write 512M or 8GiB")
-    return int(float(found[1]) * 1024 ** _POWERS[(found[2] or "").lower()])
+    return int(float(match[1]) * 1024 ** _POWERS[(match[2] or "").lower()])
 
 
 def format_size(size: int) -> str:
-    """`512MiB`, `1.5GiB`: rounded, for reports."""
+    """Return a rounded size for reports, such as `512MiB` or `1.5GiB`."""
     power = min(max(size.bit_length() - 1, 0) // 10, 5)
     return f"{size / 1024**power:.4g}{('B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB')[power]}"
 
@@ -115,21 +115,21 @@ def _number(us: Micros, unit: Micros) -> str:
 
 
 def _why_not(text: str) -> str:
-    shown = _short(text)
+    display = _short(text)
     squeezed = _SPACED.sub("", text)
     if _NUMBER.fullmatch(text):
-        return f"`{shown}` has no unit; write {_with_unit(text)}"
+        return f"`{display}` has no unit; write {_with_unit(text)}"
     if squeezed != text and _DURATION.fullmatch(squeezed):
-        return f"`{shown}` has a space; write {_in_order(_PART.findall(squeezed))}"
+        return f"`{display}` has a space; write {_in_order(_PART.findall(squeezed))}"
     if text.startswith("-") and _DURATION.fullmatch(text[1:]):
-        return f"`{shown}` is negative; write {_short(text[1:])}"
+        return f"`{display}` is negative; write {_short(text[1:])}"
     if _DURATION.fullmatch(text.lower()):
-        return f"`{shown}`: units must be lowercase; write {_short(text.lower())}"
-    return f"`{shown}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
+        return f"`{display}`: units must be lowercase; write {_short(text.lower())}"
+    return f"`{display}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
 
 
 def _in_order(parts: list[tuple[str, str]]) -> str:
-    """The same duration with its units large to small, each once."""
+    """Format the sum of these (number, unit) parts as a valid duration."""
     total = sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
     return format_duration(round(total))
 

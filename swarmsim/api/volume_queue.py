@@ -1,7 +1,7 @@
-"""Which cluster volume is worked on next, and how long after a failure it is tried again.
+"""Decides which cluster volume is processed next, and when a failed operation is retried.
 
-SwarmKit volumequeue/queue.go, shared by the manager's side and the agent's. Asking for a volume that waits already
-moves it.
+Follows SwarmKit's volumequeue/queue.go, and is used by both managers and agents. Adding a volume that is already in the
+queue reschedules it.
 """
 
 from __future__ import annotations
@@ -20,21 +20,21 @@ MAX_RETRY: Micros = 600_000_000
 
 
 def retry_after(attempt: int) -> Micros:
-    """At once, then after 200 ms, 400 ms ... up to 10 min (`baseRetryInterval << attempt`)."""
+    """Return 0 for the first attempt, then 200 ms, 400 ms and so on, up to 10 min (`baseRetryInterval << attempt`)."""
     return min(BASE_RETRY << attempt, MAX_RETRY) if attempt else 0
 
 
 class VolumeQueue:
     def __init__(self) -> None:
-        self._waiting: dict[str, tuple[Micros, int]] = {}  # id -> (when it is due, attempt)
+        self._waiting: dict[str, tuple[Micros, int]] = {}  # id -> (due time, attempt)
 
     def enqueue(self, id: str, attempt: int, now: Micros) -> None:
-        """`attempt` counts the tries that failed."""
+        """Schedule a volume. `attempt` is the number of attempts that have failed."""
         self._waiting.pop(id, None)
         self._waiting[id] = (now + retry_after(attempt), attempt)
 
     def pop(self, now: Micros) -> tuple[str, int] | None:
-        """The volume that has been due for longest, with its attempt; the first that was asked for among equals."""
+        """Remove the most overdue volume, and return its id and attempt. Ties go to the one that was added first."""
         due = [(at, id) for id, (at, _) in self._waiting.items() if at <= now]
         if not due:
             return None
@@ -47,7 +47,7 @@ class VolumeQueue:
 
 
 class Worker(Protocol):
-    """What the work needs of its owner's outbox."""
+    """The part of an `Outbox` that `VolumeWork` needs."""
 
     now: Micros
 
@@ -57,10 +57,10 @@ class Worker(Protocol):
 
 
 class VolumeWork(VolumeQueue):
-    """A queue that is worked off, one volume at a time, as long as any is due.
+    """A queue that processes its volumes one at a time, for as long as any are due.
 
-    `handle` does what there is to do for a volume; it raises `CsiError` where that must be tried again. Call `go_on`
-    when something was enqueued, and when the timer `TIMER` rings.
+    `handle` processes one volume, and raises `CsiError` if it must be retried. Call `process_due` after adding a
+    volume, and when the timer `TIMER` fires.
     """
 
     def __init__(self, handle: Callable[[str, Any], Generator[Any, Any, None]]) -> None:

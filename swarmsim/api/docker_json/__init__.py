@@ -1,16 +1,15 @@
-"""The mapping between the JSON of the Docker Engine API and our specs and objects, for `serve` and `import`.
+"""Converts between the JSON of the Docker Engine API and our specs and objects, for `serve` and `import`.
 
-`X_spec_from_json` reads a request body as the engine does, with its defaults, and raises `InvalidJson` with its
-messages. `X_spec_to_json` and `X_to_json` write what the engine answers. Every spec that was read can be written back
-completely. The functions are pure; the caller supplies the `Clock` for timestamps and the `Directory` for IDs.
+`X_spec_from_json` reads a request body with the engine's defaults, and raises `InvalidJson` with the engine's messages.
+`X_spec_to_json` and `X_to_json` write the engine's responses. Every spec that was read can be written back without
+loss. The functions are pure; the caller supplies the `Clock` for timestamps and the `Directory` for IDs.
 
-    shapes.py       JSON as Go reads and writes it      unsimulated.py  fields that our specs do not have
-    formats.py      times, IDs, keys, certificates      directory.py    names and IDs in references
-    answers.py      the objects of a real engine, for `import`
-    swarm.py, nodes.py, services.py, templates.py, containers.py, tasks.py, networks.py, files.py
+    shapes.py       JSON as Go reads it; read this first   unsimulated.py  fields that our specs do not have
+    formats.py      times, IDs, keys, certificates         directory.py    names and IDs in references
+    responses.py    a real engine's objects, for `import`  the other files one kind of object or spec each
 
-Departures: certificates are placeholders, so a signing key is never checked against its certificate. A Raft or
-dispatcher setting that an update leaves out reads back as its default, where the engine reports zero.
+Differences from Docker: certificates are placeholders, so a signing key is never checked against its certificate. If an
+update omits a Raft or dispatcher setting, it reads back as its default, while the engine reports zero.
 """
 
 from ..ids import docker_id

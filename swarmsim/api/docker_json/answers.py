@@ -1,4 +1,7 @@
-"""The shapes of the objects that a real engine returns, as far as `swarmsim import` and `--nodes` read them."""
+"""Describes the JSON objects that a real engine returns, limited to the fields that `import` and `--nodes` read.
+
+The notation for these *shapes* is explained in `shapes.py`.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Container specs (moby daemon/cluster/convert/container.go).
+"""Converts container specs to and from the Engine API's JSON (moby daemon/cluster/convert/container.go).
 
-What `container_to_json` writes for a spec of the Compose reader is what `docker stack deploy` leaves in a real swarm.
+For a spec that was read from a Compose file, the JSON is the same as `docker stack deploy` stores in a real swarm.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ CONTAINER = {
     "OomScoreAdj": int,
 }
 
-#: Keys of `ContainerSpec.options` whose values are those of one JSON field.
+#: The keys of `ContainerSpec.options` that map directly to one JSON field.
 _OPTIONS = {
     "tty": "TTY",
     "stdin_open": "OpenStdin",
@@ -93,7 +93,7 @@ def driver_to_json(driver: Driver | None) -> Json | None:
 
 
 def container_from_json(data: Json) -> ContainerSpec:
-    """`data` has been read with the shape `CONTAINER`."""
+    """Build a spec from `data`, which must already have been normalized with `read(…, CONTAINER)`."""
     health = data.get("Healthcheck")
     return ContainerSpec(
         data.get("Image", ""),
@@ -117,7 +117,7 @@ def container_from_json(data: Json) -> ContainerSpec:
 
 
 def container_to_json(spec: ContainerSpec) -> Json:
-    """Still to be read with the shape `CONTAINER`, which removes the empty fields."""
+    """Return the JSON for a spec. The caller must normalize it with `read(…, CONTAINER)` to remove empty fields."""
     options, health = spec.options, spec.healthcheck
     credentials = options.get("credential_spec", {})
     runtime = [{"Runtime": {}, "ConfigName": credentials["config"]}] if "config" in credentials else []
@@ -138,21 +138,23 @@ def container_to_json(spec: ContainerSpec) -> Json:
         "StopGracePeriod": nanos(spec.stop_grace_period),
         "Healthcheck": None if health is None else _health_to_json(health),
         "DNSConfig": given(Nameservers=options.get("dns"), Search=options.get("dns_search")) or None,
-        "Secrets": [_reference_to_json(one, "Secret") for one in spec.secrets],
-        "Configs": [_reference_to_json(one, "Config") for one in spec.configs] + runtime,
+        "Secrets": [_reference_to_json(secret, "Secret") for secret in spec.secrets],
+        "Configs": [_reference_to_json(config, "Config") for config in spec.configs] + runtime,
         "Isolation": spec.isolation,
         "Ulimits": [{"Name": name, **limits} for name, limits in options.get("ulimits", {}).items()],
     }
 
 
 def _options_from_json(data: Json) -> Json:
-    found = {key: data.get(field) for key, field in _OPTIONS.items()}
+    options = {key: data.get(field) for key, field in _OPTIONS.items()}
     dns = data.get("DNSConfig", {})
-    found |= {"dns": dns.get("Nameservers"), "dns_search": dns.get("Search")}
-    found["ulimits"] = {one["Name"]: {"soft": one["Soft"], "hard": one["Hard"]} for one in data.get("Ulimits", ())}
+    options |= {"dns": dns.get("Nameservers"), "dns_search": dns.get("Search")}
+    options["ulimits"] = {
+        ulimit["Name"]: {"soft": ulimit["Soft"], "hard": ulimit["Hard"]} for ulimit in data.get("Ulimits", ())
+    }
     credentials = data.get("Privileges", {}).get("CredentialSpec", {})
-    found["credential_spec"] = {key.lower(): text for key, text in credentials.items() if text}
-    return {key: tuple(value) if isinstance(value, list) else value for key, value in sorted(found.items()) if value}
+    options["credential_spec"] = {key.lower(): text for key, text in credentials.items() if text}
+    return {key: tuple(value) if isinstance(value, list) else value for key, value in sorted(options.items()) if value}
 
 
 def _health_from_json(data: Json) -> HealthConfig:
@@ -212,19 +214,19 @@ def _mount_to_json(mount: Mount) -> Json:
 
 
 def _references_from_json(data: Json, kind: str) -> tuple[FileReference, ...]:
-    """A config for the runtime (a credential spec) is not a file, so it is left out."""
-    found = []
-    for one in data.get(f"{kind}s", ()):
-        if kind == "Config" and ("File" in one) == ("Runtime" in one):
-            both = "cannot specify both File and Runtime" if "File" in one else "either File or Runtime should be set"
-            raise InvalidJson(f"invalid Config: {both}")
-        if "Runtime" not in one:
-            file = one.get("File") or {"Name": "", "UID": "", "GID": "", "Mode": 0}
-            name, id = one[f"{kind}Name"], one.get(f"{kind}ID", "")
-            found.append(FileReference(name, file["Name"], file["UID"], file["GID"], file["Mode"], id))
-    return tuple(found)
+    """Parse the references to secrets or configs, skipping runtime configs (credential specs), which are not files."""
+    references = []
+    for item in data.get(f"{kind}s", ()):
+        if kind == "Config" and ("File" in item) == ("Runtime" in item):
+            error = "cannot specify both File and Runtime" if "File" in item else "either File or Runtime should be set"
+            raise InvalidJson(f"invalid Config: {error}")
+        if "Runtime" not in item:
+            file = item.get("File") or {"Name": "", "UID": "", "GID": "", "Mode": 0}
+            name, id = item[f"{kind}Name"], item.get(f"{kind}ID", "")
+            references.append(FileReference(name, file["Name"], file["UID"], file["GID"], file["Mode"], id))
+    return tuple(references)
 
 
-def _reference_to_json(one: FileReference, kind: str) -> Json:
-    file = {"Name": one.target, "UID": one.uid, "GID": one.gid, "Mode": one.mode}
-    return {"File": file, f"{kind}ID": one.id, f"{kind}Name": one.name}
+def _reference_to_json(reference: FileReference, kind: str) -> Json:
+    file = {"Name": reference.target, "UID": reference.uid, "GID": reference.gid, "Mode": reference.mode}
+    return {"File": file, f"{kind}ID": reference.id, f"{kind}Name": reference.name}

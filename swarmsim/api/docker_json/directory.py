@@ -1,4 +1,4 @@
-"""Our specs refer to networks, secrets and configs by name; Docker's JSON refers to them by ID."""
+"""Translates references to networks, secrets and configs, which are names in our specs and IDs in Docker's JSON."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from .shapes import InvalidJson, Json
 
 
 class Directory:
-    """The objects that specs may refer to at one point in time. Make a new one for each request.
+    """The objects that specs can refer to at one point in time. Create a new directory for each request.
 
-    `local` has the networks of the daemon that reads the request.
+    `local` lists the local networks of the daemon that handles the request.
     """
 
     def __init__(
@@ -32,7 +32,7 @@ class Directory:
         }
 
     def network_name(self, target: str) -> str:
-        """The name of the network with that ID, name or ID prefix (moby `populateNetworkID`)."""
+        """Return the name of the network with this ID, name or ID prefix (moby `populateNetworkID`)."""
         if target in self.networks:
             return self.networks[target].name
         if target in self._network_ids:
@@ -42,8 +42,15 @@ class Directory:
             raise InvalidJson(f"network {target} is ambiguous ({len(matches)} matches found based on ID prefix)")
         if matches:
             return matches[0].name
-        local = next((one for one in self._local if target and (one.name == target or one.id.startswith(target))), None)
-        if local is not None and local.name in ("bridge", "host"):  # the swarm has networks that stand for these
+        local = next(
+            (
+                network
+                for network in self._local
+                if target and (network.name == target or network.id.startswith(target))
+            ),
+            None,
+        )
+        if local is not None and local.name in ("bridge", "host"):  # the swarm has predefined networks for these
             return local.name
         if local is not None:
             raise EngineError(
@@ -54,11 +61,14 @@ class Directory:
         raise EngineError(f"network {target} not found", "Unknown")
 
     def with_names(self, template: Json) -> Json:
-        """A task template without IDs. The ID of a secret or config stays if it is wrong, for the manager to refuse."""
+        """Replace a task template's IDs with names.
+
+        A mismatched secret or config ID is kept, so the manager rejects it.
+        """
         return _changed(template, self.network_name, self._without_id)
 
     def with_ids(self, template: Json) -> Json:
-        """Also takes a service spec, for its deprecated `Networks`."""
+        """Add IDs to a task template, or to the deprecated `Networks` of a service spec."""
         return _changed(template, lambda name: self._network_ids.get(name, name), self._with_id)
 
     def _without_id(self, kind: str, reference: Json) -> Json:
@@ -72,13 +82,18 @@ class Directory:
         return {f"{kind}ID": self._file_ids[kind].get(reference[f"{kind}Name"], ""), **reference}
 
 
-def _changed(template: Json, network: Any, reference: Any) -> Json:
-    """A copy of the template in which each network target and each file reference has passed through a function."""
-    made = dict(template)
-    if "Networks" in made:
-        made["Networks"] = [{**one, "Target": network(one.get("Target", ""))} for one in made["Networks"]]
+def _changed(template: Json, convert_network: Any, convert_reference: Any) -> Json:
+    """Return a copy of the template with each network target and each secret or config reference converted."""
+    result = dict(template)
+    if "Networks" in result:
+        result["Networks"] = [
+            {**item, "Target": convert_network(item.get("Target", ""))} for item in result["Networks"]
+        ]
     for kind in ("Secret", "Config"):
-        container = made.get("ContainerSpec", {})
+        container = result.get("ContainerSpec", {})
         if f"{kind}s" in container:
-            made["ContainerSpec"] = {**container, f"{kind}s": [reference(kind, one) for one in container[f"{kind}s"]]}
-    return made
+            result["ContainerSpec"] = {
+                **container,
+                f"{kind}s": [convert_reference(kind, item) for item in container[f"{kind}s"]],
+            }
+    return result

@@ -1,4 +1,4 @@
-"""Secrets and configs (moby daemon/cluster/convert/secret.go and config.go)."""
+"""Converts secrets and configs to and from the Engine API's JSON (moby daemon/cluster/convert/secret.go, config.go)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def secret_spec_from_json(data: Any) -> SecretSpec:
 
 
 def secret_spec_to_json(spec: SecretSpec) -> Json:
-    """Never includes the data."""
+    """Return the JSON for a secret's spec, which never includes its data."""
     drivers = given(Driver=driver_to_json(spec.driver), Templating=driver_to_json(spec.templating))
     return {"Name": spec.name, "Labels": dict(spec.labels), **drivers}
 
@@ -36,8 +36,8 @@ def config_spec_from_json(data: Any) -> ConfigSpec:
 
 
 def config_spec_to_json(spec: ConfigSpec) -> Json:
-    rest = given(Data=to_base64(spec.data), Templating=driver_to_json(spec.templating))
-    return {"Name": spec.name, "Labels": dict(spec.labels), **rest}
+    optional = given(Data=to_base64(spec.data), Templating=driver_to_json(spec.templating))
+    return {"Name": spec.name, "Labels": dict(spec.labels), **optional}
 
 
 def config_to_json(config: Config, clock: Clock) -> Json:

@@ -1,4 +1,4 @@
-"""Docker's formats for single values: times, durations, IDs, enumerations, keys and certificates."""
+"""Converts single values to and from Docker's formats: times, durations, IDs, enums, keys and certificates."""
 
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ _SIMULATED = b"simulated root certificate "
 
 
 def format_time(unix_ns: int) -> str:
-    """RFC 3339 in UTC, with nanoseconds and without trailing zeros."""
+    """Format a time as RFC 3339 in UTC, with nanoseconds and without trailing zeros."""
     seconds, nanos = divmod(unix_ns, 10**9)
     fraction = f".{nanos:09d}".rstrip("0") if nanos else ""
     return f"{(datetime(1970, 1, 1) + timedelta(seconds=seconds)).isoformat()}{fraction}Z"
 
 
 def meta(obj: Any, clock: Clock) -> Json:
-    """The fields with which every object of the store begins."""
+    """Return the metadata fields that every store object has."""
     return {
         "ID": obj.id,
         "Version": {"Index": obj.version},
@@ -46,7 +46,7 @@ def meta(obj: Any, clock: Clock) -> Json:
 
 
 def given(**fields: Any) -> Json:
-    """The fields that are not empty."""
+    """Return a dict of the fields that are not empty, like Go's `omitempty`."""
     return {key: value for key, value in fields.items() if value}
 
 
@@ -55,22 +55,22 @@ def nanos(duration: Micros | None) -> int | None:
 
 
 def micros(duration: int | None) -> Any:
-    """Rounds away from zero, so that validation still sees that a tiny duration is positive or negative."""
+    """Convert nanoseconds to microseconds, rounding away from zero so that a tiny duration keeps its sign."""
     if duration is None:
         return None
     return duration // 1000 if duration < 0 else -(-duration // 1000)
 
 
 def word(member: IntEnum) -> str:
-    """`on-failure` for ON_FAILURE."""
+    """Return Docker's spelling of an enum member, such as `on-failure` for ON_FAILURE."""
     return member.name.lower().replace("_", "-")
 
 
 def member(kind: type[E], text: str, error: str) -> E:
-    """The member that Docker calls `text`. In `error`, `{}` is the text and `{quoted}` the text in quotes."""
-    for one in kind:
-        if word(one) == text.lower():
-            return one
+    """Return the member that Docker spells as `text`. In `error`, `{}` is the text and `{quoted}` the quoted text."""
+    for candidate in kind:
+        if word(candidate) == text.lower():
+            return candidate
     raise InvalidJson(error.format(text, quoted=json.dumps(text)))
 
 
@@ -86,7 +86,7 @@ def from_base64(text: str) -> bytes:
 
 
 def hex_id(text: str) -> str:
-    """64 hexadecimal digits that depend only on the text, as in the IDs of containers and local networks."""
+    """Return 64 hex digits that depend only on the text, for the IDs of containers and local networks."""
     return hashlib.sha256(text.encode()).hexdigest()
 
 
@@ -95,12 +95,12 @@ def container_id(task_id: str) -> str:
 
 
 def unlock_key_to_json(key: str) -> str:
-    """A real key has 43 characters. The simulator's has 25, so a checksum fills the rest."""
+    """Format an unlock key, padding the simulator's 25 characters with a checksum to the real length of 43."""
     return _KEY_PREFIX + (key + hex_id(key))[:_KEY_LENGTH] if key else ""
 
 
 def unlock_key_from_json(data: Any) -> str:
-    """The key in an unlock request, in the form that a simulated node accepts. The node refuses a wrong one."""
+    """Return the key in an unlock request, in the form that a simulated node checks. It is not verified here."""
     text: str = read(data, {"UnlockKey": str}, "UnlockRequest").get("UnlockKey", "")
     key = text.removeprefix(_KEY_PREFIX)[:25]
     if text == unlock_key_to_json(key):
@@ -110,19 +110,19 @@ def unlock_key_from_json(data: Any) -> str:
 
 
 def certificate(root: str) -> str:
-    """PEM text that stands for the root certificate of that name. It is not a real X.509 certificate."""
+    """Return a placeholder in PEM format for the root certificate with this name. It is not real X.509."""
     body = base64.encodebytes(_SIMULATED + root.encode()).decode()
     return f"-----BEGIN CERTIFICATE-----\n{body}-----END CERTIFICATE-----\n"
 
 
 def certificate_names(text: str) -> list[str]:
-    """A name for each certificate in PEM text: the root's own name if `certificate` wrote it."""
+    """Return a name for each certificate in PEM text: the root's name for a placeholder, and otherwise a hash."""
     contents = [from_base64("".join(body.split())) for body in _CERTIFICATE.findall(text)]
     return [
-        one.removeprefix(_SIMULATED).decode(errors="replace")
-        if one.startswith(_SIMULATED)
-        else f"root-{hashlib.sha256(one).hexdigest()[:25]}"
-        for one in contents
+        content.removeprefix(_SIMULATED).decode(errors="replace")
+        if content.startswith(_SIMULATED)
+        else f"root-{hashlib.sha256(content).hexdigest()[:25]}"
+        for content in contents
     ]
 
 

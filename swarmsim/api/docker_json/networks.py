@@ -1,4 +1,4 @@
-"""Networks (moby daemon/cluster/convert/network.go)."""
+"""Converts networks to and from the Engine API's JSON (moby daemon/cluster/convert/network.go)."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ NETWORK_SPEC = {
 
 
 def network_spec_from_json(data: Any) -> NetworkSpec:
-    """The spec in a create request. An empty driver stays empty: the default depends on the scope."""
+    """Parse the spec in a create request. An empty driver stays empty, because its default depends on the scope."""
     data = read(data, NETWORK_SPEC, "CreateRequest")
     if data.get("EnableIPv4"):
         del data["EnableIPv4"]  # the default
     ipam = data["IPAM"]
     pools = [
-        IpamConfig(*(one.get(key, "") for key in ("Subnet", "IPRange", "Gateway"))) for one in ipam.get("Config", ())
+        IpamConfig(*(pool.get(key, "") for key in ("Subnet", "IPRange", "Gateway"))) for pool in ipam.get("Config", ())
     ]
     for pool in pools:
         _check_subnet(pool.subnet)
@@ -90,10 +90,10 @@ def network_to_json(network: Network, clock: Clock) -> Json:
     spec = network_spec_to_json(network.spec)
     subnets = [Subnet(network.subnet, network.gateway, network.vni), *network.more_subnets] if network.subnet else []
     pools = spec["IPAM"].get("Config", [])
-    for index, one in enumerate(subnets):
-        asked = pools[index] if index < len(pools) else {}
-        pools[index : index + 1] = [{**asked, **given(Subnet=one.subnet, Gateway=one.gateway)}]
-    ids = ",".join(str(one.vni) for one in subnets if one.vni)
+    for index, subnet in enumerate(subnets):
+        requested = pools[index] if index < len(pools) else {}
+        pools[index : index + 1] = [{**requested, **given(Subnet=subnet.subnet, Gateway=subnet.gateway)}]
+    ids = ",".join(str(subnet.vni) for subnet in subnets if subnet.vni)
     return {
         "Name": network.name,
         "Id": network.id,
@@ -110,13 +110,13 @@ def network_to_json(network: Network, clock: Clock) -> Json:
 
 
 def attached_network_to_json(network: Network, clock: Clock) -> Json:
-    """The other form of a network, which appears in the attachments of a task."""
+    """Return a network in the different format that is used in a task's attachments."""
     data, spec = network_to_json(network, clock), network.spec
     pools = [
-        given(Subnet=one.get("Subnet"), Range=one.get("IPRange"), Gateway=one.get("Gateway"))
-        for one in data["IPAM"]["Config"] or ()
+        given(Subnet=pool.get("Subnet"), Range=pool.get("IPRange"), Gateway=pool.get("Gateway"))
+        for pool in data["IPAM"]["Config"] or ()
     ]
-    asked = [given(Subnet=one.subnet, Range=one.range, Gateway=one.gateway) for one in spec.ipam]
+    requested = [given(Subnet=pool.subnet, Range=pool.range, Gateway=pool.gateway) for pool in spec.ipam]
     return {
         **meta(network, clock),
         "Spec": {
@@ -125,7 +125,10 @@ def attached_network_to_json(network: Network, clock: Clock) -> Json:
             "DriverConfiguration": given(Name=spec.driver, Options=dict(spec.driver_opts)),
             **given(IPv6Enabled=spec.enable_ipv6, Internal=spec.internal),
             **given(Attachable=spec.attachable, Ingress=spec.ingress),
-            "IPAMOptions": {"Driver": {} if spec.ingress else {"Name": data["IPAM"]["Driver"]}, **given(Configs=asked)},
+            "IPAMOptions": {
+                "Driver": {} if spec.ingress else {"Name": data["IPAM"]["Driver"]},
+                **given(Configs=requested),
+            },
             "Scope": "swarm",
         },
         "DriverState": given(Name=data["Driver"], Options=data["Options"]),

@@ -1,4 +1,4 @@
-"""Nodes (moby daemon/cluster/convert/node.go)."""
+"""Converts nodes to and from the Engine API's JSON (moby daemon/cluster/convert/node.go)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _NODE_SPEC = {"Name": str, "Labels": Always(STRINGS), "Role": Always(str), "Avai
 
 
 class ManagerStatus(NamedTuple):
-    """A node's place in the Raft group. `addr` includes the port."""
+    """A manager's status as a Raft member. `addr` includes the port."""
 
     leader: bool
     reachable: bool
@@ -53,27 +53,27 @@ def node_to_json(node: Node, clock: Clock, manager: ManagerStatus | None = None)
     return data
 
 
-def _description_to_json(about: NodeDescription | None) -> Json:
-    if about is None:
+def _description_to_json(description: NodeDescription | None) -> Json:
+    if description is None:
         return {"Platform": {}, "Resources": {}, "Engine": {}, "TLSInfo": {}}
     drivers = [
         given(
-            PluginName=one.plugin,
-            NodeID=one.node_id,
-            MaxVolumesPerNode=one.max_volumes,
-            AccessibleTopology=one.topology and {"Segments": dict(one.topology)},
+            PluginName=info.plugin,
+            NodeID=info.node_id,
+            MaxVolumesPerNode=info.max_volumes,
+            AccessibleTopology=info.topology and {"Segments": dict(info.topology)},
         )
-        for one in about.csi
+        for info in description.csi
     ]
     return {
-        "Hostname": about.hostname,
-        "Platform": given(Architecture=about.platform.architecture, OS=about.platform.os),
-        "Resources": resources_to_json(about.resources),
+        "Hostname": description.hostname,
+        "Platform": given(Architecture=description.platform.architecture, OS=description.platform.os),
+        "Resources": resources_to_json(description.resources),
         "Engine": given(
-            EngineVersion=about.engine_version,
-            Labels=dict(about.engine_labels),
-            Plugins=[{"Type": kind, "Name": name} for kind, name in about.plugins],
+            EngineVersion=description.engine_version,
+            Labels=dict(description.engine_labels),
+            Plugins=[{"Type": kind, "Name": name} for kind, name in description.plugins],
         ),
-        "TLSInfo": tls_info(about.tls_issuer),
+        "TLSInfo": tls_info(description.tls_issuer),
         **given(CSIInfo=drivers),
     }

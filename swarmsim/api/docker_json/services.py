@@ -1,4 +1,4 @@
-"""Services and their specs (moby daemon/cluster/convert/service.go)."""
+"""Converts services and their specs to and from the Engine API's JSON (moby daemon/cluster/convert/service.go)."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ _DEFAULT_GRACE_PERIOD = 10_000_000
 def service_spec_from_json(
     data: Any, directory: Directory | None = None, current: ServiceSpec | None = None, images: Images | None = None
 ) -> ServiceSpec:
-    """The spec in a create or update request. The name may be empty; the manager validates the rest.
+    """Parse the spec in a create or update request. The name may be empty; the manager validates the rest.
 
     `current` is the spec that an update replaces. Its registry credentials and container behaviour carry over.
     Without a `directory`, references to networks, secrets and configs are not checked.
@@ -98,17 +98,17 @@ def service_spec_from_json(
         _update_from_json(data.get("RollbackConfig")),
         None if endpoint is None else _endpoint_from_json(endpoint),
     )
-    # The spec cannot hold fractions of a microsecond in the update settings, or where its networks were listed.
-    written, exact = _updates_to_json(spec), {key: data[key] for key in _KEPT_EXACTLY if key in data}
+    # Our spec has no place for fractions of a microsecond in the update settings, or for the deprecated `Networks`.
+    generated, exact = _updates_to_json(spec), {key: data[key] for key in _KEPT_EXACTLY if key in data}
     if deprecated:
-        written["TaskTemplate"] = {"Networks": template["Networks"]}
+        generated["TaskTemplate"] = {"Networks": template["Networks"]}
         exact |= {"TaskTemplate": {}, "Networks": template["Networks"]}
-    spec = replace(spec, unsimulated=difference(written, exact))
+    spec = replace(spec, unsimulated=difference(generated, exact))
     return _with_behaviour(spec, current, images or {})
 
 
 def service_spec_to_json(spec: ServiceSpec, directory: Directory | None = None, insert_defaults: bool = False) -> Json:
-    """Without a `directory`, networks, secrets and configs appear by name only."""
+    """Return the JSON for a spec. Without a `directory`, networks, secrets and configs appear by name only."""
     template = template_to_json(spec.task)
     data = {
         **given(Name=spec.name),
@@ -147,10 +147,10 @@ def service_to_json(
 
 
 def _keep_unchanged(task: TaskSpec, current: TaskSpec) -> TaskSpec:
-    """Keeps the parts of the current spec that the request only sends back.
+    """Return `task`, but keep each field of `current` that the client merely sent back unchanged.
 
-    A scenario can hold a value that reads back as an equivalent but unequal one, such as `isolation: default`. A client
-    that only scales the service must not make its tasks outdated because of that.
+    Some values, such as `isolation: default`, are equivalent but unequal after a round trip through JSON. That must not
+    make the tasks outdated when a client only scales the service.
     """
     if task == current:
         return task
@@ -158,23 +158,23 @@ def _keep_unchanged(task: TaskSpec, current: TaskSpec) -> TaskSpec:
         echoed = template_from_json(template_to_json(current))
     except InvalidJson:
         return task
-    same = [field.name for field in fields(task) if getattr(task, field.name) == getattr(echoed, field.name)]
-    return replace(task, **{name: getattr(current, name) for name in same})
+    unchanged = [field.name for field in fields(task) if getattr(task, field.name) == getattr(echoed, field.name)]
+    return replace(task, **{name: getattr(current, name) for name in unchanged})
 
 
 def _with_behaviour(spec: ServiceSpec, current: ServiceSpec | None, images: Images) -> ServiceSpec:
-    """Settings that came from the old image and labels are replaced by those of the new ones; the others stay."""
+    """Apply the `x-sim` settings of the new image and labels, replacing only those from the old image and labels."""
     base, credentials = DEFAULT_BEHAVIOUR, None
     try:
         if current is not None:
             base, credentials = current.task.container.behaviour, current.task.container.credentials
             base = replace(base, **{key: getattr(DEFAULT_BEHAVIOUR, key) for key in _settings(current, images)})
-        made = replace(base, **_settings(spec, images))
+        new_behaviour = replace(base, **_settings(spec, images))
     except ValueError as error:
         raise InvalidJson(str(error)) from None
-    if made.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
-        made = replace(made, run=(behaviour.JOB_RUN, behaviour.JOB_RUN))
-    container = replace(spec.task.container, behaviour=made, credentials=credentials)
+    if new_behaviour.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
+        new_behaviour = replace(new_behaviour, run=(behaviour.JOB_RUN, behaviour.JOB_RUN))
+    container = replace(spec.task.container, behaviour=new_behaviour, credentials=credentials)
     return replace(spec, task=replace(spec.task, container=container))
 
 
@@ -185,7 +185,7 @@ def _settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:
 
 
 def _insert_defaults(data: Json) -> None:
-    """SwarmKit api/defaults `InterpolateService`."""
+    """Fill in SwarmKit's defaults (api/defaults `InterpolateService`)."""
     template = data["TaskTemplate"]
     if "ContainerSpec" in template:
         template["ContainerSpec"].setdefault("StopGracePeriod", nanos(_DEFAULT_GRACE_PERIOD))
@@ -212,7 +212,7 @@ def _mode_from_json(data: Json) -> ServiceMode:
 
 
 def _signed(count: int) -> int:
-    """The manager casts counts to int64, and refuses those that turn negative."""
+    """Cast a count to int64, as the manager does before it rejects negative counts."""
     return count - 2**64 if count >= 2**63 else count
 
 
@@ -275,7 +275,7 @@ def _endpoint_to_json(spec: EndpointSpec) -> Json:
 
 
 def port_from_json(data: Json) -> PortConfig:
-    """The engine takes an unknown protocol for tcp, and an unknown mode for ingress."""
+    """Parse a port. As in the engine, an unknown protocol means tcp, and an unknown mode means ingress."""
     protocol = data["Protocol"].lower()
     return PortConfig(
         data.get("Name", ""),

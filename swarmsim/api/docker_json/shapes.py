@@ -1,13 +1,13 @@
-"""Reads JSON as Go's `encoding/json` reads it into a struct, and returns it as Go would write that struct again.
+"""Validates and normalizes JSON, as if Go's `encoding/json` had read it into a struct and written it back.
 
-A shape is one of:
+A *shape* describes the Go type. It is one of:
 
 - `str`, `bool`, `float`, `int` (64 bits), `UINT` or `UINT32`;
 - a set of the allowed strings;
 - `[shape]` for a list, `Map(shape)` for a map, and a dict of fields for a struct.
 
-Field names match in any case, null means absent, and unknown fields are ignored. In the result, fields with an empty
-value are left out (Go's `omitempty`), but a struct that was sent stays. `Pointer`, `Always` and `Required` change that.
+Field names are case-insensitive, null means absent, and unknown fields are ignored. The result omits empty fields (Go's
+`omitempty`), except for structs that were sent. `Pointer`, `Always` and `Required` change this for a field.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Map(NamedTuple):
 
 
 class Pointer(NamedTuple):
-    """A field that stays if it was sent, even with an empty value."""
+    """A field that is kept if it was sent, even with an empty value."""
 
     shape: Any
 
@@ -61,7 +61,7 @@ STRINGS = Map(str)
 
 
 class Mismatch(NamedTuple):
-    """A value that does not have its shape. `value` is None if a required field is missing."""
+    """A value that does not match its shape. `value` is None if a required field is missing."""
 
     path: KeyPath
     value: Any
@@ -69,14 +69,14 @@ class Mismatch(NamedTuple):
 
 
 class InvalidJson(EngineError):
-    """The engine refuses a request body with status 400."""
+    """The error with which the engine rejects a request body (status 400)."""
 
     def __init__(self, text: str) -> None:
         super().__init__(text, "InvalidArgument")
 
 
 def parse_body(raw: bytes) -> Any:
-    """The JSON value of a request body; an empty body is an empty object."""
+    """Parse a request body as JSON. An empty body is an empty object."""
     text = raw.decode("utf-8", "replace").strip(" \t\r\n")
     if not text:
         return {}
@@ -100,27 +100,27 @@ def _no_constant(name: str) -> None:
 
 
 def read(value: Any, shape: Any, name: str = "") -> Any:
-    """The value in its canonical form. Raises `InvalidJson`, which calls the outermost struct `name`."""
-    found, wrong = read_all(value, shape)
-    if not wrong:
-        return found
-    path, bad, expected = wrong[0]
-    where = ".".join([name, *(key[:60] for key in path if isinstance(key, str))])
-    if bad is None or isinstance(expected, set):
-        raise InvalidJson(f"invalid JSON: {where} is {'missing' if bad is None else 'not valid'}")
+    """Return the normalized value, or raise `InvalidJson`, whose message calls the outermost struct `name`."""
+    result, mismatches = read_all(value, shape)
+    if not mismatches:
+        return result
+    path, bad_value, expected = mismatches[0]
+    location = ".".join([name, *(key[:60] for key in path if isinstance(key, str))])
+    if bad_value is None or isinstance(expected, set):
+        raise InvalidJson(f"invalid JSON: {location} is {'missing' if bad_value is None else 'not valid'}")
     kind = "struct field" if path else "value"
     raise InvalidJson(
-        f"invalid JSON: json: cannot unmarshal {_kind(bad)} into Go {kind} {where} of type {_go(expected)}"
+        f"invalid JSON: json: cannot unmarshal {_kind(bad_value)} into Go {kind} {location} of type {_go(expected)}"
     )
 
 
 def read_all(value: Any, shape: Any) -> tuple[Any, list[Mismatch]]:
-    """The value in its canonical form, and every place where it does not have the shape."""
-    wrong: list[Mismatch] = []
-    return _read(value, shape, (), wrong), wrong
+    """Return the normalized value, and a list of all places where it does not match the shape."""
+    mismatches: list[Mismatch] = []
+    return _read(value, shape, (), mismatches), mismatches
 
 
-def _read(value: Any, shape: Any, path: KeyPath, wrong: list[Mismatch]) -> Any:
+def _read(value: Any, shape: Any, path: KeyPath, mismatches: list[Mismatch]) -> Any:
     shape = INT if shape is int else shape
     if value is None:
         value = _empty(shape)
@@ -130,19 +130,19 @@ def _read(value: Any, shape: Any, path: KeyPath, wrong: list[Mismatch]) -> Any:
             return value if value.isascii() else value.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
     elif isinstance(shape, dict):
         if isinstance(value, Mapping):
-            return _struct(value, shape, path, wrong)
+            return _struct(value, shape, path, mismatches)
     elif isinstance(shape, list):
         if isinstance(value, list | tuple):
-            return [_read(item, shape[0], (*path, index), wrong) for index, item in enumerate(value)]
+            return [_read(item, shape[0], (*path, index), mismatches) for index, item in enumerate(value)]
     elif isinstance(shape, Map):
         if isinstance(value, Mapping):
             return {
-                _read(str(key), str, path, wrong): _read(value[key], shape.values, (*path, key), wrong)
+                _read(str(key), str, path, mismatches): _read(value[key], shape.values, (*path, key), mismatches)
                 for key in sorted(value, key=str)
             }
     elif _is_scalar(value, shape):
         return value
-    wrong.append(Mismatch(path, value, shape))
+    mismatches.append(Mismatch(path, value, shape))
     return _empty(shape)
 
 
@@ -156,23 +156,23 @@ def _is_scalar(value: Any, shape: Any) -> bool:
     return shape is object or type(value) is shape
 
 
-def _struct(value: Mapping[Any, Any], shape: Json, path: KeyPath, wrong: list[Mismatch]) -> Json:
+def _struct(value: Mapping[Any, Any], shape: Json, path: KeyPath, mismatches: list[Mismatch]) -> Json:
     keys = {str(key).lower(): key for key, item in value.items() if item is not None}
-    found: Json = {}
+    result: Json = {}
     for name, field in shape.items():
         key = keys.get(name.lower())
         inner = field.shape if isinstance(field, Pointer | Always | Required) else field
         if isinstance(field, Always):
-            found[name] = _read(None if key is None else value[key], inner, (*path, key or name), wrong)
-            if not found[name] and field.default is not None:
-                found[name] = field.default
+            result[name] = _read(None if key is None else value[key], inner, (*path, key or name), mismatches)
+            if not result[name] and field.default is not None:
+                result[name] = field.default
         elif key is not None:
-            item = _read(value[key], inner, (*path, key), wrong)
+            item = _read(value[key], inner, (*path, key), mismatches)
             if item or inner is not field or isinstance(inner, dict):
-                found[name] = item
+                result[name] = item
         elif isinstance(field, Required):
-            wrong.append(Mismatch((*path, name), None, inner))
-    return found
+            mismatches.append(Mismatch((*path, name), None, inner))
+    return result
 
 
 def _empty(shape: Any) -> Any:

@@ -1,4 +1,4 @@
-"""The swarm object, its spec, and the requests to start and join a swarm (moby daemon/cluster/swarm.go)."""
+"""Converts the swarm object and the init and join requests to and from JSON (moby daemon/cluster/swarm.go)."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ class JoinRequest(NamedTuple):
 
 
 def swarm_spec_from_json(data: Any, current: ClusterSpec) -> ClusterSpec:
-    """The spec after an update. It replaces all settings, except those that only `docker swarm init` can set."""
+    """Return the spec after an update, which replaces all settings except those that only `swarm init` can set."""
     base = replace(
         _DEFAULTS,
         task_history_limit=0,
@@ -109,7 +109,7 @@ def swarm_to_json(cluster: Cluster, clock: Clock, tokens: bool = True) -> Json:
 
 
 def init_request_from_json(data: Any, base: ClusterSpec = _DEFAULTS) -> InitRequest:
-    """Settings that are absent or zero keep the value that they have in `base`."""
+    """Parse an init request. Settings that are absent or zero keep their values from `base`."""
     data = read(data, _INIT, "InitRequest")
     _check_addresses(data)
     port, size = data.get("DataPathPort", _DATA_PATH_PORT), data.get("SubnetSize", base.subnet_size)
@@ -134,7 +134,7 @@ def join_request_from_json(data: Any) -> JoinRequest:
 
 
 def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
-    """moby `MergeSwarmSpecToGRPC`."""
+    """Return `base` with the settings in `data` applied (moby `MergeSwarmSpecToGRPC`)."""
     if data["Name"] != "default":
         raise InvalidJson('swarm spec must be named "default"')
     ca = data["CAConfig"]
@@ -147,7 +147,7 @@ def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
         node_cert_expiry=micros(ca.get("NodeCertExpiry")) or base.node_cert_expiry,
         external_cas=tuple(map(_external_ca, ca.get("ExternalCAs", ()))),
         signing_ca_cert=root,
-        # Keys are not simulated, so any key is taken to belong to the certificate that comes with it.
+        # Keys are not simulated, so any key is assumed to match the certificate that comes with it.
         signing_ca_key=(root.key if root else "key") if "SigningCAKey" in ca else "",
         force_rotate=ca.get("ForceRotate", 0),
         autolock=data["EncryptionConfig"]["AutoLockManagers"],
@@ -155,26 +155,26 @@ def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
     )
     if spec.election_tick <= spec.heartbeat_tick:
         raise InvalidJson("election tick must be greater than heartbeat tick")
-    written = _settings(spec)
+    generated = _settings(spec)
     exact = given(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
-    kept = {
+    preserved = {
         "Labels": data["Labels"],
-        "Dispatcher": written["Spec"]["Dispatcher"] | data["Dispatcher"],
-        "CAConfig": written["Spec"]["CAConfig"] | exact,
+        "Dispatcher": generated["Spec"]["Dispatcher"] | data["Dispatcher"],
+        "CAConfig": generated["Spec"]["CAConfig"] | exact,
     }
-    stored = {"Spec": {**written["Spec"], **kept}, "DataPathPort": data_path_port}
-    return replace(spec, unsimulated=difference(written, stored))
+    stored = {"Spec": {**generated["Spec"], **preserved}, "DataPathPort": data_path_port}
+    return replace(spec, unsimulated=difference(generated, stored))
 
 
 def _settings(spec: ClusterSpec) -> Json:
-    """The fields of the swarm object to which `ClusterSpec.unsimulated` applies."""
+    """Return the swarm object's `Spec` and `DataPathPort`, which `ClusterSpec.unsimulated` applies to."""
     external = [
         {
-            "Protocol": one.protocol,
-            "URL": one.url,
-            "CACert": certificate(one.certificate.name) if one.certificate else "",
+            "Protocol": ca.protocol,
+            "URL": ca.url,
+            "CACert": certificate(ca.certificate.name) if ca.certificate else "",
         }
-        for one in spec.external_cas
+        for ca in spec.external_cas
     ]
     data = {
         "Name": spec.name,
@@ -224,7 +224,7 @@ def _check_addresses(data: Json) -> None:
 
 
 def _is_address(text: str, allow_zero: bool, allow_port: bool = True) -> bool:
-    """Is it an IP address or the usual name of an interface?"""
+    """Return whether the text is an IP address or a typical name of a network interface."""
     for host in (text, re.sub(r":\d{1,5}$", "", text) if allow_port else text):
         try:
             return allow_zero | (not ipaddress.ip_address(host.strip("[]") or "0.0.0.0").is_unspecified)

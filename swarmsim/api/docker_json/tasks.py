@@ -1,4 +1,4 @@
-"""Tasks (moby daemon/cluster/convert/task.go)."""
+"""Converts tasks to the Engine API's JSON (moby daemon/cluster/convert/task.go)."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
         del spec["Runtime"]
     attachments = [
         {
-            "Network": attached_network_to_json(directory.networks[one.network_id], clock),
-            **given(Addresses=list(one.addresses)),
+            "Network": attached_network_to_json(directory.networks[attachment.network_id], clock),
+            **given(Addresses=list(attachment.addresses)),
         }
-        for one in task.networks
-        if one.network_id in directory.networks
+        for attachment in task.networks
+        if attachment.network_id in directory.networks
     ]
     data = {
         **meta(task, clock),
@@ -34,7 +34,8 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
         "Status": _status_to_json(task, clock),
         "DesiredState": word(task.desired_state),
         **given(NetworksAttachments=attachments, GenericResources=generic_to_json(task.assigned_generic)),
-        "Volumes": [{"ID": one.id, "Source": one.source, "Target": one.target} for one in task.volumes] or None,
+        "Volumes": [{"ID": volume.id, "Source": volume.source, "Target": volume.target} for volume in task.volumes]
+        or None,
     }
     if task.job_iteration is not None:
         data["JobIteration"] = given(Index=task.job_iteration)
@@ -46,7 +47,7 @@ def process_id(task_id: str) -> int:
 
 
 def host_port(task: Task, port: PortConfig) -> int:
-    """For a port in host mode. If the spec names none, the engine takes one from Linux's ephemeral range."""
+    """Return the published port in host mode. If the spec has none, use one from Linux's ephemeral range."""
     return port.published_port or 32768 + (process_id(task.id) + port.target_port) % 28232
 
 
@@ -59,12 +60,14 @@ def _status_to_json(task: Task, clock: Clock) -> Json:
     if TaskState.READY <= status.state <= TaskState.RUNNING or status.exit_code is not None:
         id, pid = container_id(task.id), process_id(task.id) * running
         data["ContainerStatus"] = {"ContainerID": id, "PID": pid, "ExitCode": status.exit_code or 0}
-    elif status.state is TaskState.FAILED:  # its container did not start; 127 is for a command that is not found
+    elif status.state is TaskState.FAILED:  # the container did not start; 127 means "command not found"
         code = 127 if task.spec.container.behaviour.fail == "start" else 128
         data["ContainerStatus"] = {"ContainerID": container_id(task.id), "PID": 0, "ExitCode": code}
     elif status.state is TaskState.REJECTED and task.node_id:
         data["ContainerStatus"] = {"ContainerID": "", "PID": 0, "ExitCode": 0}
     ports = task.endpoint.ports if running and task.endpoint is not None else ()
-    own = [port for port in ports if port.publish_mode is PublishMode.HOST]
-    data["PortStatus"] = given(Ports=[port_to_json(port) | {"PublishedPort": host_port(task, port)} for port in own])
+    host_ports = [port for port in ports if port.publish_mode is PublishMode.HOST]
+    data["PortStatus"] = given(
+        Ports=[port_to_json(port) | {"PublishedPort": host_port(task, port)} for port in host_ports]
+    )
     return data

@@ -1,4 +1,4 @@
-"""Task specs, which Docker calls task templates (moby daemon/cluster/convert/service.go)."""
+"""Converts task specs ("task templates") to and from the Engine API's JSON (moby daemon/cluster/convert/service.go)."""
 
 from __future__ import annotations
 
@@ -60,14 +60,14 @@ TEMPLATE = {
     "Runtime": Always(str, "container"),
 }
 
-#: Clients poll, and all tasks of a service share one spec. Specs cannot be hashed, so the key is the identity; holding
-#: the spec keeps that from being reused.
+#: A cache of JSON by `id(spec)`, because clients poll and all tasks of a service share one spec. Specs are not
+#: hashable. Each value references its spec, so that the id cannot be reused.
 _written: dict[int, tuple[TaskSpec, str]] = {}
 _MAX_WRITTEN = 4096
 
 
 def template_from_json(data: Json) -> TaskSpec:
-    """`data` has been read with the shape `TEMPLATE`, and refers to networks by name."""
+    """Build a spec from `data`, which must have been normalized with `TEMPLATE` and must refer to networks by name."""
     runtime = _runtime(data)
     resources, restart, placement = (data.get(key) for key in ("Resources", "RestartPolicy", "Placement"))
     spec = TaskSpec(
@@ -77,8 +77,10 @@ def template_from_json(data: Json) -> TaskSpec:
         None if placement is None else _placement_from_json(placement),
         driver_from_json(data.get("LogDriver")),
         tuple(
-            NetworkAttachmentConfig(one.get("Target", ""), tuple(one.get("Aliases", ())), one.get("DriverOpts", {}))
-            for one in data.get("Networks", ())
+            NetworkAttachmentConfig(
+                network.get("Target", ""), tuple(network.get("Aliases", ())), network.get("DriverOpts", {})
+            )
+            for network in data.get("Networks", ())
         ),
         data["ForceUpdate"],
         runtime,
@@ -87,13 +89,13 @@ def template_from_json(data: Json) -> TaskSpec:
 
 
 def template_to_json(spec: TaskSpec) -> Json:
-    """With names in place of IDs. The caller may change the result."""
-    known = _written.get(id(spec))
-    if known is None:
+    """Return the JSON for a spec, with names instead of IDs. The caller may modify the result."""
+    cached = _written.get(id(spec))
+    if cached is None:
         if len(_written) >= _MAX_WRITTEN:
             _written.clear()
-        known = _written[id(spec)] = spec, json.dumps(_write(spec))
-    data: Json = json.loads(known[1])
+        cached = _written[id(spec)] = spec, json.dumps(_write(spec))
+    data: Json = json.loads(cached[1])
     return data
 
 
@@ -132,12 +134,12 @@ def resources_from_json(data: Json) -> Resources:
     generic: list[GenericResource] = []
     for item in data.get("GenericResources", ()):
         if "DiscreteResourceSpec" in item:
-            one = item["DiscreteResourceSpec"]
-            generic.append(GenericResource(one.get("Kind", ""), one.get("Value", 0)))
+            discrete = item["DiscreteResourceSpec"]
+            generic.append(GenericResource(discrete.get("Kind", ""), discrete.get("Value", 0)))
         elif "NamedResourceSpec" in item:
             kind, name = (item["NamedResourceSpec"].get(key, "") for key in ("Kind", "Value"))
-            before = generic.pop().names if generic and generic[-1].kind == kind and generic[-1].names else ()
-            generic.append(GenericResource(kind, names=(*before, name)))
+            earlier_names = generic.pop().names if generic and generic[-1].kind == kind and generic[-1].names else ()
+            generic.append(GenericResource(kind, names=(*earlier_names, name)))
     return Resources(data.get("NanoCPUs", 0), data.get("MemoryBytes", 0), tuple(generic), data.get("Pids", 0))
 
 
@@ -151,12 +153,12 @@ def resources_to_json(resources: Resources) -> Json:
 
 
 def generic_to_json(resources: tuple[GenericResource, ...]) -> list[Json]:
-    found: list[Json] = []
-    for one in resources:
-        found += [{"NamedResourceSpec": {"Kind": one.kind, "Value": name}} for name in one.names]
-        if not one.names:
-            found.append({"DiscreteResourceSpec": given(Kind=one.kind, Value=one.count)})
-    return found
+    items: list[Json] = []
+    for resource in resources:
+        items += [{"NamedResourceSpec": {"Kind": resource.kind, "Value": name}} for name in resource.names]
+        if not resource.names:
+            items.append({"DiscreteResourceSpec": given(Kind=resource.kind, Value=resource.count)})
+    return items
 
 
 def _requirements_from_json(data: Json) -> ResourceRequirements:
@@ -180,16 +182,22 @@ def _restart_to_json(policy: RestartPolicy) -> Json:
 def _placement_from_json(data: Json) -> Placement:
     return Placement(
         tuple(data.get("Constraints", ())),
-        tuple(one["Spread"]["SpreadDescriptor"] for one in data.get("Preferences", ()) if "Spread" in one),
+        tuple(
+            preference["Spread"]["SpreadDescriptor"]
+            for preference in data.get("Preferences", ())
+            if "Spread" in preference
+        ),
         data.get("MaxReplicas", 0),
-        tuple(Platform(one.get("OS", ""), one.get("Architecture", "")) for one in data.get("Platforms", ())),
+        tuple(
+            Platform(platform.get("OS", ""), platform.get("Architecture", "")) for platform in data.get("Platforms", ())
+        ),
     )
 
 
 def _placement_to_json(placement: Placement) -> Json:
     return {
         "Constraints": placement.constraints,
-        "Preferences": [{"Spread": {"SpreadDescriptor": one}} for one in placement.preferences],
+        "Preferences": [{"Spread": {"SpreadDescriptor": descriptor}} for descriptor in placement.preferences],
         "MaxReplicas": placement.max_replicas,
-        "Platforms": [{"Architecture": one.architecture, "OS": one.os} for one in placement.platforms],
+        "Platforms": [{"Architecture": platform.architecture, "OS": platform.os} for platform in placement.platforms],
     }

@@ -1,8 +1,8 @@
-"""Keeps the parts of a request that our specs have no field for.
+"""Preserves the parts of an Engine API request for which our specs have no field.
 
-A spec's `unsimulated` is the difference between the JSON that the engine would store and the JSON that we write for the
-spec's other fields, as the text of a JSON merge patch (RFC 7386). It is usually empty. It is compared like any other
-field, so a change in it makes tasks outdated.
+A spec's `unsimulated` field is a JSON merge patch (RFC 7386), stored as text and usually empty. It turns the JSON that
+we generate from the spec's other fields into the JSON that the engine would store. It is compared like any other field,
+so changing it makes tasks outdated.
 """
 
 from __future__ import annotations
@@ -13,22 +13,22 @@ from typing import Any
 from .shapes import Json
 
 
-def difference(written: Json, stored: Json) -> str:
-    """The patch that turns `written` into `stored`; empty if they are equal."""
-    patch = _patch(written, stored)
+def difference(generated: Json, stored: Json) -> str:
+    """Return the patch that turns `generated` into `stored`, or "" if they are equal."""
+    patch = _patch(generated, stored)
     return json.dumps(patch, sort_keys=True) if patch else ""
 
 
-def restored(written: Json, patch: str) -> Json:
-    return _apply(written, json.loads(patch)) if patch else written
+def restored(generated: Json, patch: str) -> Json:
+    return _apply(generated, json.loads(patch)) if patch else generated
 
 
 def _patch(old: Json, new: Json) -> Json:
     patch: Json = {key: None for key in old if key not in new}
     for key, value in new.items():
         if key not in old or old[key] != value:
-            both = isinstance(value, dict) and isinstance(old.get(key), dict)
-            patch[key] = _patch(old[key], value) if both else value
+            both_objects = isinstance(value, dict) and isinstance(old.get(key), dict)
+            patch[key] = _patch(old[key], value) if both_objects else value
     return patch
 
 
