@@ -1,19 +1,20 @@
-"""The allocator: addresses, ports and subnets, without which no task becomes PENDING (SwarmKit manager/allocator).
+"""The allocator: assigns subnets, addresses and ports, and moves tasks from NEW to PENDING.
 
-Second of the leader's pipeline stages (orchestrator, *allocator*, scheduler, dispatcher). `allocator` is the machine:
-one event loop over commits, with lists of what could not be allocated yet; `network` hands out subnets and
-addresses (Docker's libnetwork/cnmallocator and its default IPAM), `ports` the published ports of the routing mesh.
-Its memory is rebuilt from the store at every start, so serial counters begin anew when leadership moves.
+Follows SwarmKit's manager/allocator. It runs on the leader, after the orchestrator and before the scheduler. Read
+`allocator` first: it is the loop over commits, and retries objects that could not be allocated. `network` assigns
+subnets and addresses (Docker's libnetwork/cnmallocator and its default IPAM), and `ports` assigns the routing mesh's
+published ports. `explanation` says why a task is still waiting. All state is rebuilt from the store at startup, so the
+serial counters restart when leadership moves.
 
-Departures from the original (2026-11-24):
+The differences from SwarmKit are:
 
-* Addresses and ports remember their owner and are freed only by it. In the original an address that was freed when
-  its task ended is freed once more when the task object is deleted, even if another task has it by then.
-* A service whose new ports or addresses cannot be had keeps its old ones; the original frees them first.
-* What was booked for a task that vanishes before the commit is freed; the original leaks it until the leader changes.
-* A service that needs the ingress network while there is none waits in the unallocated list.
-* Node-local networks are not written to.
-* Within one commit the ends of tasks are booked before its other changes.
+* An address or port can be freed only by its owner. SwarmKit frees an address when its task ends, and again when the
+  task is deleted, even if another task has the address by then.
+* A service whose new ports or addresses are unavailable keeps its old ones. SwarmKit frees them first.
+* Addresses reserved for a task that is deleted before the commit are freed. SwarmKit leaks them until the next leader.
+* A service that needs the ingress network waits in the unallocated list while there is no such network.
+* Node-local networks are never updated in the store.
+* Within a commit, ended tasks are processed before other changes.
 """
 
 from .allocator import Allocator

@@ -1,9 +1,9 @@
-"""The allocator machine: gives networks, services, nodes and tasks what they need, and moves tasks NEW -> PENDING.
+"""The allocator's state machine: assigns addresses and ports, and moves tasks from NEW to PENDING.
 
-SwarmKit manager/allocator/{allocator,network}.go. One loop over commits: networks, services and nodes are allocated and
-written one by one as their changes are seen, always from the latest object in the store; tasks are gathered and written
-in one batch at the end of the commit. What cannot be allocated waits in a list, which is tried again when something was
-freed or, at a commit, more than five minutes after the last try.
+Follows SwarmKit's manager/allocator/{allocator,network}.go. For each commit, changed networks, services and nodes are
+allocated and written one at a time, using the latest object in the store. Tasks are written in one batch at the end.
+Objects that cannot be allocated are retried after something is freed, or at the first commit that comes more than five
+minutes after the last try. A `cause` is the trace event that led to a change.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ Work = Generator[Any, Any, None]
 
 
 class Booking(NamedTuple):
-    """A task with the addresses that were found for it, not yet committed."""
+    """A task with the addresses that were reserved for it, before they are committed."""
 
     task: Task
     networks: tuple[NetworkAttachment, ...]
@@ -46,25 +46,25 @@ class Booking(NamedTuple):
 
 
 class Allocator(Machine):
-    """Leader-only; its memory is rebuilt from the store at each start."""
+    """A leader-only machine, which rebuilds its state from the store at startup."""
 
     def __init__(self, node: str, store: MemoryStore) -> None:
         self.node = node
         self.store = store
         self.networks = NetworkAllocator(store)
-        self.unallocated_networks: dict[str, int] = {}  # id -> cause
+        self.unallocated_networks: dict[str, int] = {}  # ID -> causing event
         self.unallocated_services: dict[str, int] = {}
         self.unallocated_tasks: dict[str, int] = {}
-        self.reasons: dict[str, str] = {}  # id of what is unallocated -> why, in the original's words
-        self._lacking: set[tuple[str, str]] = set()  # (node, network) of missing addresses that have been reported
-        self._explained: dict[str, str] = {}  # id of a waiting task -> the reason that was told last
+        self.reasons: dict[str, str] = {}  # ID of an unallocated object -> SwarmKit's error message
+        self._lacking: set[tuple[str, str]] = set()  # the (node, network) pairs reported to have no address
+        self._explained: dict[str, str] = {}  # ID of a waiting task -> the last reason in the trace
         self._pending_tasks: dict[str, int] = {}
-        self._on_node: dict[str, tuple[str, tuple[str, ...]]] = {}  # living task -> (node, its networks)
-        self._node_networks: dict[str, dict[str, int]] = {}  # node -> network -> living tasks
-        self._freed_by: int | None = None  # cause of the latest deallocation since the last retry
+        self._on_node: dict[str, tuple[str, tuple[str, ...]]] = {}  # live task ID -> (node, its networks)
+        self._node_networks: dict[str, dict[str, int]] = {}  # node -> network -> number of live tasks
+        self._freed_by: int | None = None  # the cause of the latest deallocation since the last retry
         self._last_retry: Micros = 0
 
-    # -- stimuli --
+    # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         self.networks.rng = out.rng
         return self._init(out)
@@ -85,7 +85,7 @@ class Allocator(Machine):
         yield from self._commit_event(out)
 
     def _note(self, change: Change, todo: list[Any]) -> None:
-        """Book what needs no answer from the store; put the rest on the list."""
+        """Handle the parts of a change that need no write, and add the rest to `todo`."""
         kind, removed = type(change.new), change.kind is REMOVE
         if kind is Task:
             self._note_task(change.new, removed, change.cause, todo)
@@ -100,9 +100,9 @@ class Allocator(Machine):
 
     # -- starting --
     def _init(self, out: Outbox) -> Work:
-        """Ingress first, then book all that is allocated, then allocate what is missing (`doNetworkInit`).
+        """Allocate ingress, restore the existing allocations, then allocate everything else (`doNetworkInit`).
 
-        Objects are taken in the order of their random ids, which decides who gets the last address or port.
+        Objects are processed in the order of their random IDs, which decides which one gets the last address or port.
         """
         self._last_retry = out.now
         ingress = next((n for n in self.store.networks.values() if n.spec.ingress), None)
@@ -118,7 +118,7 @@ class Allocator(Machine):
         yield from self._commit_event(out)
 
     def _restore(self) -> None:
-        """Book what the store says is allocated: networks, nodes, services, living tasks."""
+        """Reserve the resources that the store records for networks, nodes, services and live tasks."""
         for network in self.store.networks.values():
             if network.subnet and not self.networks.is_allocated(network.id):
                 self._try_network(network)
@@ -140,22 +140,22 @@ class Allocator(Machine):
     def _network_created(self, network: Network, cause: int, out: Outbox) -> Work:
         yield from self._allocate_networks({network.id: cause}, 0, out)
 
-    def _allocate_networks(self, wanted: Mapping[str, int], trigger: int, out: Outbox) -> Work:
-        """Those that have nothing yet, written in one batch (`allocateNetworks`, `procUnallocatedNetworks`)."""
-        found = []
-        for id, cause in list(wanted.items()):
+    def _allocate_networks(self, causes: Mapping[str, int], trigger: int, out: Outbox) -> Work:
+        """Allocate networks, and write them in one batch (`allocateNetworks`, `procUnallocatedNetworks`)."""
+        to_write = []
+        for id, cause in list(causes.items()):
             allocated = self._take_up_network(id, max(cause, trigger))
             if allocated is not None:
-                found.append((allocated, max(cause, trigger)))
-        if not found:
+                to_write.append((allocated, max(cause, trigger)))
+        if not to_write:
             return
-        results = yield out.batch([self._write_network(allocated, cause) for allocated, cause in found])
-        for (allocated, _), error in zip(found, results, strict=True):
+        results = yield out.batch([self._write_network(allocated, cause) for allocated, cause in to_write])
+        for (allocated, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.deallocate(allocated.id)
 
     def _take_up_network(self, id: str, cause: int) -> Network | None:
-        """The network as it must be written, if it must."""
+        """Try to allocate a network. Return the updated network, or None if there is nothing to write."""
         current: Network | None = self.store.networks.get(id)
         if current is None or self.networks.is_allocated(id):
             return None
@@ -187,7 +187,7 @@ class Allocator(Machine):
         return change
 
     def _network_removed(self, network: Network, cause: int, out: Outbox) -> Work:
-        """Take it from the nodes that have an address on it, then free its subnet."""
+        """Detach a deleted network from the nodes that have an address on it, then free its subnet."""
         if self.networks.ingress == network.id:
             self.networks.ingress = ""
         self.unallocated_networks.pop(network.id, None)
@@ -203,23 +203,23 @@ class Allocator(Machine):
     def _service_changed(self, service: Service, cause: int, out: Outbox) -> Work:
         yield from self._allocate_services({service.id: cause}, 0, out)
 
-    def _allocate_services(self, wanted: Mapping[str, int], trigger: int, out: Outbox) -> Work:
-        """Those that lack anything, written in one batch (`allocateServices`, `procUnallocatedServices`)."""
-        found = []
-        for id, cause in list(wanted.items()):
+    def _allocate_services(self, causes: Mapping[str, int], trigger: int, out: Outbox) -> Work:
+        """Allocate services, and write them in one batch (`allocateServices`, `procUnallocatedServices`)."""
+        to_write = []
+        for id, cause in list(causes.items()):
             endpoint = self._take_up_service(id, max(cause, trigger))
             if endpoint is not None:
-                found.append((id, endpoint, max(cause, trigger)))
-        if not found:
+                to_write.append((id, endpoint, max(cause, trigger)))
+        if not to_write:
             return
-        results = yield out.batch([self._write_service(id, endpoint, cause) for id, endpoint, cause in found])
-        for (id, _, _), error in zip(found, results, strict=True):
+        results = yield out.batch([self._write_service(id, endpoint, cause) for id, endpoint, cause in to_write])
+        for (id, _, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.free_service(id)
             self._service_is_fine(id)
 
     def _take_up_service(self, id: str, cause: int) -> Endpoint | None:
-        """What must be written to the latest version of the service (`EventCreateService` and `-Update-`), if any."""
+        """Return the service's new endpoint, or None if there is none (`EventCreateService`, `EventUpdateService`)."""
         current: Service | None = self.store.services.get(id)
         if current is None:
             return None
@@ -255,7 +255,7 @@ class Allocator(Machine):
         self.reasons.pop(service_id, None)
 
     def _service_removed(self, service: Service, cause: int, out: Outbox) -> Work:
-        """Counts as something freed, also where it held nothing; so does a node's removal."""
+        """Free a deleted service's resources. Like removing a node, this triggers a retry even if it held none."""
         self.networks.free_service(service.id)
         self._freed_by = cause
         self._service_is_fine(service.id)
@@ -266,18 +266,18 @@ class Allocator(Machine):
         yield from self._allocate_nodes([node_id], cause, out)
 
     def _allocate_nodes(self, node_ids: list[str], cause: int, out: Outbox) -> Work:
-        """Written in one batch (`allocateNodes`)."""
-        found = []
+        """Allocate the nodes' addresses, and write them in one batch (`allocateNodes`)."""
+        to_write = []
         for id in node_ids:
             attachments = self._take_up_node(id, cause)
             if id in self.reasons:
                 self._explain_node(id, cause, out)
             if attachments is not None:
-                found.append((id, attachments))
-        if not found:
+                to_write.append((id, attachments))
+        if not to_write:
             return
-        results = yield out.batch([self._write_node(id, attachments, cause) for id, attachments in found])
-        for (id, _), error in zip(found, results, strict=True):
+        results = yield out.batch([self._write_node(id, attachments, cause) for id, attachments in to_write])
+        for (id, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.release(("node", id))
 
@@ -287,42 +287,42 @@ class Allocator(Machine):
         held = self.networks.held(("node", node_id))
         for network in self._node_wants(node_id) if node is not None else ():
             is_known = network in held or (node_id, network) in self._lacking
-            said = "" if is_known else explain_full(network, self.networks)
-            if node is not None and said:
+            problem = "" if is_known else explain_full(network, self.networks)
+            if node is not None and problem:
                 self._lacking.add((node_id, network))
                 out.cause = cause
-                text = f"{said}, so none is left for the node's load balancer; give the network a larger subnet"
+                text = f"{problem}, so none is left for the node's load balancer; give the network a larger subnet"
                 out.emit(NodeNotAllocated(node.hostname, network, f"{text}, such as a /22 or a /16"))
 
     def _take_up_node(self, node_id: str, cause: int) -> tuple[NetworkAttachment, ...] | None:
-        """One address on ingress and on each network of a living task of the node, for its load balancer.
+        """Give the node's load balancer an address on ingress and on each network of the node's live tasks.
 
-        Gives what must be written, if anything must.
+        Return the new attachments, or None if they are unchanged.
         """
         node: Node | None = self.store.nodes.get(node_id)
         if node is None:
             return None
-        wanted = self._node_wants(node_id)
+        needed = self._node_wants(node_id)
         owner = ("node", node_id)
-        had = [a for a in node.attachments if a.network_id in wanted]
-        known = {a.network_id for a in had}
+        existing = [a for a in node.attachments if a.network_id in needed]
+        attached = {a.network_id for a in existing}
         attachments = tuple(
             attachment
-            for candidate in (*had, *(NetworkAttachment(n) for n in wanted if n not in known))
+            for candidate in (*existing, *(NetworkAttachment(n) for n in needed if n not in attached))
             if (attachment := self._attach_node(owner, candidate)) is not None
         )
-        if self.networks.release(owner, [n for n in self.networks.held(owner) if n not in wanted]):
+        if self.networks.release(owner, [n for n in self.networks.held(owner) if n not in needed]):
             self._freed_by = cause
         return attachments if attachments != node.attachments else None
 
     def _node_wants(self, node_id: str) -> list[str]:
         ingress = self.networks.ingress
-        wanted = [ingress] if ingress else []
-        wanted += [n for n in self._node_networks.get(node_id, ()) if n != ingress]
-        return [n for n in wanted if self.networks.is_global(n)]
+        needed = [ingress] if ingress else []
+        needed += [n for n in self._node_networks.get(node_id, ()) if n != ingress]
+        return [n for n in needed if self.networks.is_global(n)]
 
     def _node_lacks(self, node_id: str) -> bool:
-        """No address was left for it, say: each event of a task there tries again (`reallocateNode`)."""
+        """Return whether the node is missing an address. Each task event on it then retries (`reallocateNode`)."""
         held = self.networks.held(("node", node_id))
         for network in (self.networks.ingress, *self._node_networks.get(node_id, ())):
             if network not in held and self.networks.is_global(network):
@@ -351,7 +351,7 @@ class Allocator(Machine):
 
     # -- tasks --
     def _note_task(self, task: Task, removed: bool, cause: int, todo: list[Any]) -> None:
-        """network.go `doTaskAlloc`, on the latest version of the task."""
+        """Track a change to a task, using the task's latest version (network.go `doTaskAlloc`)."""
         if not removed:
             latest = self.store.tasks.get(task.id)
             if latest is None:
@@ -359,8 +359,10 @@ class Allocator(Machine):
             task = latest
         if removed or task.status.state > task_state.RUNNING:
             self._forget_task(task, cause)
-            gone = self._on_node.pop(task.id, None)
-            if (gone is not None and self._leave_node(*gone)) or (task.node_id and self._node_lacks(task.node_id)):
+            placement = self._on_node.pop(task.id, None)
+            if (placement is not None and self._leave_node(*placement)) or (
+                task.node_id and self._node_lacks(task.node_id)
+            ):
                 todo.append((self._node_changed, task.node_id, cause))
             return
         if task.node_id and (self._place_on_node(task) or self._node_lacks(task.node_id)):
@@ -380,7 +382,7 @@ class Allocator(Machine):
         self._explained.pop(task.id, None)
 
     def _place_on_node(self, task: Task) -> bool:
-        """Count the living task's networks on its node; returns whether the node now needs another one."""
+        """Count a live task's networks on its node, and return whether the node needs a new network."""
         if not task.node_id or not task.networks or task.id in self._on_node:
             return False
         networks = tuple(a.network_id for a in task.networks)
@@ -393,31 +395,32 @@ class Allocator(Machine):
         return new
 
     def _leave_node(self, node_id: str, networks: tuple[str, ...]) -> bool:
+        """Undo `_add_to_node`, and return whether the node no longer needs one of the networks."""
         counts = self._node_networks.get(node_id, {})
-        last = False
+        any_unused = False
         for network in networks:
-            left = counts.pop(network, 1) - 1
-            if left:
-                counts[network] = left
+            remaining = counts.pop(network, 1) - 1
+            if remaining:
+                counts[network] = remaining
             else:
-                last = True
-        return last
+                any_unused = True
+        return any_unused
 
     def _attachments(self, task: Task, service: Service | None) -> tuple[NetworkAttachment, ...]:
-        """Ingress if the service publishes ports through it, then the spec's (`taskCreateNetworkAttachments`)."""
+        """Return the task's networks: ingress if needed, then those in its spec (`taskCreateNetworkAttachments`)."""
         if task.networks:
             return task.networks
-        out = []
+        attachments = []
         if self.networks.ingress and is_ingress_needed(service):
-            out.append(NetworkAttachment(self.networks.ingress))
+            attachments.append(NetworkAttachment(self.networks.ingress))
         for config in task.spec.networks:
             network = self.networks.find(config.target)
             if network is not None:
-                out.append(NetworkAttachment(network.id, aliases=config.aliases))
-        return tuple(out)
+                attachments.append(NetworkAttachment(network.id, aliases=config.aliases))
+        return tuple(attachments)
 
     def _try_task(self, task: Task, cause: int) -> Booking | None:
-        """network.go `allocateTask`: its service and networks must be allocated, then one address on each network."""
+        """Reserve an address on each network, if the service and networks are allocated (network.go `allocateTask`)."""
         service: Service | None = self.store.services.get(task.service_id)
         try:
             attachments = self._attachments(task, service)
@@ -440,7 +443,7 @@ class Allocator(Machine):
 
     # -- at the end of a commit --
     def _commit_event(self, out: Outbox) -> Work:
-        """Write the pending tasks; retry what waits if there is reason to (`EventCommit`)."""
+        """Allocate the pending tasks, and retry the unallocated objects if a retry is due (`EventCommit`)."""
         yield from self._allocate_tasks(self._pending_tasks, 0, out)
         if self._retry_is_due(out.now):
             trigger, self._freed_by = self._freed_by or 0, None
@@ -450,7 +453,7 @@ class Allocator(Machine):
         self._pending_tasks.clear()
 
     def _retry_is_due(self, now: Micros) -> bool:
-        """Was anything freed since the last try, or is that long ago?"""
+        """Return whether anything was freed since the last retry, or `RETRY_INTERVAL` has passed."""
         return self._freed_by is not None or now - self._last_retry > RETRY_INTERVAL
 
     def _retry(self, trigger: int, out: Outbox) -> Work:
@@ -459,56 +462,58 @@ class Allocator(Machine):
         yield from self._allocate_tasks(self.unallocated_tasks, trigger, out)
 
     def _allocate_tasks(self, waiting: dict[str, int], trigger: int, out: Outbox) -> Work:
-        """Find addresses for all that wait and write them in one batch (`procTasksNetwork`)."""
-        bookings = []
+        """Reserve addresses for the waiting tasks, and write them in one batch (`procTasksNetwork`)."""
+        allocations = []
         for task_id, cause in list(waiting.items()):
             task = self.store.tasks.get(task_id)
             if task is None:
                 del waiting[task_id]
                 continue
-            booking = self._try_task(task, max(cause, trigger))
-            if booking is not None:
-                bookings.append(booking)
+            allocation = self._try_task(task, max(cause, trigger))
+            if allocation is not None:
+                allocations.append(allocation)
             elif self._explained.get(task_id) != self.reasons[task_id]:
                 self._explain(task, max(cause, trigger), out)
-        if not bookings:
+        if not allocations:
             return
-        results = yield out.batch([self._write_task(b, out) for b in bookings])
-        for booking, error in zip(bookings, results, strict=True):
+        results = yield out.batch([self._write_task(b, out) for b in allocations])
+        for allocation, error in zip(allocations, results, strict=True):
             if error is None:
-                waiting.pop(booking.task.id, None)
-                self.reasons.pop(booking.task.id, None)
-                self._explained.pop(booking.task.id, None)
+                waiting.pop(allocation.task.id, None)
+                self.reasons.pop(allocation.task.id, None)
+                self._explained.pop(allocation.task.id, None)
             elif isinstance(error, NotExistError):
-                self._forget_task(booking.task, booking.cause)
+                self._forget_task(allocation.task, allocation.cause)
 
     def _explain(self, task: Task, cause: int, out: Outbox) -> None:
-        """Tell why it waits, once for each reason."""
+        """Record in the trace why a task is waiting, and remember the reason so that it is not repeated."""
         self._explained[task.id] = self.reasons[task.id]
         attachments = self._attachments(task, self.store.services.get(task.service_id))
         out.cause = cause
         out.emit(TaskNotAllocated(task.id, task.name, explain(task, attachments, self.networks, self.reasons)))
 
-    def _write_task(self, booking: Booking, out: Outbox) -> Callable[[Transaction], None]:
-        """Only the allocator's own fields, upon whatever the task is by now (`commitAllocatedTask`)."""
+    def _write_task(self, allocation: Booking, out: Outbox) -> Callable[[Transaction], None]:
+        """Return a change that sets the allocator's fields on the task's latest version (`commitAllocatedTask`)."""
 
         def change(tx: Transaction) -> None:
-            now: Task = _existing(tx, Task, booking.task.id)
-            status = now.status
+            current: Task = _existing(tx, Task, allocation.task.id)
+            status = current.status
             if status.state < task_state.PENDING:
                 status = status.evolve(state=task_state.PENDING, message=ALLOCATED_MESSAGE, timestamp=out.now)
-            tx.update(now.evolve(networks=booking.networks, endpoint=booking.endpoint, status=status), booking.cause)
+            tx.update(
+                current.evolve(networks=allocation.networks, endpoint=allocation.endpoint, status=status),
+                allocation.cause,
+            )
 
         return change
 
 
 def _given(network: Network) -> dict[str, Any]:
-    """The allocator's own fields."""
     return {name: getattr(network, name) for name in ("subnet", "gateway", "vni", "more_subnets")}
 
 
 def _existing(tx: Transaction, kind: type, id: str) -> Any:
-    found = tx.get(kind, id)
-    if found is None:
+    obj = tx.get(kind, id)
+    if obj is None:
         raise NotExistError
-    return found
+    return obj

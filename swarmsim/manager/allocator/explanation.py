@@ -1,4 +1,4 @@
-"""Why a task stays NEW: what it needs and does not get, told so that one can mend it. SwarmKit only logs this."""
+"""Explains why the allocator leaves a task in the state NEW, so that a user can fix it. SwarmKit only logs this."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ...api.objects import NetworkAttachment, Service, Task
 from ...store import MemoryStore
 from .network import OWNER_KINDS, AddressPool, NetworkAllocator, Owner
 
-#: So many of those who use a network are named.
+#: Up to this many users of a network are listed by name, for each kind of user.
 NAMED = 4
 
 
@@ -18,7 +18,7 @@ def explain(
     networks: NetworkAllocator,
     reasons: Mapping[str, str],
 ) -> str:
-    """`reasons`: why networks, services and tasks are not allocated, by their ids, in the original's words."""
+    """Return why a task is unallocated. `reasons` maps the IDs of unallocated objects to SwarmKit's errors."""
     store = networks.store
     for attachment in attachments:
         network = store.networks.get(attachment.network_id)
@@ -31,7 +31,7 @@ def explain(
 
 
 def explain_full(network_id: str, networks: NetworkAllocator) -> str:
-    """Who uses the addresses of a network that has none left; "" if it has some."""
+    """Return a message that lists the users of a full network, or "" if the network has a free address."""
     pools, network = networks.networks.get(network_id), networks.store.networks.get(network_id)
     if pools is None or any(pool.has_room() for pool in pools.pools):
         return ""
@@ -42,18 +42,18 @@ def explain_full(network_id: str, networks: NetworkAllocator) -> str:
 
 
 def _users(store: MemoryStore, pools: Sequence[AddressPool]) -> str:
-    """` and service echo use them`: a service has a virtual IP, a node one for its load balancer, a task its own."""
-    said = []
+    """Return the end of a sentence that lists the owners of addresses, such as ` and service echo use them`."""
+    parts = []
     for kind in OWNER_KINDS:
         count = sum(len(pool.owners_of(kind)) for pool in pools)
         if count > NAMED:
-            said.append(f"{count} {kind}s")
+            parts.append(f"{count} {kind}s")
         elif count:
             names = ", ".join(_name(store, owner) for pool in pools for owner in pool.owners_of(kind))
-            said.append(f"{kind if count == 1 else kind + 's'} {names}")
-    if not said:
+            parts.append(f"{kind if count == 1 else kind + 's'} {names}")
+    if not parts:
         return " uses it"
-    return f"{''.join(f', {one}' for one in said[:-1])} and {said[-1]} use them"
+    return f"{''.join(f', {part}' for part in parts[:-1])} and {parts[-1]} use them"
 
 
 def _name(store: MemoryStore, owner: Owner) -> str:

@@ -1,9 +1,9 @@
-"""Subnets and addresses: what each overlay network, service, task and node holds.
+"""Tracks the subnets of overlay networks, and the addresses of services, tasks and nodes.
 
-Docker's libnetwork/cnmallocator/networkallocator.go with the default IPAM.
-Pure book-keeping in memory; `allocator` decides when to ask and writes the answers to the store. Inside a subnet
-addresses are handed out serially (the next free after the last), so a freed one is not reused at once; so are VXLAN
-ids. A network with several subnets has a gateway and a VXLAN id in each, and asks one after the other for an address.
+Follows Docker's libnetwork/cnmallocator/networkallocator.go with the default IPAM. All state is in memory; `allocator`
+decides when to allocate, and writes the results to the store. Addresses and VXLAN IDs are assigned serially (the next
+free one after the last), so a freed one is not reused immediately. A network with several subnets has a gateway and a
+VXLAN ID in each, and tries the subnets in turn for an address.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from .ports import AllocationError, PortAllocator, is_ingress_needed, is_ports_a
 
 VXLAN_ID_START = 4096  # overlay driver, ovmanager.go `vxlanIDStart`
 VXLAN_ID_END = (1 << 24) - 1
-VXLAN_IDS_WANTED = "com.docker.network.driver.overlay.vxlanid_list"  # a driver option: one for each subnet
+VXLAN_IDS_WANTED = "com.docker.network.driver.overlay.vxlanid_list"  # a driver option with one ID per subnet
 
 GLOBAL_DRIVERS = ("overlay",)
 NODE_LOCAL_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "null")
@@ -35,22 +35,22 @@ IPNetwork = ipaddress.IPv4Network | ipaddress.IPv6Network
 
 
 def is_node_local(network: Network) -> bool:
-    """Such a network gets no addresses from the swarm: predefined ones, and drivers of local scope."""
+    """Return whether the network is predefined or has a local driver, so that the swarm assigns it no addresses."""
     return network.predefined or (network.spec.driver or "overlay") in NODE_LOCAL_DRIVERS
 
 
 class AddressPool:
-    """One subnet: who has which address. Network and broadcast address are never given (but for /31 and /32)."""
+    """The addresses of one subnet. The network and broadcast addresses are reserved, except in a /31 or /32."""
 
     def __init__(self, config: IpamConfig) -> None:
         try:
             self.subnet: IPNetwork = ipaddress.ip_network(config.subnet, strict=False)
-            inner = ipaddress.ip_network(config.range, strict=False) if config.range else self.subnet
+            ip_range = ipaddress.ip_network(config.range, strict=False) if config.range else self.subnet
         except ValueError as error:
             raise AllocationError(f"invalid CIDR address: {error}") from None
         self._base = int(self.subnet.network_address)
-        self._first = int(inner.network_address) - self._base
-        self._last = int(inner.broadcast_address) - self._base
+        self._first = int(ip_range.network_address) - self._base
+        self._last = int(ip_range.broadcast_address) - self._base
         self._owners: dict[int, Owner | None] = {}
         self._by_kind: dict[str, dict[int, Owner]] = {kind: {} for kind in OWNER_KINDS}
         if self.subnet.num_addresses > 2:
@@ -90,11 +90,11 @@ class AddressPool:
         return self._owners.get(self._offset(address))
 
     def owners(self) -> list[Owner]:
-        """All but the gateway, which nobody owns."""
+        """Return the owners of all addresses except the reserved ones and the gateway."""
         return [owner for owner in self._owners.values() if owner is not None]
 
     def owners_of(self, kind: str) -> Collection[Owner]:
-        """The services, tasks or nodes that have an address here."""
+        """Return the services, tasks or nodes that have an address in this subnet."""
         return self._by_kind[kind].values()
 
     def take(self, address: str, owner: Owner | None) -> None:
@@ -107,7 +107,7 @@ class AddressPool:
         return self._free > 0
 
     def take_any(self, owner: Owner | None) -> str:
-        """The next free address after the last one given, going round once (bitmap `SetAny`, serial)."""
+        """Take the next free address after the last one assigned, wrapping around (bitmap `SetAny`, serial)."""
         if not self.has_room():
             raise AllocationError(NO_IP)
         offset = self._next if self._in_range(self._next) else self._first
@@ -139,12 +139,11 @@ class AddressPools:
         self.pools = pools
 
     def _around(self, address: str) -> AddressPool:
-        """The subnet that the address lies in."""
         ip = ipaddress.ip_interface(address).ip
-        found = next((pool for pool in self.pools if ip in pool.subnet), None)
-        if found is None:
+        match = next((pool for pool in self.pools if ip in pool.subnet), None)
+        if match is None:
             raise AllocationError(NO_IP)
-        return found
+        return match
 
     def owner(self, address: str) -> Owner | None:
         return self._around(address).owner(address)
@@ -153,7 +152,7 @@ class AddressPools:
         self._around(address).take(address, owner)
 
     def take_any(self, owner: Owner, rng: Random) -> str:
-        """Of the first that has room, in the order of Go's maps: any (`allocateNetworkIPs`)."""
+        """Take an address from a random subnet that has room, which models Go's map order (`allocateNetworkIPs`)."""
         pools = self.pools if len(self.pools) == 1 else rng.sample(self.pools, len(self.pools))
         for pool in pools:
             if pool.has_room():
@@ -165,19 +164,19 @@ class AddressPools:
 
 
 class VxlanIds:
-    """Which VXLAN ids are taken, by networks of the whole swarm (ovmanager.go `vxlanIdm`)."""
+    """The VXLAN IDs in use in the whole swarm (ovmanager.go `vxlanIdm`)."""
 
     def __init__(self) -> None:
         self._owners: dict[int, str] = {}
         self._next = VXLAN_ID_START
 
-    def take(self, wanted: int, network_id: str) -> int:
-        """The one that is wanted; for 0 the next free after the last that was given so."""
-        if wanted > VXLAN_ID_END:
+    def take(self, requested: int, network_id: str) -> int:
+        """Take the requested ID or, if that is 0, the next free ID after the last one that was chosen this way."""
+        if requested > VXLAN_ID_END:
             raise AllocationError("bit does not belong to the sequence")
-        if wanted in self._owners:
+        if requested in self._owners:
             raise AllocationError("requested bit is already allocated")
-        vni = wanted or self._free()
+        vni = requested or self._free()
         self._owners[vni] = network_id
         return vni
 
@@ -195,26 +194,26 @@ class VxlanIds:
 
 
 def vxlan_ids_wanted(network: Network) -> list[int]:
-    """Those that the network's driver option names, one for each subnet."""
+    """Return the IDs listed in the network's driver option, one for each subnet."""
     text = network.spec.driver_opts.get(VXLAN_IDS_WANTED)
     if text is None:
         return []
     for part in text.split(","):
         if not re.fullmatch(r"[+-]?[0-9]+", part):
             raise AllocationError(f'invalid vxlan id value "{part}" passed')
-    return [int(part) & 0xFFFFFFFF for part in text.split(",")]  # as Go's uint32 takes it
+    return [int(part) & 0xFFFFFFFF for part in text.split(",")]  # truncated like Go's uint32
 
 
 class NetworkAllocator:
-    """What is allocated, by network and by owner. `networks[id]` is None for a node-local network."""
+    """All allocations, by network and by owner. `networks[id]` is None for a node-local network."""
 
-    rng: Random  # the machine's, from its start on
+    rng: Random  # the allocator's random stream, which is set when it starts
 
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
         self.ports = PortAllocator()
         self.networks: dict[str, AddressPools | None] = {}
-        self.ingress: str = ""  # id of the ingress network
+        self.ingress: str = ""  # the ID of the ingress network
         self._vnis = VxlanIds()
         self._held: dict[Owner, dict[str, str]] = {}  # owner -> network -> address
 
@@ -223,11 +222,11 @@ class NetworkAllocator:
         return network_id in self.networks
 
     def is_global(self, network_id: str) -> bool:
-        """Is it allocated and does it give addresses?"""
+        """Return whether the network is allocated and has addresses to assign."""
         return self.networks.get(network_id) is not None
 
     def allocate(self, network: Network) -> Network:
-        """Give the network subnets and VXLAN ids, or keep those it has (`Allocate`)."""
+        """Assign subnets and VXLAN IDs to the network, keeping any that it already has (`Allocate`)."""
         if network.id in self.networks:
             raise AllocationError(f"network {network.id} already allocated")
         driver = network.spec.driver or "overlay"
@@ -242,31 +241,33 @@ class NetworkAllocator:
         return network.evolve(subnet=first.subnet, gateway=first.gateway, vni=first.vni, more_subnets=tuple(more))
 
     def _is_installed(self, driver: str) -> bool:
-        """A plugin of the managers' engines (`resolveDriver`)."""
+        """Return whether any manager's engine has the driver as a plugin (`resolveDriver`)."""
         managers = (node for node in self.store.nodes.values() if node.role is NodeRole.MANAGER)
         return any(("Network", driver) in node.description.plugins for node in managers if node.description)
 
     def _pools(self, network: Network) -> list[AddressPool]:
-        """One for each subnet that it has or its spec names, else a piece of the default pool (`allocatePools`)."""
+        """Create a pool for each stored or specified subnet, or else for a default subnet (`allocatePools`)."""
         specs = network.spec.ipam or (IpamConfig(),)
-        has = _subnets_of(network)
+        stored = _subnets_of(network)
         swarm = self.store.cluster.spec if self.store.cluster is not None else ClusterSpec()
         pools: list[AddressPool] = []
         for i, spec in enumerate(specs):
-            subnet, gateway = (has[i].subnet, has[i].gateway) if i < len(has) else (spec.subnet, spec.gateway)
-            taken = [pool for given in self.networks.values() if given is not None for pool in given.pools] + pools
+            subnet, gateway = (stored[i].subnet, stored[i].gateway) if i < len(stored) else (spec.subnet, spec.gateway)
+            taken = [
+                pool for allocated in self.networks.values() if allocated is not None for pool in allocated.pools
+            ] + pools
             if subnet:
                 _check_overlap(subnet, taken)
             pools.append(AddressPool(IpamConfig(subnet or free_subnet(swarm, taken), spec.range, gateway)))
         return pools
 
     def _subnets(self, network: Network, pools: list[AddressPool]) -> list[Subnet]:
-        """With a VXLAN id for each: all or none (ovmanager.go `NetworkAllocate`)."""
-        wanted = [subnet.vni for subnet in _subnets_of(network)] or vxlan_ids_wanted(network)
+        """Assign a VXLAN ID to every subnet, or to none if one fails (ovmanager.go `NetworkAllocate`)."""
+        requested = [subnet.vni for subnet in _subnets_of(network)] or vxlan_ids_wanted(network)
         subnets = []
         for i, pool in enumerate(pools):
             try:
-                vni = self._vnis.take(wanted[i] if i < len(wanted) else 0, network.id)
+                vni = self._vnis.take(requested[i] if i < len(requested) else 0, network.id)
             except AllocationError as error:
                 self._vnis.free(network.id)
                 raise AllocationError(f"could not obtain vxlan id for pool {pool.subnet}: {error}") from None
@@ -281,7 +282,7 @@ class NetworkAllocator:
 
     # -- addresses --
     def request(self, owner: Owner, network_id: str, address: str = "") -> str:
-        """An address on the network for `owner`; the one asked for, or any. What it has already stays."""
+        """Give `owner` the specified address on the network. By default, it keeps its address or gets a free one."""
         pool = self.networks.get(network_id)
         if pool is None:
             raise AllocationError("could not find local network state")
@@ -298,11 +299,11 @@ class NetworkAllocator:
         return address
 
     def held(self, owner: Owner) -> dict[str, str]:
-        """Network -> address."""
+        """Return the owner's address on each network."""
         return self._held.get(owner, {})
 
     def release(self, owner: Owner, networks: Iterable[str] | None = None) -> bool:
-        """Free what `owner` holds (on these networks); returns whether there was anything."""
+        """Free the owner's addresses on these networks, or on all. Return whether any address was freed."""
         held = self._held.get(owner)
         if held is None:
             return False
@@ -318,82 +319,82 @@ class NetworkAllocator:
         return freed
 
     def attach(self, owner: Owner, attachments: Iterable[NetworkAttachment]) -> tuple[NetworkAttachment, ...]:
-        """One address on each network that gives addresses: all or none (`AllocateTask`)."""
+        """Assign an address on every network that has addresses, or on none if one fails (`AllocateTask`)."""
         before = dict(self.held(owner))
-        out = []
+        attached = []
         try:
             for attachment in attachments:
                 if self.is_global(attachment.network_id):
-                    wanted = attachment.addresses[0] if attachment.addresses else ""
-                    attachment = attachment.evolve(addresses=(self.request(owner, attachment.network_id, wanted),))
-                out.append(attachment)
+                    address = attachment.addresses[0] if attachment.addresses else ""
+                    attachment = attachment.evolve(addresses=(self.request(owner, attachment.network_id, address),))
+                attached.append(attachment)
         except AllocationError:
             self.release(owner, [n for n in self.held(owner) if n not in before])
             raise
-        return tuple(out)
+        return tuple(attached)
 
     # -- services --
     def spec_networks(self, service: Service) -> list[str]:
-        """The ids of the networks of the service's spec; targets that nobody knows as they are, local ones not."""
-        out = []
+        """Return the IDs of the service's networks, except node-local ones. Unknown targets are returned unchanged."""
+        ids = []
         for config in service.spec.task.networks:
             network = self.find(config.target)
             if network is None or not is_node_local(network):
-                out.append(config.target if network is None else network.id)
-        return list(dict.fromkeys(out))
+                ids.append(config.target if network is None else network.id)
+        return list(dict.fromkeys(ids))
 
     def find(self, target: str) -> Network | None:
-        """By id, else by name."""
-        found: Network | None = self.store.networks.get(target) or self.store.by_name(Network, target)
-        return found
+        """Find a network by ID or, failing that, by name."""
+        network: Network | None = self.store.networks.get(target) or self.store.by_name(Network, target)
+        return network
 
     def is_service_allocated(self, service: Service) -> bool:
-        """Has the stored service what its spec asks for, as far as we know? (`IsServiceAllocated`)"""
+        """Return whether the service has all the ports and addresses that its spec needs (`IsServiceAllocated`)."""
         spec, endpoint = service.spec.endpoint, service.endpoint
         networks = self.spec_networks(service)
         vips = [network for network, _ in endpoint.virtual_ips] if endpoint is not None else []
-        ours = ("service", service.id) in self._held
+        holds_addresses = ("service", service.id) in self._held
         dnsrr = spec is not None and spec.mode is ResolutionMode.DNSRR
-        if networks and not dnsrr and not (ours and set(networks) <= set(vips)):
+        if networks and not dnsrr and not (holds_addresses and set(networks) <= set(vips)):
             return False
         for network in vips:
             if network == self.ingress and is_ingress_needed(service):
-                if not ours:
+                if not holds_addresses:
                     return False
             elif network not in networks:
                 return False
-        if dnsrr and ours:
+        if dnsrr and holds_addresses:
             return False
         if (spec is not None and spec.ports) or (endpoint is not None and endpoint.ports):
             return is_ports_allocated(service) and self.ports.holds(service)
         return True
 
     def allocate_service(self, service: Service) -> Endpoint:
-        """Ports and virtual IPs for the service; on failure it keeps what it had (`AllocateService`)."""
+        """Assign ports and virtual IPs to the service. On failure it keeps its old ones (`AllocateService`)."""
         owner = ("service", service.id)
         spec = service.spec.endpoint
         if is_ingress_needed(service) and not self.ingress:
             raise AllocationError("ingress network is missing")
         if spec is None and service.endpoint is not None:
-            self.free_service(service.id)  # and it gets other addresses
+            self.free_service(service.id)  # it gets new addresses below
         before, ports_before = dict(self.held(owner)), self.ports.held(service.id)
-        ports = self.ports.allocate(service)  # first, so that a conflict costs no address
-        wanted = [] if spec is not None and spec.mode is ResolutionMode.DNSRR else self._vip_networks(service)
+        ports = self.ports.allocate(service)  # first, so that a port conflict does not use up an address
+        vip_networks = [] if spec is not None and spec.mode is ResolutionMode.DNSRR else self._vip_networks(service)
         try:
-            vips = tuple((network, self._vip(owner, network, service)) for network in wanted)
+            vips = tuple((network, self._vip(owner, network, service)) for network in vip_networks)
         except AllocationError:
             self.ports.put_back(service.id, ports_before)
             self.release(owner, [n for n in self.held(owner) if n not in before])
             raise
-        self.release(owner, [n for n in self.held(owner) if n not in wanted])
+        self.release(owner, [n for n in self.held(owner) if n not in vip_networks])
         return Endpoint(spec or EndpointSpec(), ports, vips)
 
     def _vip_networks(self, service: Service) -> list[str]:
-        """Those that have a virtual IP already, then ingress, then the new ones."""
-        wanted = [self.ingress] if is_ingress_needed(service) else []
-        wanted += self.spec_networks(service)
-        had = [n for n, _ in service.endpoint.virtual_ips] if service.endpoint is not None else []
-        return list(dict.fromkeys([n for n in had if n in wanted] + wanted))
+        """Return the networks that need a virtual IP: those that already have one, then ingress, then new ones."""
+        needed = [self.ingress] if is_ingress_needed(service) else []
+        needed += self.spec_networks(service)
+        existing = [n for n, _ in service.endpoint.virtual_ips] if service.endpoint is not None else []
+        return list(dict.fromkeys([n for n in existing if n in needed] + needed))
 
     def _vip(self, owner: Owner, network_id: str, service: Service) -> str:
         if not self.is_allocated(network_id):
@@ -405,20 +406,20 @@ class NetworkAllocator:
             if address and pool is not None and pool.owner(address) in (None, owner):
                 return self.request(owner, network_id, address)
         except AllocationError:
-            pass  # not an address of this subnet any more
+            pass  # the stored address is no longer in the subnet
         try:
             return self.request(owner, network_id)
         except AllocationError as error:
             raise AllocationError(NO_VIP if str(error) == NO_IP else str(error)) from None
 
     def restore_service(self, service: Service) -> None:
-        """Book the addresses and ports that the store says the service has."""
+        """Reserve the service's addresses and ports as recorded in the store."""
         for network_id, address in service.endpoint.virtual_ips if service.endpoint is not None else ():
             self.restore_address(("service", service.id), network_id, address)
         self.ports.restore(service)
 
     def restore_address(self, owner: Owner, network_id: str, address: str) -> None:
-        """Book an address found in the store; one that somebody else has is left to them."""
+        """Reserve an address that is recorded in the store, unless another owner already has it."""
         if not address or not self.is_global(network_id):
             return
         try:
@@ -433,7 +434,7 @@ class NetworkAllocator:
 
 
 def _subnets_of(network: Network) -> list[Subnet]:
-    """Those that the store says it has."""
+    """Return the network's subnets as recorded in the store."""
     if not network.subnet:
         return []
     return [Subnet(network.subnet, network.gateway, network.vni), *network.more_subnets]
@@ -449,7 +450,7 @@ def _check_overlap(subnet: str, taken: list[AddressPool]) -> None:
 
 
 def free_subnet(spec: ClusterSpec, taken: Iterable[AddressPool] = ()) -> str:
-    """The first free piece of the swarm's default address pools; the ingress network gets the very first."""
+    """Return the first free subnet in the swarm's default address pools. Ingress gets the very first one."""
     size = 1 << (32 - spec.subnet_size)
     used = sorted(
         (int(p.subnet.network_address), int(p.subnet.broadcast_address)) for p in taken if p.subnet.version == 4

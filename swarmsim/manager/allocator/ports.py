@@ -1,7 +1,7 @@
-"""Published ports of the routing mesh: one space of numbers for each protocol, for the whole cluster.
+"""Allocates the routing mesh's published ports, from one cluster-wide range of numbers for each protocol.
 
-SwarmKit manager/allocator/portallocator.go. Only ingress-mode ports are allocated; host-mode ports are copied as they
-are, and clashes are the scheduler's business.
+Follows SwarmKit's manager/allocator/portallocator.go. Only ingress-mode ports are allocated. Host-mode ports are copied
+unchanged, and the scheduler prevents conflicts between them.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ DYNAMIC_PORT_START = 30000  # portallocator.go `dynamicPortStart`
 DYNAMIC_PORT_END = 32767
 MAX_PORT = 65535  # `masterPortEnd`
 
-PortKey = tuple[str, str, int, PublishMode]  # everything of a port but its published number
+PortKey = tuple[str, str, int, PublishMode]  # a port's fields, except for its published number
 Taken = tuple[str, int]  # (protocol, published port)
 
 
 class AllocationError(Exception):
-    """Nothing is free, or what was asked for is not: the message is the original's."""
+    """The requested resource is taken, or none is free. The message is SwarmKit's."""
 
 
 class PortSpace:
-    """The numbers of one protocol. Dynamic ports are handed out serially: the next free after the last."""
+    """The port numbers of one protocol. A dynamic port gets the next free number after the last one assigned."""
 
     def __init__(self) -> None:
         self.owners: dict[int, str] = {}
@@ -55,14 +55,14 @@ class PortSpace:
 
 
 class PortAllocator:
-    """All protocols' spaces, and which service holds what."""
+    """The port spaces of all protocols, and the ports that each service holds."""
 
     def __init__(self) -> None:
         self._spaces = {protocol: PortSpace() for protocol in ("tcp", "udp", "sctp")}
         self._held: dict[str, list[Taken]] = {}
 
     def allocate(self, service: Service) -> tuple[PortConfig, ...]:
-        """The service's ports with their numbers, replacing those it held (`serviceAllocatePorts`)."""
+        """Replace the service's ports, and return them with their numbers (`serviceAllocatePorts`)."""
         if service.spec.endpoint is None:
             self.free(service.id)
             return ()
@@ -100,12 +100,12 @@ class PortAllocator:
         return {(protocol, n): id for protocol, space in self._spaces.items() for n, id in space.owners.items()}
 
     def put_back(self, service_id: str, before: Iterable[Taken]) -> None:
-        """The service keeps what it held before; what it has got since is free."""
+        """Give the service its earlier ports again, and free any that it has acquired since."""
         self.free(service_id)
         self._take_back(service_id, before)
 
     def restore(self, service: Service) -> None:
-        """Book what the store says the service holds; the first in the store wins a number."""
+        """Reserve the service's ports as recorded in the store. If two services have a number, the first one wins."""
         for port in service.endpoint.ports if service.endpoint is not None else ():
             if port.publish_mode is PublishMode.INGRESS and port.published_port:
                 space = self._spaces[port.protocol]
@@ -113,7 +113,7 @@ class PortAllocator:
                     self._take_back(service.id, [(port.protocol, port.published_port)])
 
     def holds(self, service: Service) -> bool:
-        """Are all ingress ports of the service's endpoint booked for it?"""
+        """Return whether all ingress ports of the service's endpoint are reserved for it."""
         assert service.endpoint is not None
         return all(
             self._spaces[p.protocol].owner(p.published_port) == service.id
@@ -122,7 +122,7 @@ class PortAllocator:
         )
 
     def free(self, service_id: str) -> bool:
-        """Free all that the service holds; returns whether there was anything."""
+        """Free all of the service's ports, and return whether it had any."""
         held = self._held.pop(service_id, [])
         for protocol, number in held:
             self._spaces[protocol].free(number)
@@ -141,15 +141,15 @@ class _Allocated:
     """The ports of an endpoint, to be matched one by one with those of a spec (`allocatedPorts`)."""
 
     def __init__(self, ports: Iterable[PortConfig], mode: PublishMode) -> None:
-        self._ports: dict[PortKey, list[PortConfig]] = {}  # equal ones count one by one
+        self._ports: dict[PortKey, list[PortConfig]] = {}  # duplicates are matched separately
         for port in ports:
             if port.publish_mode is mode:
                 self._ports.setdefault(_key(port), []).append(port)
 
-    def match(self, wanted: PortConfig) -> PortConfig | None:
-        """Take out the port of that number; for an unspecified number, any port that has one (`delState`)."""
-        ports = self._ports.get(_key(wanted), [])
-        number = wanted.published_port
+    def match(self, requested: PortConfig) -> PortConfig | None:
+        """Remove and return the port with the requested number, or any numbered port if that is 0 (`delState`)."""
+        ports = self._ports.get(_key(requested), [])
+        number = requested.published_port
         for i, port in enumerate(ports):
             if port.published_port == number if number else port.published_port:
                 return ports.pop(i)
@@ -161,26 +161,26 @@ def _is_dynamic(port: PortConfig) -> bool:
 
 
 def reconcile(service: Service) -> list[PortConfig]:
-    """What to allocate: user-defined numbers first, dynamic ports keep theirs (`reconcilePortConfigs`).
+    """Return the ports to allocate: fixed ones first, then dynamic ones with their current numbers.
 
-    If the number of ports changed, everything is taken from the spec and dynamic ports move.
+    Follows `reconcilePortConfigs`. If the number of ports changed, the spec's ports are used, so dynamic ports move.
     """
     assert service.spec.endpoint is not None
-    wanted, endpoint = service.spec.endpoint.ports, service.endpoint
-    if endpoint is None or len(wanted) != len(endpoint.ports):
-        return list(wanted)
+    requested, endpoint = service.spec.endpoint.ports, service.endpoint
+    if endpoint is None or len(requested) != len(endpoint.ports):
+        return list(requested)
     allocated = _Allocated(endpoint.ports, PublishMode.INGRESS)
-    out = []
-    for port in wanted:
+    ports = []
+    for port in requested:
         if not _is_dynamic(port):
             allocated.match(port)
-            out.append(port)
-    out += [allocated.match(port) or port for port in wanted if _is_dynamic(port)]
-    return out
+            ports.append(port)
+    ports += [allocated.match(port) or port for port in requested if _is_dynamic(port)]
+    return ports
 
 
 def is_ports_allocated(service: Service) -> bool:
-    """Does the endpoint have what the spec asks for? (`isPortsAllocated`)"""
+    """Return whether the service's endpoint has the ports that its spec requests (`isPortsAllocated`)."""
     spec, endpoint = service.spec.endpoint, service.endpoint
     if spec is None or endpoint is None:
         return spec is None and endpoint is None
@@ -196,7 +196,7 @@ def is_ports_allocated(service: Service) -> bool:
 
 
 def host_publish_ports_need_update(service: Service) -> bool:
-    """Is a host-mode port with a number missing from the endpoint? (`hostPublishPortsNeedUpdate`)"""
+    """Return whether the endpoint lacks a numbered host-mode port of the spec (`hostPublishPortsNeedUpdate`)."""
     if service.spec.endpoint is None:
         return False
     host = _Allocated(service.endpoint.ports if service.endpoint is not None else (), PublishMode.HOST)
@@ -207,7 +207,7 @@ def host_publish_ports_need_update(service: Service) -> bool:
 
 
 def update_ports_in_host_publish_mode(service: Service) -> Endpoint:
-    """The endpoint with its host-mode ports taken from the spec (`updatePortsInHostPublishMode`)."""
+    """Return the endpoint with its host-mode ports taken from the spec (`updatePortsInHostPublishMode`)."""
     spec = service.spec.endpoint or EndpointSpec()
     endpoint = service.endpoint or Endpoint(spec)
     kept = tuple(p for p in endpoint.ports if p.publish_mode is not PublishMode.HOST)
@@ -216,7 +216,7 @@ def update_ports_in_host_publish_mode(service: Service) -> Endpoint:
 
 
 def is_ingress_needed(service: Service | None) -> bool:
-    """Does the service publish a port through the routing mesh? (network.go `IsIngressNetworkNeeded`)"""
+    """Return whether the service publishes a port on the routing mesh (network.go `IsIngressNetworkNeeded`)."""
     if service is None or service.spec.endpoint is None:
         return False
     return any(p.publish_mode is PublishMode.INGRESS for p in service.spec.endpoint.ports)

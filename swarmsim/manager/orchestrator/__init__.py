@@ -1,45 +1,39 @@
-"""The orchestrators: which tasks there shall be (SwarmKit manager/orchestrator).
+"""The orchestrators, which decide which tasks should exist. Follows SwarmKit's manager/orchestrator.
 
-First of the leader's pipeline stages (*orchestrator*, allocator, scheduler, dispatcher). An orchestrator compares what
-services want with the tasks that exist, and writes what is missing or too many: it creates tasks and moves their
-*desired* state; the observed state belongs to others. Six machines, all leader-only:
+An orchestrator compares services with their tasks. It creates tasks and changes their *desired* state, and the
+allocator, scheduler and dispatcher then act on them. Read `replicated` first, then `restart` and `update`. Six machines
+run on the leader:
 
-    replicated            services with so many replicas
+    replicated            services with a number of replicas
     global_service        services with one task on each node
-    job                   both kinds of jobs (`tally`: what a reconcile of a replicated job counts)
-    task_reaper           deletes what is to be removed and has stopped, and old history
-    constraint_enforcer   evicts tasks that their node no longer suits
-    volume_enforcer       evicts tasks from a cluster volume that is drained
+    job                   replicated and global jobs; `job_progress` counts a replicated job's tasks
+    task_reaper           deletes removed tasks once they have stopped, and old task history
+    constraint_enforcer   evicts tasks from a node that no longer meets their requirements
+    volume_enforcer       evicts tasks that use a drained cluster volume
 
-What the first three share:
+The two enforcers share the base class in `enforcer`. The first three machines share these modules:
 
-    event_loop            their loop over commits, with the supervisors beside
-    restart               the restart supervisor: whether a dead task gets a successor, and when that may start
-    update                the update supervisor: rolling updates and rollbacks
-    task_init             what a new leader repairs first
-    task, slot            making a task; is it outdated? which slots survive a scale-down
-    waiting               how a handler waits for something within its machine
+    event_loop            the loop over commits; `custom` extends it for users' orchestrators
+    restart               decides whether a dead task is replaced, and when the replacement starts
+    update                rolling updates and rollbacks
+    task_init             the repairs that a new leader makes at startup
+    task, slot            creating tasks, finding outdated ones, and choosing the slots that survive a scale-down
+    signals               lets a handler wait for another handler of the same machine
 
-What the last two share is in `enforcer`.
+Where SwarmKit depends on Go's map order or on random IDs, the order is drawn from the machine's random stream. This
+applies to nodes, services, the slots of an update and the restarts in a commit. Where the store's order decides which
+task keeps or gets a place, tasks are sorted by ID, as in SwarmKit. The differences from SwarmKit are:
 
-Read `replicated` first, then `restart`, then `update`.
-
-What the original leaves to Go's map order or to random ids is drawn from the machine's own stream: the order of slots
-in an update, of nodes, of services and of restarts within a commit. Where the order of the store decides who keeps or
-gets a place, tasks are sorted by their ids, as they are there.
-
-Departures from the original (2026-11-24):
-
-* Ties of a scale-down keep their order beyond twelve slots too (`slot.survivors_first`).
-* In a global service's reconcile of one node each service is asked with its own update status (`global_service`).
-* Three races of goroutines have a fixed end, the one that the original's have nearly always: a failure is seen before
-  the worker takes its next slot (`update`); the failed task is restarted before the service is rolled back, unless
-  the loop is busy, so the successor is of the new spec and the rollback replaces it at once (`event_loop`); and an
-  updater is gone before the reconcile that its last write leads to.
-* A fourth race ends as it does in the recordings. Failures during an update's last batch are judged when that batch
-  runs. The rollback that follows is written before the tasks that fail in the same commit are restarted, so their
-  successors have the old spec and wait for the restart delay (`event_loop`).
-* Tasks of one job that end in one commit make one reconcile, not one each; what it does is the same.
+* Ties in a scale-down keep their order even with more than twelve slots (`slot.survivors_first`).
+* When a node is reconciled, each global service is judged by its own update status (`global_service`).
+* Three races between goroutines always have the outcome that they almost always have in SwarmKit. An update sees a
+  failure before its worker takes the next slot (`update`). Unless the loop is busy, a failed task is restarted before
+  the rollback, so its replacement has the new spec and is immediately replaced again (`event_loop`). An updater exits
+  before the reconciliation that its last write triggers.
+* A fourth race has the outcome seen in recordings of real swarms. Failures during an update's last batch are evaluated
+  once that batch is running. The resulting rollback is written before tasks that fail in the same commit are
+  restarted, so their replacements have the old spec and wait for the restart delay (`event_loop`).
+* Tasks of one job that end in the same commit trigger one reconciliation instead of one each, with the same result.
 """
 
 from __future__ import annotations
@@ -55,7 +49,7 @@ from .replicated import ReplicatedOrchestrator
 from .task_reaper import TaskReaper
 from .volume_enforcer import VolumeEnforcer
 
-#: The leader-only machines of this package by component name (manager/component.py).
+#: This package's machines, by their component names in manager/component.py.
 ORCHESTRATORS: dict[str, Callable[[str, MemoryStore], Machine]] = {
     "constraint_enforcer": ConstraintEnforcer,
     "volume_enforcer": VolumeEnforcer,

@@ -1,6 +1,6 @@
-"""An orchestrator of one's own, which runs on the leader beside the swarm's.
+"""The base class for a user's orchestrator, which runs on the leader in addition to SwarmKit's.
 
-Not part of SwarmKit (docs/components.md).
+It is not part of SwarmKit. See docs/components.md.
 """
 
 from __future__ import annotations
@@ -20,25 +20,25 @@ from .restart import task_name
 from .update import shut_down
 from .waiting import Work
 
-POLL: Micros = 1_000_000  # how often `move` looks whether the successor runs
+POLL: Micros = 1_000_000  # how often `move` checks whether the replacement is running
 
 
 class Orchestrator(EventLoop):
-    """Hears of every commit that changes tasks, services or nodes, one after the other, while its manager leads."""
+    """An orchestrator that receives each commit that changes tasks, services or nodes, while its manager leads."""
 
     def begin(self, out: Outbox) -> Work | None:
-        """What to do first, when its manager becomes the leader."""
+        """Run any initial work when the manager becomes the leader."""
         yield from ()
         return None
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
-        """What to do about a commit. Later commits wait until it is done; `self.store` shows how things are now."""
+        """React to a commit. Later commits wait until this finishes, but `self.store` is always up to date."""
         raise NotImplementedError
 
     def move(self, task: Task, out: Outbox) -> Generator[Any, Any, Task | None]:
-        """Stop a task and let the scheduler find a node for its successor; waits until that runs, or is given up.
+        """Stop a task, let the scheduler place its replacement, and wait until the replacement runs or ends.
 
-        Gives the successor, or None if there was nothing to move any more.
+        Return the replacement, or None if the task was already stopped or deleted.
         """
         moved: list[Task] = []
 
@@ -59,12 +59,16 @@ class Orchestrator(EventLoop):
         name = task_name(task, self.store.nodes.get(task.node_id))
         out.emit(RestartScheduled(task.id, moved[0].id, name, 0, moved_by(type(self))))
         while True:
-            now: Task | None = self.store.tasks.get(moved[0].id)
-            if now is None or now.status.state >= TaskState.RUNNING or now.desired_state > TaskState.RUNNING:
-                return now
+            current: Task | None = self.store.tasks.get(moved[0].id)
+            if (
+                current is None
+                or current.status.state >= TaskState.RUNNING
+                or current.desired_state > TaskState.RUNNING
+            ):
+                return current
             yield out.sleep(POLL)
 
 
-def moved_by(kind: type) -> str:
-    """The `reason` of the event that records a move."""
-    return f"moved by {kind.__name__}"
+def moved_by(cls: type) -> str:
+    """Return the `reason` for the event that records a move by this class."""
+    return f"moved by {cls.__name__}"

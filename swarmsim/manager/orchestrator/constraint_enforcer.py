@@ -1,7 +1,8 @@
-"""The constraint enforcer: evicts tasks from a node that has changed so that it no longer suits them.
+"""The constraint enforcer: evicts tasks from a node that no longer meets their constraints or reservations.
 
-SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go. It looks at all nodes at the start and at a
-node whenever that changes, not at services. Platforms, plugins, host ports and the limit of replicas are not enforced.
+Follows SwarmKit's manager/orchestrator/constraintenforcer/constraint_enforcer.go. It checks all nodes at startup, and
+each node whenever it changes. It ignores changes to services, and does not enforce platforms, plugins, host ports or
+the limit of replicas per node.
 """
 
 from __future__ import annotations
@@ -25,14 +26,14 @@ class ConstraintEnforcer(Enforcer):
     error = ERROR
 
     def _evicted_by(self, node: Node, /) -> list[Task]:
-        """The tasks that the node no longer suits (`rejectNoncompliantTasks`).
+        """Return the tasks that no longer fit the node (`rejectNoncompliantTasks`).
 
-        They are examined in the order of their random ids, and each task that stays takes its part of what the node
-        has. So a running task can lose its place to a newer one. At the first whose generic resources are gone the
-        search ends, whatever follows (a quirk of the original).
+        Tasks are checked in the order of their random IDs, and each task that stays uses up some of the node's
+        resources. A running task can therefore lose its place to a newer one. As in SwarmKit, the check stops at the
+        first task whose generic resources are missing.
         """
         if node.spec.availability is not Availability.ACTIVE:
-            return []  # a drained node's tasks are the orchestrators', a paused one's are left alone
+            return []  # the orchestrators handle drained nodes, and paused nodes keep their tasks
         offered = node.description.resources if node.description else NO_RESOURCES
         cpus, memory, free = offered.nano_cpus, offered.memory_bytes, generic.free(offered.generic)
         tasks = [task for task in self.store.tasks_on_node(node.id) if _is_here(task)]
@@ -51,7 +52,7 @@ class ConstraintEnforcer(Enforcer):
         return [task for task in tasks if task.id in misplaced]
 
     def _suits(self, task: Task, node: Node) -> bool:
-        """The service's constraints count, not the task's own, which may be of an earlier version."""
+        """Check the node against the service's current constraints, because the task's own may be outdated."""
         service: Service | None = self.store.services.get(task.service_id)
         placement: Placement | None = service.spec.task.placement if service is not None else task.spec.placement
         return node_matches(constraints_of(placement), node)
@@ -61,12 +62,12 @@ class ConstraintEnforcer(Enforcer):
 
 
 def _is_here(task: Task) -> bool:
-    wanted = TaskState.ASSIGNED <= task.desired_state <= TaskState.COMPLETE
-    return wanted and task.status.state < TaskState.COMPLETE
+    is_desired = TaskState.ASSIGNED <= task.desired_state <= TaskState.COMPLETE
+    return is_desired and task.status.state < TaskState.COMPLETE
 
 
 def _has(free: generic.Free, held: GenericResource) -> bool:
-    """Is what the task holds still there: so much of a count, or each name?"""
+    """Return whether the node still offers the task's generic resource: the full count, or every name."""
     offered = free.get(held.kind)
     if offered is None:
         return False

@@ -1,7 +1,7 @@
-"""What both enforcers do: evict tasks because of an object that has changed so that it no longer suits them.
+"""The base class of the constraint and volume enforcers, which evict tasks after a node or a volume changes.
 
-An enforcer looks at all such objects at the start, and at one whenever that changes. Evicted means observed REJECTED:
-what follows is the orchestrator's business.
+An enforcer checks all objects of its type at startup, and each object again whenever it changes. It evicts a task by
+setting the task's observed state to REJECTED. The orchestrators then handle the restart.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ class Eviction(NamedTuple):
 
 
 class Enforcer(Machine):
-    """`watched`: the kind of object that it looks at. `message` and `error`: what an evicted task's status says."""
+    """A leader-only machine that checks objects of type `watched`, and writes `message` and `error` on eviction."""
 
     watched: ClassVar[type]
     message: ClassVar[str]
@@ -38,11 +38,11 @@ class Enforcer(Machine):
 
     @abstractmethod
     def _evicted_by(self, obj: Any, /) -> list[Task]:
-        """The tasks that the object no longer suits."""
+        """Return the tasks whose requirements the object no longer meets."""
 
     @abstractmethod
     def _may_evict(self, task: Task) -> bool:
-        """As the transaction finds the task: can it still be evicted?"""
+        """Return whether the task, as read in the transaction, can still be evicted."""
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         watched = list(self.store.tables[self.watched].values())

@@ -1,8 +1,8 @@
-"""The loop of an orchestrator: commits one after another, beside them the supervisors, which see each commit at once.
+"""The base class of orchestrators, which processes the store's commits one at a time.
 
-In the original the loop, each delayed start and each rolling update is a goroutine with a watch of its own: while the
-loop waits for a commit, or for a cancelled update to stop, the others go on. So the loop runs as a handler beside, with
-a backlog.
+In SwarmKit, the loop, each delayed start and each rolling update is a goroutine with its own watch. The others keep
+running while the loop waits for a write, or for a canceled update to stop. Here the loop therefore runs as a concurrent
+handler with a backlog of commits, while the restart and update supervisors see each commit immediately.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ from .waiting import Work, carry
 
 
 class EventLoop(Machine):
-    """A leader-only orchestrator: subclasses say what they do at the start and for each commit."""
+    """A leader-only orchestrator. Subclasses implement `begin` and `handle`."""
 
-    # Its parts, by class: `swarmsim.ablation` puts others in their place.
+    # The classes of the parts. `swarmsim.ablation` can substitute others.
     restart_supervisor: ClassVar[type[RestartSupervisor]] = RestartSupervisor
     updater: ClassVar[type[Updater]] = Updater
 
@@ -37,14 +37,14 @@ class EventLoop(Machine):
         self._busy = False
 
     def begin(self, out: Outbox) -> Work | None:
-        """Repair what the last leader left, then reconcile everything."""
+        """Repair the state that the previous leader left, then reconcile everything."""
         raise NotImplementedError
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
-        """Note what a commit changed; the work that this makes, or None."""
+        """Process a commit's changes, and return the resulting work, or None if there is none."""
         raise NotImplementedError
 
-    # -- stimuli --
+    # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         self._carry_out(self.begin(out), out)
         return None
@@ -53,15 +53,17 @@ class EventLoop(Machine):
         assert isinstance(message, Committed), f"an orchestrator got {message!r}"
         for change in message.changes:
             self.restarts.follow(change, out)
-        # An updater and the loop race for the store. A task that has just failed is restarted before its failure pauses
-        # or rolls back the update, but an updater that still has an earlier failure to judge acts before the loop.
-        ahead = self.updates.with_unjudged_failures(map(_service_of, message.changes)) if self.updates.updates else ()
-        for change in message.changes if ahead else ():
-            if _service_of(change) in ahead:
+        # Updaters and the loop race to write. A task that has just failed is restarted before its failure pauses or
+        # rolls back the update. However, an updater with an earlier failure still to evaluate goes before the loop.
+        updater_first = (
+            self.updates.with_unjudged_failures(map(_service_of, message.changes)) if self.updates.updates else ()
+        )
+        for change in message.changes if updater_first else ():
+            if _service_of(change) in updater_first:
                 self.updates.follow(change, out)
         self._take_up(message.changes, out)
         for change in message.changes if self.updates.updates else ():
-            if _service_of(change) not in ahead:
+            if _service_of(change) not in updater_first:
                 self.updates.follow(change, out)
         return None
 
@@ -89,9 +91,9 @@ class EventLoop(Machine):
         if work is not None:
             yield from work
         while self._backlog:
-            more = self.handle(self._backlog.popleft(), out)
-            if more is not None:
-                yield from more
+            next_work = self.handle(self._backlog.popleft(), out)
+            if next_work is not None:
+                yield from next_work
         self._busy = False
 
 

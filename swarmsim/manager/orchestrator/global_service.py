@@ -1,10 +1,8 @@
-"""Global services: one task on every node that is neither drained nor down and meets the constraints.
+"""The orchestrator for global services: keeps one task on each available node that meets the constraints.
 
-SwarmKit manager/orchestrator/global/global.go. Each change is acted upon by itself, in the
-order of the commit, and followed by the restarts that are due.
-
-Where we differ: in the original's reconcile of one node, the question which tasks of a service are updatable may be
-asked with the update status of another global service; here each service is asked about its own.
+Follows SwarmKit's manager/orchestrator/global/global.go. The changes in a commit are handled one at a time, and each is
+followed by any restarts that are due. When SwarmKit reconciles a node, it may use another global service's update
+status to decide which tasks are updatable. Here each service uses its own status.
 """
 
 from __future__ import annotations
@@ -39,7 +37,7 @@ from .waiting import Work
 
 
 class Known(NamedTuple):
-    """A global service with its constraints, parsed."""
+    """A global service and its parsed constraints."""
 
     service: Service
     constraints: tuple[Constraint, ...]
@@ -48,9 +46,9 @@ class Known(NamedTuple):
 class GlobalOrchestrator(EventLoop):
     def __init__(self, node: str, store: MemoryStore) -> None:
         super().__init__(node, store)
-        self.nodes: dict[str, Node] = {}  # all that are neither drained nor down
+        self.nodes: dict[str, Node] = {}  # the nodes that are neither drained nor down
         self.services: dict[str, Known] = {}
-        self._to_restart: dict[str, int] = {}  # task -> cause
+        self._to_restart: dict[str, int] = {}  # task ID -> causing event
 
     # -- starting --
     def begin(self, out: Outbox) -> Work:
@@ -62,14 +60,14 @@ class GlobalOrchestrator(EventLoop):
                 self._remember_service(service)
         yield from check_tasks(self.store, self, self.restarts, out)
         yield from self._restart_tasks(out)
-        for known in list(self.services.values()):
-            yield from self._reconcile_service(known, cause, out)
+        for tracked in list(self.services.values()):
+            yield from self._reconcile_service(tracked, cause, out)
 
     def is_related(self, service: Service) -> bool:
         return service.id in self.services
 
     def fix_task(self, task: Task, out: Outbox) -> StoreChange | None:
-        """A task without a place is shut down; one that ended is restarted (global.go `FixTask`)."""
+        """Shut down a task on an invalid node, and queue a restart for one that ended (global.go `FixTask`)."""
         if task.desired_state > TaskState.RUNNING:
             return None
         if is_invalid(self.nodes.get(task.node_id)):
@@ -84,8 +82,8 @@ class GlobalOrchestrator(EventLoop):
             self.nodes[node.id] = node
 
     def _remember_service(self, service: Service) -> Known:
-        known = self.services[service.id] = Known(service, constraints_of(service.spec.task.placement))
-        return known
+        tracked = self.services[service.id] = Known(service, constraints_of(service.spec.task.placement))
+        return tracked
 
     def _check_task(self, task: Task, cause: int) -> bool:
         if task.service_id not in self.services:
@@ -142,24 +140,24 @@ class GlobalOrchestrator(EventLoop):
         return [task for task in self.store.tasks_on_node(node.id) if task.service_id in self.services]
 
     # -- one service on all nodes --
-    def _reconcile_service(self, known: Known, cause: int, out: Outbox) -> Work:
-        """global.go `reconcileServices`."""
-        service = known.service
+    def _reconcile_service(self, tracked: Known, cause: int, out: Outbox) -> Work:
+        """Add, update or shut down the service's task on every node (global.go `reconcileServices`)."""
+        service = tracked.service
         out.cause = cause
         live = self._live_by_node(service)
         to_update: list[Slot] = []
         changes: list[StoreChange] = []
         for node in map_order(list(self.nodes.values()), out.rng):
             tasks = live.pop(node.id, [])
-            if not node_matches(known.constraints, node):
+            if not node_matches(tracked.constraints, node):
                 changes += _shutdowns(tasks, cause)
             elif node.spec.availability is Availability.PAUSE:
-                continue  # nothing is added or updated there
+                continue  # tasks are neither added nor updated on a paused node
             elif tasks:
                 to_update.append(tasks)
             else:
                 changes.append(self._addition(service, node, cause, out))
-        for tasks in live.values():  # on nodes that are drained, down or gone
+        for tasks in live.values():  # these are on nodes that are drained, down or deleted
             changes += _shutdowns(tasks, cause)
         yield from write(changes, cause, out)
         if to_update:
@@ -183,7 +181,7 @@ class GlobalOrchestrator(EventLoop):
 
     # -- all services on one node --
     def _reconcile_node(self, node: Node, cause: int, out: Outbox) -> list[StoreChange]:
-        """global.go `reconcileOneNode`. What is outdated here is replaced at once, without a rolling update."""
+        """Reconcile one node. Outdated tasks are replaced without a rolling update (global.go `reconcileOneNode`)."""
         if is_invalid(node):
             return _shutdowns(self._tasks_on(node), cause)
         if node.spec.availability is Availability.PAUSE:
@@ -203,29 +201,29 @@ class GlobalOrchestrator(EventLoop):
 
     # -- restarts --
     def _restart_tasks(self, out: Outbox) -> Work:
-        """global.go `tickTasks`."""
+        """Restart the queued tasks (global.go `tickTasks`)."""
         if not self._to_restart:
             return
         waiting, self._to_restart = self._to_restart, {}
-        told: list[tuple[int, Any]] = []
+        events: list[tuple[int, Any]] = []
         order = map_order(list(waiting.items()), out.rng)
-        yield from write([self._restart(id, cause, told, out) for id, cause in order], order[0][1], out)
-        tell(told, out)
+        yield from write([self._restart(id, cause, events, out) for id, cause in order], order[0][1], out)
+        tell(events, out)
 
-    def _restart(self, task_id: str, cause: int, told: list[tuple[int, Any]], out: Outbox) -> StoreChange:
-        """On a paused node, or one that no longer suits, the task ends without a successor."""
+    def _restart(self, task_id: str, cause: int, events: list[tuple[int, Any]], out: Outbox) -> StoreChange:
+        """Return a change that restarts a task, or only shuts it down if its node is paused or no longer matches."""
 
         def service_of(tx: Transaction, task: Task) -> Service | None:
-            node, known = self.nodes.get(task.node_id), self.services.get(task.service_id)
+            node, tracked = self.nodes.get(task.node_id), self.services.get(task.service_id)
             service: Service | None = tx.get(Service, task.service_id)
-            if task.desired_state > TaskState.RUNNING or node is None or known is None or service is None:
+            if task.desired_state > TaskState.RUNNING or node is None or tracked is None or service is None:
                 return None
-            if node.spec.availability is Availability.PAUSE or not node_matches(known.constraints, node):
+            if node.spec.availability is Availability.PAUSE or not node_matches(tracked.constraints, node):
                 tx.update(task.evolve(desired_state=TaskState.SHUTDOWN), cause)
                 return None
             return service
 
-        return self.restarts.attempt(task_id, service_of, cause, told, out)
+        return self.restarts.attempt(task_id, service_of, cause, events, out)
 
 
 def _shutdowns(tasks: list[Task], cause: int) -> list[StoreChange]:

@@ -1,8 +1,8 @@
-"""Jobs: services whose tasks run to completion, so many of them in total, or once on every node.
+"""The orchestrator for jobs: services whose tasks run to completion, a set number of times or once on each node.
 
-SwarmKit manager/orchestrator/jobs/{orchestrator.go,replicated,global}. A job is reconciled
-when its service changes and when one of its tasks ends. Events of nodes are not looked at, so nothing moves when a node
-joins, is drained or goes down, until something else reconciles the job (a quirk of the original).
+Follows SwarmKit's manager/orchestrator/jobs/{orchestrator.go,replicated,global}. A job is reconciled when its service
+changes and when one of its tasks ends. As in SwarmKit, node events are ignored. A node that joins, is drained or goes
+down therefore has no effect until the job is reconciled for another reason.
 """
 
 from __future__ import annotations
@@ -40,11 +40,11 @@ Told = list[tuple[int, Any]]
 
 
 class JobError(Exception):
-    """A job that cannot be reconciled; in the original a line in the log."""
+    """A failure to reconcile a job, which SwarmKit only logs."""
 
 
 class ReplicatedJobs:
-    """What the start-up check asks about replicated jobs: nothing is to be mended, the reconcile does it."""
+    """The startup check for replicated jobs. It fixes nothing, because reconciliation does all the work."""
 
     def is_related(self, service: Service) -> bool:
         return is_replicated_job(service)
@@ -54,7 +54,7 @@ class ReplicatedJobs:
 
 
 class GlobalJobs:
-    """The same about global jobs: a task on a node that is drained, down or gone is shut down."""
+    """The startup check for global jobs. It shuts down tasks on nodes that are drained, down or deleted."""
 
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
@@ -69,11 +69,11 @@ class GlobalJobs:
 
 
 class JobsOrchestrator(EventLoop):
-    """One for both modes."""
+    """The orchestrator for both replicated and global jobs."""
 
     def __init__(self, node: str, store: MemoryStore) -> None:
         super().__init__(node, store)
-        self._tallies: dict[str, Tally] = {}  # of replicated jobs, until their service changes or loses a task
+        self._tallies: dict[str, Tally] = {}  # cached counts of replicated jobs, by service ID
         self.restarts.on_successor = self._count_successor
 
     # -- starting --
@@ -97,10 +97,12 @@ class JobsOrchestrator(EventLoop):
         return self._work(relevant, out) if relevant else None
 
     def _doubt_tally(self, change: Change) -> None:
-        """A task was deleted, or the orchestrator of an earlier leadership has created one: all are counted again."""
+        """Drop the cached counts if a task was deleted, or was created by an earlier leadership's orchestrator."""
         task = change.new
-        tally = self._tallies.get(task.service_id)
-        if tally is not None and (change.kind is REMOVE or (tally.is_present(task) and not tally.has(task.id))):
+        progress = self._tallies.get(task.service_id)
+        if progress is not None and (
+            change.kind is REMOVE or (progress.is_present(task) and not progress.has(task.id))
+        ):
             del self._tallies[task.service_id]
 
     def _concerns(self, change: Change) -> bool:
@@ -112,7 +114,7 @@ class JobsOrchestrator(EventLoop):
         return obj.desired_state <= TaskState.COMPLETE and is_job(self.store.services.get(obj.service_id))
 
     def _work(self, changes: list[Change], out: Outbox) -> Work:
-        """Tasks of one job that end in one commit need but one reconcile: it sees them all."""
+        """Handle a commit. A job is reconciled only once for all of its tasks that ended in the commit."""
         reconciled: dict[str, None] = {}
         for change in changes:
             obj = change.new
@@ -132,68 +134,68 @@ class JobsOrchestrator(EventLoop):
         service = self.store.services.get(service_id)
         if service is None:
             return
-        told: Told = []
+        events: Told = []
         try:
             if is_replicated_job(service):
-                changes = self._replicated(service, cause, told, out)
+                changes = self._replicated(service, cause, events, out)
             elif is_global_job(service):
-                changes = self._global(service, cause, told, out)
+                changes = self._global(service, cause, events, out)
             else:
                 return
         except JobError:
             self._tallies.pop(service_id, None)
             return  # nothing is created, restarted or removed
         yield from write(changes, cause, out)
-        tell(told, out)
+        tell(events, out)
 
-    def _replicated(self, service: Service, cause: int, told: Told, out: Outbox) -> list[StoreChange]:
-        """jobs/replicated/reconciler.go `ReconcileService`."""
+    def _replicated(self, service: Service, cause: int, events: Told, out: Outbox) -> list[StoreChange]:
+        """Return the changes that a replicated job needs (jobs/replicated/reconciler.go `ReconcileService`)."""
         mode = service.spec.mode
         assert isinstance(mode, ReplicatedJob)
-        tally, others = self._count(service)
-        slots = islice(tally.free_slots(), how_many_new(mode, tally.complete, tally.running))
+        progress, stale_tasks = self._count(service)
+        slots = islice(progress.free_slots(), how_many_new(mode, progress.complete, progress.running))
         changes = [self._addition(service, slot, "", cause, out) for slot in slots]
-        changes += [self.restarts.attempt(task.id, _service_of, cause, told, out) for task in tally.failed]
-        changes += [move_to(task.id, TaskState.REMOVE, cause) for task in others]
+        changes += [self.restarts.attempt(task.id, _service_of, cause, events, out) for task in progress.failed]
+        changes += [move_to(task.id, TaskState.REMOVE, cause) for task in stale_tasks]
         return changes
 
     def _count(self, service: Service) -> tuple[Tally, list[Task]]:
-        """The tally, and the unfinished tasks of other iterations where they may not have been removed yet."""
-        tally = self._tallies.get(service.id)
-        if tally is not None and tally.service is service:
-            tally.refresh(self.store)
-            return tally, []
-        tally = self._tallies[service.id] = Tally.scan(service, self.store)
+        """Return the job's progress and, after a full scan, the unfinished tasks of other iterations."""
+        progress = self._tallies.get(service.id)
+        if progress is not None and progress.service is service:
+            progress.refresh(self.store)
+            return progress, []
+        progress = self._tallies[service.id] = Tally.scan(service, self.store)
         tasks = self.store.tasks_of_service(service.id)
-        return tally, [t for t in tasks if not tally.is_present(t) and t.status.state <= TaskState.RUNNING]
+        return progress, [t for t in tasks if not progress.is_present(t) and t.status.state <= TaskState.RUNNING]
 
     def _count_successor(self, task: Task) -> None:
-        tally = self._tallies.get(task.service_id)
-        if tally is not None and tally.is_present(task):
-            tally.add(task.id, task.slot)
+        progress = self._tallies.get(task.service_id)
+        if progress is not None and progress.is_present(task):
+            progress.add(task.id, task.slot)
 
-    def _global(self, service: Service, cause: int, told: Told, out: Outbox) -> list[StoreChange]:
-        """jobs/global/reconciler.go `ReconcileService`."""
+    def _global(self, service: Service, cause: int, events: Told, out: Outbox) -> list[StoreChange]:
+        """Return the changes that a global job needs (jobs/global/reconciler.go `ReconcileService`)."""
         candidates, invalid = self._nodes_for(service)
         changes: list[StoreChange] = []
         busy: dict[str, None] = {}
         for task in self.store.tasks_of_service(service.id):
-            wanted = task.desired_state <= TaskState.COMPLETE
+            is_active = task.desired_state <= TaskState.COMPLETE
             if task.job_iteration != service.job_iteration:
                 if task.desired_state < TaskState.REMOVE:
                     changes.append(move_to(task.id, TaskState.REMOVE, cause))
                 continue
-            if wanted:
+            if is_active:
                 busy[task.node_id] = None
-            if wanted and task.status.state > TaskState.COMPLETE:
-                changes.append(self.restarts.attempt(task.id, _service_of, cause, told, out))
-            elif wanted and task.node_id in invalid and task.status.state <= TaskState.RUNNING:
+            if is_active and task.status.state > TaskState.COMPLETE:
+                changes.append(self.restarts.attempt(task.id, _service_of, cause, events, out))
+            elif is_active and task.node_id in invalid and task.status.state <= TaskState.RUNNING:
                 changes.append(move_to(task.id, TaskState.SHUTDOWN, cause))
         new = [self._addition(service, 0, node_id, cause, out) for node_id in candidates if node_id not in busy]
         return new + changes
 
     def _nodes_for(self, service: Service) -> tuple[dict[str, None], dict[str, None]]:
-        """Of the nodes that meet the constraints: those that may get a task, and those that may keep none."""
+        """Return the matching nodes that can get a task, and the matching nodes that tasks must leave."""
         constraints = constraints_of(service.spec.task.placement)
         candidates: dict[str, None] = {}
         invalid: dict[str, None] = {}
@@ -210,12 +212,12 @@ class JobsOrchestrator(EventLoop):
         id = new_id(out.rng)
         if not node_id:
             self._tallies[service.id].add(id, slot)
-        wanted = {"desired_state": TaskState.COMPLETE, "job_iteration": service.job_iteration}
-        return lambda tx: tx.create(new_task(self.store.cluster, service, slot, node_id, tx.now, id, **wanted), cause)
+        fields = {"desired_state": TaskState.COMPLETE, "job_iteration": service.job_iteration}
+        return lambda tx: tx.create(new_task(self.store.cluster, service, slot, node_id, tx.now, id, **fields), cause)
 
 
 def how_many_new(mode: ReplicatedJob, complete: int, running: int) -> int:
-    """As many as are missing, never more at once than allowed. Counted without a sign, so below zero is huge."""
+    """Return the number of missing tasks, limited by `max_concurrent`. As in Go, the arithmetic is unsigned."""
     possible = (mode.max_concurrent - running) % 2**64
     missing = (mode.total_completions - complete - running) % 2**64
     count = min(possible, missing)

@@ -1,7 +1,8 @@
-"""Replicated services: as many live slots as replicas.
+"""The orchestrator for replicated services: keeps the number of live slots equal to the replica count.
 
-SwarmKit manager/orchestrator/replicated/{replicated,services,tasks,slot}.go. Commits fill two work sets, tasks to
-restart and services to reconcile; at the end of each commit they are emptied, restarts first.
+Follows SwarmKit's manager/orchestrator/replicated/{replicated,services,tasks,slot}.go. A slot is the position of one
+replica, and is live unless all its tasks were shut down. Each commit adds to two work sets: tasks to restart and
+services to reconcile. Both are processed at the end of the commit, restarts first.
 """
 
 from __future__ import annotations
@@ -27,9 +28,9 @@ from .waiting import Work
 class ReplicatedOrchestrator(EventLoop):
     def __init__(self, node: str, store: MemoryStore) -> None:
         super().__init__(node, store)
-        self._to_restart: dict[str, int] = {}  # task -> cause
+        self._to_restart: dict[str, int] = {}  # task ID -> causing event
         self._to_reconcile: dict[str, tuple[Service, int]] = {}
-        self._removed: list[tuple[str, int]] = []  # services
+        self._removed: list[tuple[str, int]] = []
 
     # -- starting --
     def begin(self, out: Outbox) -> Work:
@@ -47,7 +48,7 @@ class ReplicatedOrchestrator(EventLoop):
         self._check_task(task, out.cause)
         return None
 
-    # -- noting what a commit changed --
+    # -- collecting work from a commit --
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
         for change in changes:
             kind = type(change.new)
@@ -81,7 +82,7 @@ class ReplicatedOrchestrator(EventLoop):
             self._to_reconcile[service.id] = (service, change.cause)
 
     def _check_task(self, task: Task, cause: int) -> None:
-        """A wanted task that ended, or stands where no task may, is to be restarted (tasks.go `handleTaskChange`)."""
+        """Queue a restart if a task should run but has ended or is on an invalid node (tasks.go `handleTaskChange`)."""
         if task.desired_state > task_state.RUNNING:
             return
         if task.status.state <= task_state.RUNNING:
@@ -95,12 +96,12 @@ class ReplicatedOrchestrator(EventLoop):
         if change.kind is not REMOVE and not is_invalid(node):
             return
         tasks = [task for task in self.store.tasks_on_node(node.id) if task.desired_state <= task_state.RUNNING]
-        # Where their successors may compete for room, the order decides which service gets it: SwarmKit's is by id.
+        # If the replacements may compete for resources, the order decides which one wins. SwarmKit's order is by ID.
         for task in by_id(tasks) if any(_needs_room(task) for task in tasks) else tasks:
             if is_replicated(self.store.services.get(task.service_id)):
                 self._to_restart.setdefault(task.id, change.cause)
 
-    # -- working --
+    # -- doing the work --
     def _tick(self, out: Outbox) -> Work:
         removed, self._removed = self._removed, []
         for service_id, cause in removed:
@@ -113,21 +114,21 @@ class ReplicatedOrchestrator(EventLoop):
             yield from self._reconcile(service, cause, out)
 
     def _restart_tasks(self, out: Outbox) -> Work:
-        """tasks.go `tickTasks`."""
+        """Restart the queued tasks (tasks.go `tickTasks`)."""
 
         def service_of(tx: Transaction, task: Task) -> Service | None:
             service: Service | None = tx.get(Service, task.service_id)
             return service if task.desired_state <= task_state.RUNNING and is_replicated(service) else None
 
         waiting, self._to_restart = self._to_restart, {}
-        told: list[tuple[int, Any]] = []
+        events: list[tuple[int, Any]] = []
         order = map_order(list(waiting.items()), out.rng)
-        attempts = [self.restarts.attempt(id, service_of, cause, told, out) for id, cause in order]
+        attempts = [self.restarts.attempt(id, service_of, cause, events, out) for id, cause in order]
         yield from write(attempts, order[0][1], out)
-        tell(told, out)
+        tell(events, out)
 
     def _reconcile(self, service: Service, cause: int, out: Outbox) -> Work:
-        """services.go `reconcile`: too few live slots, too many, or just enough."""
+        """Scale the service up or down, and update its outdated slots (services.go `reconcile`)."""
         mode = service.spec.mode
         assert isinstance(mode, Replicated)
         out.cause = cause
@@ -151,7 +152,7 @@ class ReplicatedOrchestrator(EventLoop):
             yield from self.updates.update(service, slots, out)
 
     def _live_and_dead(self, service: Service) -> tuple[dict[int, Slot], dict[int, Slot]]:
-        """slot.go `updatableAndDeadSlots`."""
+        """Split the service's slots into live and dead ones, by number (slot.go `updatableAndDeadSlots`)."""
         live: dict[int, Slot] = {}
         dead: dict[int, Slot] = {}
         for number, slot in by_slot(self.store.tasks_of_service(service.id)).items():
@@ -165,7 +166,7 @@ class ReplicatedOrchestrator(EventLoop):
     def _additions(
         self, service: Service, live: dict[int, Slot], dead: dict[int, Slot], count: int, cause: int, out: Outbox
     ) -> list[StoreChange]:
-        """New tasks take the lowest numbers that are free; the history of a dead slot that lives again is kept."""
+        """Return changes that create tasks in the lowest free slots. A reused dead slot keeps its task history."""
         changes = []
         number = 0
         for _ in range(count):
@@ -182,7 +183,7 @@ class ReplicatedOrchestrator(EventLoop):
 
 
 def _needs_room(task: Task) -> bool:
-    """Does it reserve resources, or publish a port on its host?"""
+    """Return whether the task reserves resources or publishes a host port."""
     resources, ports = task.spec.resources, task.endpoint.ports if task.endpoint else ()
     reserves = resources is not None and resources.reservations != NO_RESOURCES
     return reserves or any(port.publish_mode is PublishMode.HOST for port in ports)

@@ -1,9 +1,9 @@
-"""The restart supervisor: whether a dead task gets a successor in its slot, and when that may start.
+"""The restart supervisor: decides whether a dead task is replaced in its slot, and when the replacement starts.
 
-SwarmKit manager/orchestrator/restart/restart.go. One for each orchestrator, kept in memory
-only: `task_init` rebuilds what matters of it for a new leader. A successor is created at once, to be prepared (desired
-state READY), and *released* to run when the restart delay is over and, where its predecessor still runs, that has
-stopped, its node is down or gone, or 60 s have passed.
+Follows SwarmKit's manager/orchestrator/restart/restart.go. Each orchestrator has its own supervisor. Its state is only
+in memory, and `task_init` rebuilds it on a new leader. A replacement (successor) is created immediately with the
+desired state READY, so that it can be prepared. It is *released* to run once the restart delay is over and the old task
+has stopped. The wait for the old task also ends if its node is down or deleted, or after 60 s.
 """
 
 from __future__ import annotations
@@ -25,30 +25,30 @@ from .slot import Slot, SlotTuple, slot_tuple
 from .task import StoreChange, is_global, is_job, new_task, restart_condition, restart_delay, task_time
 from .waiting import Signal, Work, carry, caused_by
 
-#: How long a successor waits for its predecessor to stop (restart.go `defaultOldTaskTimeout`).
+#: How long a replacement waits for the old task to stop (restart.go `defaultOldTaskTimeout`).
 OLD_TASK_TIMEOUT: Micros = 60_000_000
 
 Outcome = RestartScheduled | RestartRefused | None
 
 
 class DelayedStart:
-    """A task that waits to be released: first for its delay, then perhaps for an old task."""
+    """A task that is waiting to be released: first for its restart delay, then possibly for the old task to stop."""
 
     __slots__ = ("again", "delay_over", "done", "old", "old_gone", "over", "scheduled_at", "task_id")
 
     def __init__(self, task_id: str, old: Task | None, scheduled_at: Micros) -> None:
         self.task_id = task_id
-        self.old = old  # None: nothing to wait for
+        self.old = old  # None if there is no task to wait for
         self.scheduled_at = scheduled_at
         self.delay_over = False
         self.old_gone = old is None
-        self.over = False  # the store says that the task waits no more
-        self.done = Signal()  # released, or cancelled
-        self.again: int | None = None  # the task has ended already: restart it when done; the cause
+        self.over = False  # the task's desired state in the store is already past READY
+        self.done = Signal()  # fires when the task is released or the wait is canceled
+        self.again: int | None = None  # set if the task has already ended, so that it is restarted afterward
 
 
 class RestartHistory:
-    """The restarts of one slot since its spec version began; `times` only where a window is set."""
+    """The restarts of one slot under one spec version. `times` is filled only if the policy has a window."""
 
     __slots__ = ("spec_version", "times", "total")
 
@@ -63,20 +63,20 @@ class RestartSupervisor:
         self.store = store
         self.task_timeout = task_timeout
         self.delays: dict[str, DelayedStart] = {}
-        self.history: dict[str, dict[SlotTuple, RestartHistory]] = {}  # by service
-        self.on_successor: Callable[[Task], None] = lambda task: None  # told of each, before it is committed
-        self._awaited_tasks: dict[str, dict[str, DelayedStart]] = {}  # old task -> waiting task -> its start
+        self.history: dict[str, dict[SlotTuple, RestartHistory]] = {}  # by service ID and slot
+        self.on_successor: Callable[[Task], None] = lambda task: None  # called before each replacement is committed
+        self._awaited_tasks: dict[str, dict[str, DelayedStart]] = {}  # old task ID -> waiting task ID -> its start
         self._awaited_nodes: dict[str, dict[str, DelayedStart]] = {}
 
     # -- replacing a task --
     def restart(self, tx: Transaction, service: Service, task: Task, cause: int, out: Outbox) -> Outcome:
-        """Shut `task` down and, if its policy allows, put a successor into its slot (restart.go `Restart`).
+        """Shut `task` down and, if its policy allows, create a replacement in its slot (restart.go `Restart`).
 
-        Part of the caller's transaction; the caller emits what is returned when that is committed. The successor is
-        made from the service as it is now, so an old task that fails during a paused update comes back new.
+        This runs in the caller's transaction, and the caller emits the returned event after the commit. The replacement
+        uses the service's current spec, so an old task that fails during a paused update comes back updated.
         """
         pending = self.delays.get(task.id)
-        if pending is not None and not pending.over:  # it ended before it was released: its turn comes after its delay
+        if pending is not None and not pending.over:  # it ended before its release, so wait for its delay first
             if pending.again is None:
                 pending.again = cause
             return None
@@ -98,7 +98,7 @@ class RestartSupervisor:
         return RestartScheduled(task.id, successor.id, task_name(task, node), delay, _why(task, node))
 
     def delay_of(self, task: Task) -> Micros:
-        """How long its successor waits before it starts (api/types.proto `RestartPolicy.Delay`)."""
+        """Return how long the task's replacement waits before it starts (api/types.proto `RestartPolicy.Delay`)."""
         return restart_delay(task)
 
     def successor(self, tx: Transaction, service: Service, task: Task, out: Outbox) -> Task:
@@ -119,10 +119,10 @@ class RestartSupervisor:
         task_id: str,
         accepts: Callable[[Transaction, Task], Service | None],
         cause: int,
-        told: list[tuple[int, Any]],
+        events: list[tuple[int, Any]],
         out: Outbox,
     ) -> StoreChange:
-        """A change that restarts a task if `accepts` gives its service; what happened is added to `told`."""
+        """Return a change that restarts a task if `accepts` returns its service, and adds the result to `events`."""
 
         def change(tx: Transaction) -> None:
             task: Task | None = tx.get(Task, task_id)
@@ -131,13 +131,13 @@ class RestartSupervisor:
                 return
             outcome = self.restart(tx, service, task, cause, out)
             if outcome is not None:
-                told.append((cause, outcome))
+                events.append((cause, outcome))
 
         return change
 
     # -- the policy --
     def refusal(self, task: Task, service: Service) -> str:
-        """Why the task's own restart policy gives it no successor, or "" if it does (restart.go `shouldRestart`)."""
+        """Return why the task's restart policy gives it no replacement, or "" (restart.go `shouldRestart`)."""
         condition = restart_condition(task)
         if condition is RestartCondition.NONE:
             return "restart condition none"
@@ -147,24 +147,24 @@ class RestartSupervisor:
         policy = task.spec.restart
         if policy is None or policy.max_attempts == 0:
             return ""
-        # A quirk of the original: a global job's restarts are recorded by node and looked up without it.
+        # A SwarmKit quirk: a global job's restarts are recorded by node, but looked up without the node.
         key = SlotTuple(task.slot, task.node_id if is_global(service) else "")
         history = self.history.get(task.service_id, {}).get(key)
         if history is None or (task.spec_version is not None and task.spec_version != history.spec_version):
             return ""
         window = policy.window or 0
-        done = _restarts_within(history.times, task_time(task), window) if window else history.total
-        return "" if done < policy.max_attempts else f"max attempts {policy.max_attempts} used up"
+        attempts = _restarts_within(history.times, task_time(task), window) if window else history.total
+        return "" if attempts < policy.max_attempts else f"max attempts {policy.max_attempts} used up"
 
     def record(self, service: Service, key: SlotTuple, replacement: Task, created_at: Micros) -> None:
         """Count a restart, if the replacement's policy limits them (restart.go `RecordRestartHistory`)."""
         policy = replacement.spec.restart
         if policy is None or policy.max_attempts == 0:
             return
-        of_service = self.history.setdefault(service.id, {})
-        history = of_service.setdefault(key, RestartHistory())
+        by_slot = self.history.setdefault(service.id, {})
+        history = by_slot.setdefault(key, RestartHistory())
         if replacement.spec_version is not None and replacement.spec_version != history.spec_version:
-            history = of_service[key] = RestartHistory(replacement.spec_version)
+            history = by_slot[key] = RestartHistory(replacement.spec_version)
         history.total += 1
         if policy.window:
             history.times.append(created_at)
@@ -173,32 +173,31 @@ class RestartSupervisor:
         self.history.pop(service_id, None)
 
     def updatable(self, slot: Slot, service: Service) -> Slot:
-        """Which tasks of a slot make it live (restart.go `UpdatableTasksInSlot`); none: the slot is dead.
+        """Return the tasks that keep a slot live, or none if it is dead (restart.go `UpdatableTasksInSlot`).
 
-        A task that ended and is not to be restarted keeps its slot live, so that a reconcile does not replace it but an
-        update does.
+        A task that ended and will not be restarted keeps its slot live, so that only an update replaces it.
         """
-        wanted = [task for task in slot if task.desired_state <= TaskState.RUNNING]
-        if wanted or not slot:
-            return wanted
+        active = [task for task in slot if task.desired_state <= TaskState.RUNNING]
+        if active or not slot:
+            return active
         status = service.update_status
         if status is not None and status.state is UpdateState.ROLLBACK_STARTED:
             return []
-        newest = max(reversed(slot), key=task_time)  # of equals the one that was created last
+        newest = max(reversed(slot), key=task_time)  # on a tie, the task that was created last
         return [newest] if self.refusal(newest, service) else []
 
     # -- delayed starts --
     def delay_start(
         self, old: Task | None, task_id: str, delay: Micros, now: Micros, cause: int, out: Outbox
     ) -> DelayedStart:
-        """Release the task when `delay` is over and `old`, if it runs, has stopped (restart.go `DelayStart`)."""
+        """Release the task once `delay` is over and `old`, if it is running, has stopped (restart.go `DelayStart`)."""
         pending = self.delays.get(task_id)
         self.cancel(task_id, out)
         if old is not None and old.status.state > TaskState.RUNNING:
             old = None
         start = self.delays[task_id] = DelayedStart(task_id, old, now)
         if pending is not None:
-            start.again = pending.again  # the waiter finds the new delay, and waits for that
+            start.again = pending.again  # the pending restart now waits for the new delay
         if old is not None:
             self._awaited_tasks.setdefault(old.id, {})[task_id] = start
             if old.node_id:
@@ -220,13 +219,13 @@ class RestartSupervisor:
         start = self.delays.get(task_id)
         if start is None:
             return
-        if start.delay_over:  # the old task has had its 60 s
+        if start.delay_over:  # the wait for the old task has timed out
             self._release(start, out)
         else:
             self._delay_over(start, out.now, out)
 
     def follow(self, change: Change, out: Outbox) -> None:
-        """See whether an awaited task has stopped, or the node it stood on is gone."""
+        """Update the delayed starts after a change to a task or node that they are waiting for."""
         obj = change.new
         if type(obj) is Task:
             start = self.delays.get(obj.id)
@@ -250,11 +249,11 @@ class RestartSupervisor:
 
     def _delay_over(self, start: DelayedStart, now: Micros, out: Outbox) -> None:
         start.delay_over = True
-        left = start.scheduled_at + self.task_timeout - now
-        if start.old_gone or left <= 0:
+        remaining = start.scheduled_at + self.task_timeout - now
+        if start.old_gone or remaining <= 0:
             self._release(start, out)
         else:
-            out.set_timer(("start", start.task_id), left)
+            out.set_timer(("start", start.task_id), remaining)
 
     def _release(self, start: DelayedStart, out: Outbox) -> None:
         self._stop_waiting(start, out)
@@ -275,20 +274,20 @@ class RestartSupervisor:
             yield from self._restart_again(start.task_id, start.again, out)
 
     def _restart_again(self, task_id: str, cause: int, out: Outbox) -> Work:
-        """The task ended while it waited to be released (restart.go `waitRestart`)."""
+        """Restart a task that ended while it was waiting to be released (restart.go `waitRestart`)."""
 
         def service_of(tx: Transaction, task: Task) -> Service | None:
             service: Service | None = tx.get(Service, task.service_id)
             return service if task.desired_state <= TaskState.RUNNING else None
 
-        told: list[tuple[int, Any]] = []
+        events: list[tuple[int, Any]] = []
         out.cause = cause
-        yield out.update(self.attempt(task_id, service_of, cause, told, out))
-        tell(told, out)
+        yield out.update(self.attempt(task_id, service_of, cause, events, out))
+        tell(events, out)
 
 
 def start_now(task_id: str) -> StoreChange:
-    """Let a waiting task run: a job's task to its completion (restart.go `StartNow`)."""
+    """Return a change that releases a task, to RUNNING or, in a job, to COMPLETE (restart.go `StartNow`)."""
 
     def change(tx: Transaction) -> None:
         task: Task | None = tx.get(Task, task_id)
@@ -299,15 +298,15 @@ def start_now(task_id: str) -> StoreChange:
     return change
 
 
-def tell(told: list[tuple[int, Any]], out: Outbox) -> None:
-    """Emit what a transaction did, now that it is committed, each with its own cause."""
-    for cause, event in told:
+def tell(events: list[tuple[int, Any]], out: Outbox) -> None:
+    """Emit the (cause, event) pairs of a transaction that has been committed."""
+    for cause, event in events:
         with caused_by(out, cause):
             out.emit(event)
 
 
 def _restarts_within(times: deque[Micros], ended_at: Micros, window: Micros) -> int:
-    """How many of the recorded restarts lie in the window before `ended_at`; older ones are forgotten."""
+    """Count the restarts in the window before `ended_at`, and remove older ones from `times`."""
     while times and times[0] <= ended_at - window:
         times.popleft()
     count = len(times)

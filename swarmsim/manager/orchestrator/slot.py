@@ -1,7 +1,7 @@
-"""Slots: the places of a service, each held by one task and remembered by the tasks before it.
+"""Slots: the positions of a service's replicas. A slot holds the current task and the tasks that it replaced.
 
-SwarmKit manager/orchestrator/slot.go, replicated/slot.go. A replicated service's
-slots are numbered 1, 2, 3...; a replicated job's 0 .. N-1; a global service's slot is its node.
+Follows SwarmKit's manager/orchestrator/slot.go and replicated/slot.go. A replicated service numbers its slots from 1,
+and a replicated job from 0. A global service has one slot per node.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 
 class SlotTuple(NamedTuple):
-    """Which slot of a service: by number, or by node."""
+    """The key of a slot within its service: either a slot number or a node ID."""
 
     slot: int
     node_id: str
@@ -38,18 +38,18 @@ def by_slot(tasks: list[Task]) -> dict[int, Slot]:
 
 
 def shuffled(items: list[T], rng: Random) -> list[T]:
-    """The order of a Go map that was filled in the order of random ids: any."""
+    """Return a shuffled copy, which models iterating over a Go map with random IDs as keys."""
     order = list(items)
     rng.shuffle(order)
     return order
 
 
 def survivors_first(slots: list[Slot]) -> list[Slot]:
-    """In the order in which a scale-down keeps them (replicated.go `reconcile`, slot.go `slotsByIndex`).
+    """Sort slots so that a scale-down removes the last ones (replicated.go `reconcile`, slot.go `slotsByIndex`).
 
-    Last, so removed first: slots without a node or with several tasks; then those on the most crowded nodes; then those
-    that do not run before those that do; then the highest numbers. (The original's second sort is not stable: beyond
-    twelve slots its order among equals is arbitrary. Ours is stable.)
+    Slots without a node or with several tasks are removed first. Next come slots on the most crowded nodes, slots that
+    are not running, and the highest numbers. SwarmKit's second sort is not stable, so with more than twelve slots it
+    breaks ties arbitrarily. This sort is stable.
     """
     order = sorted(slots, key=lambda slot: (not _runs(slot), slot[0].slot))
     on_node: dict[str, int] = {}

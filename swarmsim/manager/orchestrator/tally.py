@@ -1,8 +1,8 @@
-"""The count of a replicated job, kept from one reconcile to the next.
+"""Counts the tasks of a replicated job incrementally, from one reconciliation to the next.
 
-The original goes through all tasks of a job whenever one of them ends, which for a job of many tasks is quadratic. What
-is finished stays finished, so here only the *open* tasks of the present iteration are looked at; `scan` is the
-original's way, used when the service changed. The answers are the same.
+SwarmKit scans all tasks of a job whenever one of them ends, which takes quadratic time for a large job. A finished task
+stays finished, so this module rechecks only the *open* (unfinished) tasks of the current iteration, with the same
+results. `scan` does the full count, and is used when the service has changed.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from ...store import MemoryStore
 
 
 class Tally:
-    """Which tasks are complete, running or failed, and which slots are free, in the present iteration of a job.
+    """The complete, running and failed tasks of a job's current iteration, and its free slots.
 
-    Valid as long as `service` is the store's, none of its tasks was deleted or rejected after completing, and nobody
-    else created one.
+    It becomes invalid if the service changes, or if a task is deleted, is rejected after completing, or is created by
+    another orchestrator.
     """
 
     def __init__(self, service: Service) -> None:
@@ -28,41 +28,40 @@ class Tally:
         assert isinstance(mode, ReplicatedJob)
         self.service = service
         self.complete = 0
-        self.running = 0  # includes the failed, which are to be restarted
+        self.running = 0  # includes failed tasks, which will be restarted
         self.failed: list[Task] = []
-        self._open: dict[str, int] = {}  # task -> slot; of some the commit may still be under way
-        self._holders: dict[int, int] = {}  # slot -> how many open or complete tasks hold it
-        self._free = list(range(mode.total_completions))  # a heap; slots that are held are passed over
+        self._open: dict[str, int] = {}  # task ID -> slot, including tasks that are not committed yet
+        self._holders: dict[int, int] = {}  # slot -> the number of open or complete tasks in it
+        self._free = list(range(mode.total_completions))  # a heap that may also contain occupied slots
 
     @classmethod
     def scan(cls, service: Service, store: MemoryStore) -> Tally:
-        """jobs/replicated/reconciler.go `ReconcileService`, the counting."""
-        tally = cls(service)
+        """Count all tasks of the job, as jobs/replicated/reconciler.go `ReconcileService` does."""
+        progress = cls(service)
         for task in store.tasks_of_service(service.id):
-            if tally.is_present(task):
-                tally.add(task.id, task.slot)
-        tally.refresh(store)
-        return tally
+            if progress.is_present(task):
+                progress.add(task.id, task.slot)
+        progress.refresh(store)
+        return progress
 
     def is_present(self, task: Task) -> bool:
         return task.job_iteration == self.service.job_iteration
 
     def has(self, task_id: str) -> bool:
-        """Is it among the open tasks?"""
         return task_id in self._open
 
     def add(self, task_id: str, slot: int) -> None:
-        """A task that was created, or is about to be."""
+        """Count a task that has been created, or is about to be."""
         self._open[task_id] = slot
         self._holders[slot] = self._holders.get(slot, 0) + 1
 
     def refresh(self, store: MemoryStore) -> None:
-        """Look at the open tasks as they are now."""
+        """Update the counts from the current state of the open tasks."""
         self.running, self.failed = 0, []
         for task_id in list(self._open):
             task = store.tasks.get(task_id)
             if task is None:
-                continue  # its commit is under way
+                continue  # not committed yet
             if task.status.state is TaskState.COMPLETE:
                 self.complete += 1
                 del self._open[task_id]
@@ -74,16 +73,16 @@ class Tally:
                     self.failed.append(task)
 
     def _give_back(self, task_id: str) -> None:
-        """It was shut down without being complete."""
+        """Free the slot of a task that was shut down before it completed."""
         slot = self._open.pop(task_id)
         self._holders[slot] -= 1
         if not self._holders[slot]:
             heappush(self._free, slot)
 
     def free_slots(self) -> Iterator[int]:
-        """The lowest slots that no open or complete task holds. Whoever takes one must `add` a task to it.
+        """Yield the free slots in ascending order. The caller must `add` a task to each slot that it takes.
 
-        When none is left, which can only be after the total was lowered, the original gives slot 0 again and again.
+        After the last one, yield slot 0 forever, as SwarmKit does. That can happen only if the total was lowered.
         """
         while self._free:
             slot = heappop(self._free)

@@ -1,6 +1,7 @@
-"""Tasks as orchestrators see them: making one, whether one is outdated, and the defaults of its restart policy.
+"""Task operations shared by the orchestrators: creating and stopping tasks, and finding outdated ones.
 
-SwarmKit manager/orchestrator/{task,service}.go, api/defaults/service.go.
+Follows SwarmKit's manager/orchestrator/{task,service}.go and api/defaults/service.go. A `StoreChange` is a callback
+that runs in a transaction, and `cause` is the trace event that led to it.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from ...machine import Outbox
 from ...store import MemoryStore, Transaction
 from .waiting import Work
 
-#: Key of `ContainerSpec.options` under which credentials for the image's registry travel (`ContainerSpec.PullOptions`).
+#: The key in `ContainerSpec.options` that holds the registry credentials (`ContainerSpec.PullOptions`).
 PULL_OPTIONS = "pull_options"
 
 CREATED_MESSAGE = "created"
@@ -60,12 +61,15 @@ def is_job(service: Service | None) -> bool:
 
 # -- nodes --
 def is_invalid(node: Node | None) -> bool:
-    """May no task stay there? UNKNOWN, DISCONNECTED and paused nodes are left alone (task.go `InvalidNode`)."""
+    """Return whether tasks must leave the node: it is deleted, DOWN or drained (task.go `InvalidNode`).
+
+    Tasks stay on nodes that are UNKNOWN, DISCONNECTED or paused.
+    """
     return node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN
 
 
 def constraints_of(placement: Placement | None) -> tuple[Constraint, ...]:
-    """What does not parse counts as no constraint at all."""
+    """Return the parsed constraints, or none at all if any of them is invalid."""
     if placement is None or not placement.constraints:
         return ()
     try:
@@ -74,14 +78,14 @@ def constraints_of(placement: Placement | None) -> tuple[Constraint, ...]:
         return ()
 
 
-# -- making and ending tasks --
+# -- creating and stopping tasks --
 def new_task(
     cluster: Cluster | None, service: Service, slot: int, node_id: str, now: Micros, id: str, **fields: Any
 ) -> Task:
-    """task.go `NewTask`; `fields` are what the caller wants otherwise (desired state, job iteration)."""
+    """Create a task for a service (task.go `NewTask`). `fields` can set the desired state and job iteration."""
     spec = service.spec
     default_log_driver = cluster.spec.log_driver if cluster is not None else None
-    wanted = {"desired_state": task_state.RUNNING, **fields}
+    overrides = {"desired_state": task_state.RUNNING, **fields}
     return Task(
         id=id,
         service_id=service.id,
@@ -94,12 +98,12 @@ def new_task(
         service_labels=spec.labels,
         endpoint_spec=spec.endpoint,
         log_driver=spec.task.log_driver or default_log_driver,
-        **wanted,
+        **overrides,
     )
 
 
 def move_to(task_id: str, desired: TaskState, cause: int) -> StoreChange:
-    """A change that raises a task's desired state; it never lowers one, and a task that is gone is left alone."""
+    """Return a change that advances a task's desired state. It never lowers the state, and ignores a deleted task."""
 
     def change(tx: Transaction) -> None:
         task: Task | None = tx.get(Task, task_id)
@@ -110,7 +114,7 @@ def move_to(task_id: str, desired: TaskState, cause: int) -> StoreChange:
 
 
 def delete(task_id: str, cause: int) -> StoreChange:
-    """A change that removes the task object, whatever its state; the agent then stops what it runs."""
+    """Return a change that deletes a task in any state. The agent then stops its container."""
 
     def change(tx: Transaction) -> None:
         if tx.get(Task, task_id) is not None:
@@ -120,7 +124,7 @@ def delete(task_id: str, cause: int) -> StoreChange:
 
 
 def write(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
-    """Make these changes, none of which may fail, in as few transactions as the store allows."""
+    """Commit the changes in as few transactions as possible. None of them may fail."""
     if changes:
         out.cause = cause
         errors = yield out.batch(changes)
@@ -128,14 +132,14 @@ def write(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
 
 
 def set_service_tasks_remove(store: MemoryStore, service_id: str, cause: int, out: Outbox) -> Work:
-    """The service is gone: all its tasks shall go, history included (service.go `SetServiceTasksRemove`)."""
+    """Mark all tasks of a deleted service for removal, even old ones (service.go `SetServiceTasksRemove`)."""
     tasks = store.tasks_of_service(service_id)
     yield from write([move_to(task.id, task_state.REMOVE, cause) for task in tasks], cause, out)
 
 
 # -- restart policy --
 def restart_condition(task: Task) -> RestartCondition:
-    """No policy at all means ANY; a policy says what it says."""
+    """Return the task's restart condition, which is ANY if it has no restart policy."""
     return RestartCondition.ANY if task.spec.restart is None else task.spec.restart.condition
 
 
@@ -145,31 +149,34 @@ def restart_delay(task: Task) -> Micros:
 
 
 def task_time(task: Task) -> Micros:
-    """When the task got its present state: by the leader's clock if it was reported, else by the writer's."""
+    """Return when the task entered its current state, by the leader's clock if an agent reported the state."""
     return task.status.applied_at or task.status.timestamp
 
 
 # -- outdated tasks --
 def is_task_dirty(service: Service, task: Task, node: Node | None) -> bool:
-    """Would the service, as specified now, make another task than this one (task.go `IsTaskDirty`)?
+    """Return whether the task is outdated compared with the service's current spec (task.go `IsTaskDirty`).
 
-    Only the task's spec and the endpoint's count: replicas, labels, update settings and mode never make a task dirty.
+    Only the task spec and the endpoint spec count. Replicas, labels, update settings and the mode do not.
     """
     if task.spec_version is not None and service.spec_version == task.spec_version:
         return False
-    wanted, has = service.spec.task, task.spec
-    if placement_alone_differs(wanted, has) and _node_suits(wanted, node):
+    desired, actual = service.spec.task, task.spec
+    if placement_alone_differs(desired, actual) and _node_suits(desired, node):
         return False
     if task.desired_state <= task_state.RUNNING and task_state.READY <= task.status.state <= task_state.RUNNING:
-        wanted, has = _without_pull_options(wanted), _without_pull_options(has)
-    return wanted != has or service.spec.endpoint != task.endpoint_spec
+        desired, actual = _without_pull_options(desired), _without_pull_options(actual)
+    return desired != actual or service.spec.endpoint != task.endpoint_spec
 
 
-def placement_alone_differs(wanted: TaskSpec, has: TaskSpec) -> bool:
-    """task.go `IsTaskDirtyPlacementConstraintsOnly`: the whole placement is meant, preferences and limits included."""
-    if wanted.placement == has.placement:
+def placement_alone_differs(desired: TaskSpec, actual: TaskSpec) -> bool:
+    """Return whether two specs differ only in their placement (task.go `IsTaskDirtyPlacementConstraintsOnly`).
+
+    Despite SwarmKit's name, this covers placement preferences and limits as well as constraints.
+    """
+    if desired.placement == actual.placement:
         return False
-    return replace(wanted, placement=has.placement) == has
+    return replace(desired, placement=actual.placement) == actual
 
 
 def _node_suits(spec: TaskSpec, node: Node | None) -> bool:
@@ -177,7 +184,7 @@ def _node_suits(spec: TaskSpec, node: Node | None) -> bool:
 
 
 def _without_pull_options(spec: TaskSpec) -> TaskSpec:
-    """A task that has its image already does not care how to pull it."""
+    """Return the spec without its pull options, which no longer matter once a task has its image."""
     container: ContainerSpec = spec.container
     if PULL_OPTIONS not in container.options:
         return spec

@@ -1,7 +1,7 @@
-"""What a new leader repairs first: tasks as the last leader left them.
+"""Repairs the tasks that the previous leader left behind, when an orchestrator starts on a new leader.
 
-SwarmKit manager/orchestrator/taskinit/init.go. Tasks of deleted services are deleted, each mode mends its own, delayed
-starts that were interrupted are scheduled anew, and the history of restarts is rebuilt.
+Follows SwarmKit's manager/orchestrator/taskinit/init.go. It deletes the tasks of deleted services, lets each service
+mode fix its own tasks, resumes interrupted restart delays, and rebuilds the restart history.
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ from .waiting import Work
 
 
 class InitHandler(Protocol):
-    """What a mode of service adds to the check."""
+    """The part of the startup check that depends on the service mode."""
 
     def is_related(self, service: Service) -> bool: ...
 
     def fix_task(self, task: Task, out: Outbox) -> StoreChange | None:
-        """Mend what events would have led to: a change to make, or a note to restart the task."""
+        """Handle any events that the task missed, by returning a change or by queuing a restart."""
 
 
 def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSupervisor, out: Outbox) -> Work:
-    """init.go `CheckTasks`."""
+    """Check and repair all tasks that `handler` is responsible for (init.go `CheckTasks`)."""
     changes: list[StoreChange] = []
     related: dict[tuple[str, SlotTuple], tuple[Service, list[Task]]] = {}
     for task in store.tasks.values():
@@ -51,24 +51,24 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
 
 
 def _resume(task: Task, restarts: RestartSupervisor, out: Outbox) -> StoreChange:
-    """Release an interrupted delayed start after what is left of its delay, without waiting for any old task."""
+    """Return a change that releases the task after the rest of its delay, without waiting for an old task."""
     delay: Micros = min(restarts.delay_of(task), task_time(task) + restarts.delay_of(task) - out.now)
     if delay <= 0:
         return start_now(task.id)
     cause = out.cause
 
     def change(tx: Transaction) -> None:
-        now: Task | None = tx.get(Task, task.id)
-        if now is not None and now.desired_state is TaskState.READY:
+        current: Task | None = tx.get(Task, task.id)
+        if current is not None and current.desired_state is TaskState.READY:
             restarts.delay_start(None, task.id, delay, tx.now, cause, out)
 
     return change
 
 
 def _rebuild_history(service: Service, key: SlotTuple, tasks: list[Task], restarts: RestartSupervisor) -> None:
-    """Of the tasks of the slot's highest spec version, all but the oldest were restarts."""
+    """Record a restart for each task with the slot's highest spec version, except the oldest one."""
     versions = [task.spec_version for task in tasks if task.spec_version is not None]
     newest = max(versions, default=0)
-    of_newest = sorted((t for t in tasks if t.spec_version == newest), key=lambda t: t.created_at)
-    for task in of_newest[1:]:
+    newest_tasks = sorted((t for t in tasks if t.spec_version == newest), key=lambda t: t.created_at)
+    for task in newest_tasks[1:]:
         restarts.record(service, key, task, task.created_at)

@@ -1,7 +1,8 @@
-"""The task reaper: deletes tasks that are to be removed and have stopped, and history beyond the limit.
+"""The task reaper: deletes tasks that are marked for removal and have stopped, and excess task history.
 
-SwarmKit manager/orchestrator/taskreaper/task_reaper.go. It works in ticks: 250 ms after the
-first event since the last one, or at once when more than a thousand slots and tasks wait.
+Follows SwarmKit's manager/orchestrator/taskreaper/task_reaper.go. A slot (the position of one replica) is *dirty* if
+its history may be too long. The reaper works in batches: 250 ms after the first new event, or immediately when more
+than 1,000 slots and tasks are waiting.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from .waiting import Work
 
 BATCHING_INTERVAL: Micros = 250_000  # task_reaper.go `reaperBatchingInterval`
 MAX_DIRTY = 1000  # task_reaper.go `maxDirty`
-DEFAULT_HISTORY_LIMIT = 5  # manager.go, of the default cluster object
+DEFAULT_HISTORY_LIMIT = 5  # from the default cluster object in manager.go
 
 DirtySlot = tuple[str, int, str]  # service, slot, node
 
@@ -32,13 +33,13 @@ class TaskReaper(Machine):
         self.node = node
         self.store = store
         self.history_limit = DEFAULT_HISTORY_LIMIT
-        self.dirty: dict[DirtySlot, int] = {}  # -> cause
-        self.cleanup: dict[str, int] = {}  # tasks to delete -> cause
+        self.dirty: dict[DirtySlot, int] = {}  # slot -> causing event
+        self.cleanup: dict[str, int] = {}  # ID of a task to delete -> causing event
         self._armed = False
 
-    # -- stimuli --
+    # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        """Clean up at once what the last leader could not."""
+        """Immediately delete the tasks that the previous leader did not clean up."""
         if self.store.cluster is not None:
             self.history_limit = self.store.cluster.spec.task_history_limit
         for task in self.store.tasks.values():
@@ -48,8 +49,8 @@ class TaskReaper(Machine):
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert isinstance(message, Committed), f"the task reaper got {message!r}"
-        heard = [self._note(change) for change in message.changes]
-        if not any(heard):
+        relevant = [self._note(change) for change in message.changes]
+        if not any(relevant):
             return None
         if len(self.dirty) + len(self.cleanup) > MAX_DIRTY:
             self._armed = False
@@ -65,7 +66,7 @@ class TaskReaper(Machine):
         return self._tick(out) if self.dirty or self.cleanup else None
 
     def _note(self, change: Change) -> bool:
-        """Returns whether this is an event that starts the clock."""
+        """Record any work that the change causes, and return whether it starts the batch timer."""
         obj = change.new
         if change.kind is REMOVE:
             return False
@@ -82,18 +83,18 @@ class TaskReaper(Machine):
 
     # -- the tick --
     def _tick(self, out: Outbox) -> Work:
-        doomed, self.cleanup = self.cleanup, {}
+        to_delete, self.cleanup = self.cleanup, {}
         for slot, cause in list(self.dirty.items()):
             for task_id in self._beyond_limit(slot):
-                doomed.setdefault(task_id, cause)
-        if doomed:
-            changes = [delete(task_id, cause) for task_id, cause in doomed.items()]
-            yield from write(changes, max(doomed.values()), out)
+                to_delete.setdefault(task_id, cause)
+        if to_delete:
+            changes = [delete(task_id, cause) for task_id, cause in to_delete.items()]
+            yield from write(changes, max(to_delete.values()), out)
 
     def _beyond_limit(self, slot: DirtySlot) -> list[str]:
-        """The oldest tasks of a slot that may go, until only so many are left as the limit says.
+        """Return the IDs of the oldest finished tasks that must be deleted for the slot to meet the history limit.
 
-        The slot stays dirty only if it holds several tasks that must live: one of them may stop later.
+        The slot stays dirty only if it has several live tasks, because one of them may stop later.
         """
         service = self.store.services.get(slot[0])
         tasks = self._tasks_of(service, slot)
@@ -102,21 +103,21 @@ class TaskReaper(Machine):
         if service is None or limit < 0 or surplus <= 0:
             del self.dirty[slot]
             return []
-        living = 0
-        doomed: list[str] = []
+        live_count = 0
+        to_delete: list[str] = []
         for task in sorted(tasks, key=task_time):
-            if len(doomed) == surplus:
+            if len(to_delete) == surplus:
                 break
             if _may_go(task):
-                doomed.append(task.id)
+                to_delete.append(task.id)
             else:
-                living += 1
-        if living <= 1:
+                live_count += 1
+        if live_count <= 1:
             del self.dirty[slot]
-        return doomed
+        return to_delete
 
     def _tasks_of(self, service: Service | None, slot: DirtySlot) -> list[Task]:
-        """Replicated: of the slot; global: of the service on the node; jobs: none, their history stays."""
+        """Return the tasks in a slot. For a job, return none, because its history is kept."""
         if service is None:
             return []
         if isinstance(service.spec.mode, Replicated):
@@ -126,13 +127,13 @@ class TaskReaper(Machine):
         return []
 
     def _limit(self, service: Service | None) -> int:
-        """The history of a service with limited attempts is what a new leader counts them by: it sets its own limit."""
+        """Return the history limit. `max_attempts` overrides it, because a new leader counts restarts from history."""
         policy = service.spec.task.restart if service is not None else None
         return policy.max_attempts + 1 if policy is not None and policy.max_attempts > 0 else self.history_limit
 
 
 def _is_refuse(task: Task) -> bool:
-    """Nobody needs it: orphaned without a service, or to be removed and not (or no longer) in an agent's hands."""
+    """Return whether the task is orphaned without a service, or is marked for removal and no agent is running it."""
     state = task.status.state
     if state >= task_state.ORPHANED and not task.service_id:
         return True
@@ -140,6 +141,6 @@ def _is_refuse(task: Task) -> bool:
 
 
 def _may_go(task: Task) -> bool:
-    """It has ended, or will never begin."""
+    """Return whether the task has ended or will never start."""
     state = task.status.state
     return state > task_state.RUNNING or (state < task_state.ASSIGNED and task.desired_state > task_state.RUNNING)

@@ -1,14 +1,17 @@
-"""Rolling updates: the tasks of a service are replaced slot by slot, and failures pause the update or roll it back.
+"""Rolling updates: replaces a service's tasks slot by slot, and pauses or rolls back the update on failures.
 
-SwarmKit manager/orchestrator/update/updater.go. The supervisor runs one updater for each service: `parallelism` workers
-take dirty slots one after another, while the updater itself watches for failures of the tasks they create; when all is
-done it watches for one more monitor period. A request with another spec cancels the updater that runs and starts a new
-one, which knows nothing of the old one's failures and does not sit out its delay.
+Follows SwarmKit's manager/orchestrator/update/updater.go. The supervisor runs one updater per service. Its
+`parallelism` workers take the dirty (outdated) slots one at a time, while the updater watches the new tasks for
+failures. After the last slot, it watches for one more monitor period. A request with a different spec cancels the
+running updater. The new updater does not inherit the old one's failures or wait out its delay.
 
-Quirks of the original that are kept: a rollback that fails under failure action *rollback* says ROLLBACK_PAUSED, and
-COMPLETED soon after; a rollback without a previous spec leaves UPDATING for good; a new task that never runs stalls its
-worker for good; a delay at least as long as the monitor period lengthens the latter; restart delays are not applied
-here.
+These quirks of SwarmKit are kept:
+
+- A rollback that fails with the failure action *rollback* becomes ROLLBACK_PAUSED, and then COMPLETED.
+- A rollback without a previous spec leaves the service UPDATING forever.
+- A new task that never runs blocks its worker forever.
+- A delay that is at least as long as the monitor period extends that period.
+- Restart delays do not apply to updates.
 """
 
 from __future__ import annotations
@@ -41,7 +44,7 @@ IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 class UpdateError(ApiError):
-    """Why a slot could not be updated; in the original a line in the log."""
+    """A failure to update a slot, which SwarmKit only logs."""
 
     def __init__(self, text: str) -> None:
         super().__init__("Unknown", text)
@@ -58,7 +61,7 @@ class UpdateSupervisor:
         self._serial = 0
 
     def update(self, service: Service, slots: list[Slot], out: Outbox) -> Work:
-        """Start an update of these slots beside; waits until one that works towards another spec has stopped."""
+        """Start updating these slots in the background, after any update toward a different spec has stopped."""
         running = self.updates.get(service.id)
         if running is not None:
             if running.service.spec != service.spec:
@@ -78,7 +81,7 @@ class UpdateSupervisor:
         updater.done.fire(out)
 
     def with_unjudged_failures(self, service_ids: Iterable[str]) -> set[str]:
-        """Those services whose updater has seen a failure while it was waiting for its workers, and not judged it."""
+        """Return the services whose updater saw a failure while waiting for its workers, and has not evaluated it."""
         return {id for id in service_ids if id in self.updates and self.updates[id].has_unjudged_failures}
 
     def follow(self, change: Change, out: Outbox) -> None:
@@ -88,14 +91,14 @@ class UpdateSupervisor:
                 updater.follow(change.new, change.cause, out)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
-        """`name` is ("update", service, serial, what)."""
+        """Pass a timer to its updater. `name` is ("update", service ID, updater serial, timer key)."""
         updater = self.updates.get(name[1])
         if updater is not None and updater.serial == name[2]:
             updater.on_timer(name[3], out)
 
 
 class Updater:
-    """One update of one service towards `service.spec`."""
+    """One rolling update of one service toward `service.spec`."""
 
     def __init__(self, store: MemoryStore, restarts: RestartSupervisor, service: Service, serial: int) -> None:
         self.store = store
@@ -107,27 +110,27 @@ class Updater:
         self.config = DEFAULT_CONFIG
         self.monitor = monitor_period(self.config)
         self._queue: deque[Slot] = deque()  # dirty slots that no worker has taken yet
-        self._dirty = 0  # how many there were
+        self._dirty = 0  # the initial number of dirty slots
         self._feeding = True
-        self._stopped = False  # cancelled, paused or rolled back
+        self._stopped = False  # canceled, paused or rolled back
         self._cancelled = Signal()
-        self._all_taken = Signal()  # no slot is left for a worker
+        self._all_taken = Signal()  # fires when the queue is empty
         self._workers = 0
-        self._created: dict[str, Micros | None] = {}  # our tasks -> when they were seen to run (or end)
-        self._reached: dict[str, Signal] = {}  # our tasks that a worker waits for
-        self._timers: dict[Any, Signal] = {}  # who waits for which
+        self._created: dict[str, Micros | None] = {}  # new task ID -> when it was seen to run or end
+        self._reached: dict[str, Signal] = {}  # new task ID -> the signal that its worker waits for
+        self._timers: dict[Any, Signal] = {}  # timer key -> the signal that it fires
         self._watching = False
-        self._failures: deque[tuple[Task, int]] = deque()  # not judged yet, with their causes
+        self._failures: deque[tuple[Task, int]] = deque()  # (task, causing event), not yet evaluated
         self._failed: dict[str, None] = {}
-        self._nudge = Signal()  # something happened that `run` may wait for
+        self._nudge = Signal()  # fires when `run` should check its conditions again
 
-    # -- what a component may override --
+    # -- methods that a component may override --
     def order(self, slots: list[Slot]) -> list[Slot]:
-        """The outdated slots, each a list of tasks, in the order in which to update them."""
+        """Return the outdated slots, each a list of tasks, in the order in which to update them."""
         return slots
 
     def delay_after(self, slot: Slot) -> Micros:
-        """How long to wait after this slot has been updated, before the next one."""
+        """Return how long to wait after updating this slot, before updating the next one."""
         return self.config.delay
 
     def _ordered(self, slots: list[Slot]) -> list[Slot]:
@@ -136,9 +139,9 @@ class Updater:
             raise ComponentError.at(self.order, "`order` must return each of the slots that it was given exactly once")
         return ordered
 
-    # -- the run --
+    # -- the main handler --
     def run(self, slots: list[Slot], out: Outbox) -> Work:
-        """updater.go `Run`."""
+        """Update the dirty slots, monitor the new tasks, and write the update status (updater.go `Run`)."""
         status = self.service.update_status
         if status is not None and status.state in PAUSED:
             return
@@ -158,12 +161,12 @@ class Updater:
         if not self._stopped:
             yield from self._keep_monitoring(out)
         if not self._stopped:
-            # The reconcile that this write leads to finds no updater any more, and so looks at all slots again.
+            # This write triggers a reconciliation, which must wait for this updater to exit and then recheck all slots.
             self.finishing = True
             yield from self._write(_completed, out)
 
     def _configure(self, status: UpdateStatus | None) -> None:
-        """The rollback's settings count only if it had started when this updater did."""
+        """Choose the settings. The rollback settings apply only if the rollback had started before this updater."""
         spec = self.service.spec
         rolling_back = status is not None and status.state is UpdateState.ROLLBACK_STARTED
         self.config = (spec.rollback if rolling_back else spec.update) or DEFAULT_CONFIG
@@ -177,7 +180,7 @@ class Updater:
             out.start(carry(self._work(number, out), out))
 
     def _feed(self, out: Outbox) -> Work:
-        """Judge failures while workers still take slots."""
+        """Evaluate failures for as long as slots remain in the queue."""
         while self._queue and self._feeding:
             if not self._failures:
                 yield self._next()
@@ -186,7 +189,7 @@ class Updater:
         self._feeding = False
 
     def _keep_monitoring(self, out: Outbox) -> Work:
-        """One more monitor period, stretched beyond the delay; it is the measure of failures from now on."""
+        """Watch for failures for one more monitor period, which is first extended to be longer than the delay."""
         if self.config.delay >= self.monitor:
             self.monitor = self.config.delay + SECOND
         timer = self._set_timer("monitor", self.monitor, out)
@@ -201,16 +204,16 @@ class Updater:
         self._cancel_timer("monitor", out)
 
     def cancel(self, out: Outbox) -> Work:
-        """Stop, and wait until it has. The tasks that it made stay, and are released as they would have been."""
+        """Stop the update and wait until it exits. Tasks that it created are kept, and released as usual."""
         self._stopped = True
         self._feeding = False
         self._cancelled.fire(out)
         self._wake(out)
         yield self.done
 
-    # -- what happens meanwhile --
+    # -- incoming events --
     def follow(self, task: Task, cause: int, out: Outbox) -> None:
-        """A task of the service is RUNNING or has ended. Failures first: they keep the worker from its next slot."""
+        """Handle a task that is RUNNING or has ended. A failure goes first, so it can stop the worker's next slot."""
         with caused_by(out, cause):
             if self._watching and task.status.state > task_state.RUNNING and task.id in self._created:
                 self._failures.append((task, cause))
@@ -219,14 +222,14 @@ class Updater:
             if reached is not None:
                 reached.fire(out, task.status.state)
 
-    def on_timer(self, what: Any, out: Outbox) -> None:
-        signal = self._timers.pop(what, None)
+    def on_timer(self, key: Any, out: Outbox) -> None:
+        signal = self._timers.pop(key, None)
         if signal is not None:
             signal.fire(out)
             self._wake(out)
 
     def _next(self) -> Signal:
-        """What `run` yields to wait until something has happened; it then looks for itself."""
+        """Return the signal that `run` yields to wait for the next event of any kind."""
         if self._nudge.fired:
             self._nudge = Signal()
         return self._nudge
@@ -234,14 +237,14 @@ class Updater:
     def _wake(self, out: Outbox) -> None:
         self._nudge.fire(out)
 
-    def _set_timer(self, what: Any, duration: Micros, out: Outbox) -> Signal:
-        signal = self._timers[what] = Signal()
-        out.set_timer(("update", self.service.id, self.serial, what), duration)
+    def _set_timer(self, key: Any, duration: Micros, out: Outbox) -> Signal:
+        signal = self._timers[key] = Signal()
+        out.set_timer(("update", self.service.id, self.serial, key), duration)
         return signal
 
-    def _cancel_timer(self, what: Any, out: Outbox) -> None:
-        if self._timers.pop(what, None) is not None:
-            out.cancel_timer(("update", self.service.id, self.serial, what))
+    def _cancel_timer(self, key: Any, out: Outbox) -> None:
+        if self._timers.pop(key, None) is not None:
+            out.cancel_timer(("update", self.service.id, self.serial, key))
 
     # -- failures --
     @property
@@ -249,7 +252,7 @@ class Updater:
         return bool(self._failures)
 
     def _judge(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:
-        """Does this failure trigger the failure action? If so the action is written."""
+        """Count a failed task. If there are too many failures, apply the failure action and return True."""
         if task.id in self._failed:
             return False
         ran_since = self._created[task.id]
@@ -260,21 +263,21 @@ class Updater:
             return False
         out.cause = cause
         self._feeding = False
-        because = f"due to failure or early termination of task {task.id}"
+        reason = f"due to failure or early termination of task {task.id}"
         status = self.service.update_status
         if self.config.failure_action is FailureAction.PAUSE:
             self._stopped = True
-            yield from self._write(lambda s, now: _paused(s, f"update paused {because}"), out)
+            yield from self._write(lambda s, now: _paused(s, f"update paused {reason}"), out)
         elif status is not None and status.state is UpdateState.ROLLBACK_STARTED:
-            # Never roll back a rollback. But it does not count as stopped, so it says COMPLETED in the end.
-            yield from self._write(lambda s, now: _paused(s, f"rollback paused {because}"), out)
+            # Never roll back a rollback. The update is not marked as stopped, so it still ends as COMPLETED.
+            yield from self._write(lambda s, now: _paused(s, f"rollback paused {reason}"), out)
         else:
             self._stopped = True
-            yield from self._write(lambda s, now: _rolled_back(s, f"update rolled back {because}"), out)
+            yield from self._write(lambda s, now: _rolled_back(s, f"update rolled back {reason}"), out)
         return True
 
     def _write(self, evolve: Callable[[Service, Micros], Service | None], out: Outbox) -> Work:
-        """Write the update status; nothing if the service is gone."""
+        """Commit the change that `evolve` makes to the service, unless the service was deleted."""
 
         def change(tx: Transaction) -> None:
             service: Service | None = tx.get(Service, self.service.id)
@@ -286,7 +289,7 @@ class Updater:
 
     # -- workers --
     def _work(self, number: int, out: Outbox) -> Work:
-        """updater.go `worker`: slot after slot, with the delay after each."""
+        """Update slots one at a time, waiting for the delay after each (updater.go `worker`)."""
         while self._feeding and self._queue:
             slot = self._queue.popleft()
             if not self._queue:
@@ -294,18 +297,18 @@ class Updater:
                 self._all_taken.fire(out)
             yield from self._update_slot(slot, out)
             delay = self.delay_after(slot)
-            if usual := min(delay, self.config.delay):
-                yield either(self._set_timer(number, usual, out), self._cancelled)
+            if base_delay := min(delay, self.config.delay):
+                yield either(self._set_timer(number, base_delay, out), self._cancelled)
                 self._cancel_timer(number, out)
-            if delay > usual and self._queue:
-                # A component's extra wait ends with the last slot: from then on failures wait for all workers.
-                yield either(self._set_timer(number, delay - usual, out), either(self._cancelled, self._all_taken))
+            if delay > base_delay and self._queue:
+                # A component's extra wait ends when the queue is empty, because it would delay evaluating failures.
+                yield either(self._set_timer(number, delay - base_delay, out), either(self._cancelled, self._all_taken))
                 self._cancel_timer(number, out)
         self._workers -= 1
         self._wake(out)
 
     def _update_slot(self, slot: Slot, out: Outbox) -> Work:
-        """If a task of the slot is as it shall be already, use it; else create one."""
+        """Reuse an up-to-date task in the slot if there is one, and otherwise create a new task."""
         clean = [task for task in by_id(slot) if not self._is_dirty(task)]
         running = [task for task in clean if task.desired_state is task_state.RUNNING][:1]
         waiting = [task for task in clean if task.desired_state < task_state.RUNNING][-1:]
@@ -317,10 +320,10 @@ class Updater:
         except LeadershipLost:
             raise
         except ApiError:
-            return  # the slot stays as it is
+            return  # the slot is left unchanged
 
     def _use_existing(self, slot: Slot, existing: Task, out: Outbox) -> Work:
-        """updater.go `useExistingTask`: shut the others down, release it if it still waits."""
+        """Shut down the other tasks, and release `existing` if it is still waiting (updater.go `useExistingTask`)."""
         others = [task for task in slot if task is not existing]
         if not others and existing.desired_state is task_state.RUNNING:
             return
@@ -336,7 +339,7 @@ class Updater:
             yield either(start.done, self._cancelled)
 
     def _replace(self, slot: Slot, out: Outbox) -> Work:
-        """updater.go `updateTask`: create the new task, stop the old ones before (or after) it runs."""
+        """Create a new task, and stop the old ones before it starts or after it runs (updater.go `updateTask`)."""
         new = self._new_task(slot[0], out)
         start_first = self.config.order is UpdateOrder.START_FIRST
         self._created[new.id] = None
@@ -352,7 +355,7 @@ class Updater:
         try:
             start: DelayedStart = yield out.update(change)
             yield either(start.done, self._cancelled)
-            yield either(reached, self._cancelled)  # without any time limit
+            yield either(reached, self._cancelled)  # there is no timeout
         finally:
             self._reached.pop(new.id, None)
         if self._cancelled.fired:
@@ -366,7 +369,7 @@ class Updater:
         cluster = self.store.cluster
         return new_task(cluster, self.service, old.slot, node, out.now, new_id(out.rng), desired_state=task_state.READY)
 
-    # -- dirt --
+    # -- finding outdated slots --
     def _is_slot_dirty(self, slot: Slot) -> bool:
         return len(slot) > 1 or (len(slot) == 1 and self._is_dirty(slot[0]))
 
@@ -375,16 +378,16 @@ class Updater:
         return is_task_dirty(self.service, task, node)
 
 
-def _single(share: float) -> float:
-    """As the original's `float32`: 0.33333333 is a third there, and a third is not more."""
-    rounded: float = struct.unpack("f", struct.pack("f", share))[0]
+def _single(ratio: float) -> float:
+    """Round to a `float32` as SwarmKit does, so that a ratio of 1/3 does not exceed a limit of 0.33333333."""
+    rounded: float = struct.unpack("f", struct.pack("f", ratio))[0]
     return rounded
 
 
 def shut_down(tx: Transaction, tasks: list[Task]) -> Task | None:
-    """Shut down those that were wanted; gives the last, to be waited for (updater.go `removeOldTasks`).
+    """Shut down the active tasks, and return the last one for the caller to wait for (updater.go `removeOldTasks`).
 
-    Fails if there were such tasks but somebody else was quicker with all of them: then there is nothing to replace.
+    Raise `UpdateError` if all of them were stopped or deleted in the meantime, so that there is nothing to replace.
     """
     last: Task | None = None
     error: UpdateError | None = None
@@ -404,7 +407,7 @@ def shut_down(tx: Transaction, tasks: list[Task]) -> Task | None:
     return last
 
 
-# -- the update status: None means that nothing is to be written --
+# -- update status transitions; None means that there is nothing to write --
 def _started(service: Service, now: Micros) -> Service | None:
     if service.update_status is not None:
         return None
@@ -432,10 +435,10 @@ def _paused(service: Service, message: str) -> Service | None:
 
 
 def _rolled_back(service: Service, message: str) -> Service | None:
-    """Spec and version are exchanged for the previous ones, of which nothing is kept."""
+    """Restore the previous spec and its version, and discard the current ones."""
     status = service.update_status
     if status is None or service.previous_spec is None:
-        return None  # the original's transaction fails without a previous spec; the status stays as it is
+        return None  # without a previous spec, SwarmKit's transaction fails and the status is unchanged
     return service.evolve(
         spec=service.previous_spec,
         spec_version=service.previous_spec_version,

@@ -1,6 +1,6 @@
-"""The volume enforcer: evicts the tasks that use a cluster volume which is drained.
+"""The volume enforcer: evicts the tasks that use a drained cluster volume.
 
-SwarmKit manager/orchestrator/volumeenforcer/volume_enforcer.go. A volume that is merely paused keeps the tasks it has.
+Follows SwarmKit's manager/orchestrator/volumeenforcer/volume_enforcer.go. A paused volume keeps its tasks.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ class VolumeEnforcer(Enforcer):
     error = "attached to volume which is being drained"
 
     def _evicted_by(self, volume: Volume, /) -> list[Task]:
-        """The live tasks that a drained volume must lose (`rejectNoncompliantTasks`)."""
+        """Return the live tasks that use the volume, if it is drained (`rejectNoncompliantTasks`)."""
         if volume.spec.availability is not Availability.DRAIN:
             return []
-        users = (t for t in self.store.tasks.values() if any(given.id == volume.id for given in t.volumes))
+        users = (t for t in self.store.tasks.values() if any(attached.id == volume.id for attached in t.volumes))
         return [task for task in users if self._may_evict(task)]
 
     def _may_evict(self, task: Task) -> bool:

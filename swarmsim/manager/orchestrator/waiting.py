@@ -1,7 +1,7 @@
-"""Waiting for something that happens within the same machine: what channels are to the original's goroutines.
+"""Lets a handler wait for another handler of the same machine, as SwarmKit's goroutines do with channels.
 
-A handler may yield a `Signal` as it yields an effect, and goes on when the signal has fired. The drivers know nothing
-of it: `carry` runs a handler, and where it meets a signal leaves the handler with it.
+A handler is a generator that yields effects, such as store writes, to the simulation. It can also yield a `Signal`, and
+is then resumed when the signal fires. The simulation never sees signals, because `carry` intercepts them.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ Work = Generator[Any, Any, None]
 
 
 class Signal:
-    """Fires once, with a value. Whoever yields it later goes on at once."""
+    """A one-time event with a value. A handler that yields it after it has fired continues immediately."""
 
     __slots__ = ("_linked", "_parked", "fired", "value")
 
@@ -25,7 +25,7 @@ class Signal:
         self.fired = False
         self.value: Any = None
         self._parked: list[Generator[Any, Any, Any]] = []
-        self._linked: list[Signal] = []  # fire with this one
+        self._linked: list[Signal] = []  # signals that fire when this one does
 
     def park(self, handler: Generator[Any, Any, Any]) -> None:
         self._parked.append(handler)
@@ -46,17 +46,17 @@ class Signal:
 
 
 def either(first: Signal, second: Signal) -> Signal:
-    """A signal to wait for both at once: the original's `select`. Ask the two which of them it was."""
+    """Return a signal that fires when either signal does, like Go's `select`. Check `fired` to see which one."""
     if first.fired or second.fired:
         return first if first.fired else second
-    both = Signal()
-    first.link(both)
-    second.link(both)
-    return both
+    combined = Signal()
+    first.link(combined)
+    second.link(combined)
+    return combined
 
 
 def carry(handler: Generator[Any, Any, Any], out: Outbox, value: Any = None) -> Work:
-    """Run `handler` until it ends or waits for a signal that has not fired yet."""
+    """Run `handler` until it ends or yields a signal that has not fired. The signal resumes it later."""
     error: ApiError | None = None
     while True:
         try:
@@ -67,8 +67,8 @@ def carry(handler: Generator[Any, Any, Any], out: Outbox, value: Any = None) -> 
         if type(effect) is not Signal:
             try:
                 value = yield effect
-            except ApiError as failed:
-                error = failed
+            except ApiError as failure:
+                error = failure
         elif effect.fired:
             value = effect.value
         else:
@@ -78,7 +78,7 @@ def carry(handler: Generator[Any, Any, Any], out: Outbox, value: Any = None) -> 
 
 @contextmanager
 def caused_by(out: Outbox, cause: int) -> Iterator[None]:
-    """What is set, started or emitted within has this cause; afterwards the handler has its own again."""
+    """Use `cause` as the causing event for the timers, handlers and events that are created in the block."""
     before, out.cause = out.cause, cause
     try:
         yield

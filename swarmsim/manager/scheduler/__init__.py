@@ -1,35 +1,37 @@
-"""The scheduler: which node each PENDING task runs on, and why not when there is none (SwarmKit manager/scheduler).
+"""The scheduler: assigns PENDING tasks to nodes, or explains why no node fits (SwarmKit manager/scheduler).
 
-Third of the leader's pipeline stages (orchestrator, allocator, *scheduler*, dispatcher). In reading order:
+It runs on the leader, after the orchestrator and the allocator and before the dispatcher. In reading order:
 
-    scheduler          the machine: follows commits, waits for them to calm down, runs a *pass*
-    spread             chooses nodes for a group of equal tasks
-    tree               how the nodes rank for a service's next task
-    suitable           which nodes pass the filters, whatever the service
-    filters, pipeline  the filters, their order, and the words for a refusal
-    node_set           all nodes in their order, and which of them changed
-    node_info          one node: its tasks, what is free on it, how it fared of late
+    scheduler          follows commits, waits for a pause in them, and then runs a scheduling *pass*
+    spread             chooses nodes for a group of identical tasks
+    tree               ranks the nodes for one service's next task
+    shared_tree        tracks which nodes pass the filters that do not depend on the service
+    filters, pipeline  the filters, their order, and the messages for rejected nodes
+    node_set           all nodes in a fixed order, and which of them have changed
+    node_info          one node's tasks, free resources and recent failures
     generic_resources  user-defined resources
-    volumes            cluster (CSI) volumes: which a task could get on a node
+    volumes            which cluster (CSI) volumes a task can use on a node
+    placement          lets a user's class choose the nodes
+    starts_on          pins a service's first tasks to given nodes
+    blocking_task      diagnoses a start-first update that is blocked by its own old task
 
-What costs time is asking every node for every task. So `suitable` and `tree` are kept between passes and catch up with
-the nodes that changed; following an event, or placing one more task, costs the same in a small cluster and a large one.
+Checking every node for every task is slow. Both trees are therefore kept between passes, and updated only for nodes
+that changed. Handling an event or placing one more task costs the same in a cluster of any size.
 
-The original's choices that depend on Go's map order are drawn from the machine's own random stream with the same
-odds (`spread.map_order`), so a run is reproducible and equal nodes still take turns.
+Choices that depend on Go's map order in SwarmKit are drawn from the machine's random stream, with the same
+probabilities (`spread.map_order`). Runs are reproducible, and equal nodes still take turns. The differences from
+SwarmKit are:
 
-Departures from the original (2026-11-25):
-
-* Of the usable volumes of a group the first is taken; tasks that are bound to a node book theirs, too; a volume's
-  new availability is seen at once (`volumes`).
-* Tasks found with named generic resources at start keep the names that they recorded; the original claims the
-  first free names anew, which after a change of leader may book other names than the task holds.
-* When the kept nodes of a leaf are full, which of several equally bad ones makes room is the earliest, not the
-  heap's whim; among equal nodes the order is that of `map_order`.
-* The node-version check of the commit step is left out: it concerns only tasks that the store already has at
-  ASSIGNED or beyond, whose update fails for their own version anyway.
-* Commits without tasks, services, nodes and volumes are not told to the scheduler (`manager.component.WATCHES`), so
-  they do not put a pass off, as every commit does in the original.
+* The first usable volume of a group is chosen. Preassigned tasks also reserve their volumes, and a change to a
+  volume's availability is seen immediately (`volumes`).
+* At startup, tasks keep the named generic resources that they recorded. SwarmKit claims the first free names again, so
+  after a change of leader it may reserve different names than the task holds.
+* When a leaf's list of best nodes is full, the earliest of the equally bad nodes is dropped, instead of an arbitrary
+  one from a heap. Equal nodes are ordered by `map_order`.
+* The commit step does not check the node's version. That check affects only tasks that are already ASSIGNED or later
+  in the store, whose update fails anyway because of their own version.
+* Only commits that change tasks, services, nodes or volumes reach the scheduler (`manager.component.WATCHES`) and
+  postpone a pass. In SwarmKit, every commit does.
 """
 
 from .scheduler import Scheduler

@@ -1,9 +1,8 @@
-"""Which nodes may take a task: the filters, in the order in which they are asked.
+"""The filters that decide which nodes can run a task. Follows SwarmKit's manager/scheduler/filter.go.
 
-SwarmKit manager/scheduler/filter.go. A filter has two halves. `want` reads off a task what matters to the filter, as a
-plain value, or None when the filter is off for this task: two tasks that want the same are treated the same, however
-else they differ. `check` makes of that value a question for a node. The first filter that says no is charged with the
-node.
+A filter has two functions. `requirement` extracts a hashable value from a task, or None if the filter does not apply to
+it. Tasks with equal requirements are treated alike. `check` turns a requirement into a predicate on nodes. The filters
+run in the order of `FILTERS`, and a rejected node is counted against the first filter that rejects it.
 """
 
 from __future__ import annotations
@@ -21,11 +20,11 @@ from .node_info import NodeInfo, host_ports, reservations
 from .volumes import Wanted, cluster_mounts
 
 Check = Callable[[NodeInfo], bool]
-Wants = tuple[Hashable, ...]  # what each filter wants, None: it is off
+Wants = tuple[Hashable, ...]  # one for each filter; None if the filter does not apply
 
 
 class Reads(Enum):
-    """What a filter looks at, and so when its answer may change."""
+    """The data that a filter reads, which determines when its result can change."""
 
     NODE = "the node object"
     TASKS = "what runs there, and what is used of the cluster volumes"
@@ -33,7 +32,7 @@ class Reads(Enum):
 
 
 class Filter(NamedTuple):
-    """`one` and `many` explain refusals ({n} nodes)."""
+    """A node filter. `singular` and `plural` are its messages for one rejected node and for `{n}` of them."""
 
     name: str
     reads: Reads
@@ -51,22 +50,22 @@ def ready(task: Task, store: MemoryStore) -> Hashable:
     return True
 
 
-def check_ready(wanted: bool) -> Check:
+def check_ready(required: bool) -> Check:
     return lambda info: info.ready
 
 
-# -- ResourceFilter: what the task reserves is free --
+# -- ResourceFilter: the task's reservations fit in the node's free resources --
 def resources(task: Task, store: MemoryStore) -> Hashable:
     if task.spec.resources is None:
         return None
-    wanted = reservations(task)
-    if not wanted.nano_cpus and not wanted.memory_bytes and not wanted.generic:
+    required = reservations(task)
+    if not required.nano_cpus and not required.memory_bytes and not required.generic:
         return None
-    return wanted.nano_cpus, wanted.memory_bytes, wanted.generic
+    return required.nano_cpus, required.memory_bytes, required.generic
 
 
-def check_resources(wanted: tuple[int, int, generic.Held]) -> Check:
-    cpus, memory, kinds = wanted
+def check_resources(required: tuple[int, int, generic.Held]) -> Check:
+    cpus, memory, kinds = required
     if not kinds:
         return lambda info: cpus <= info.nano_cpus and memory <= info.memory_bytes
     return lambda info: (
@@ -78,26 +77,26 @@ def check_resources(wanted: tuple[int, int, generic.Held]) -> Check:
 
 # -- PluginFilter: the drivers of the task's volumes, networks and log are installed --
 def plugins(task: Task, store: MemoryStore) -> Hashable:
-    """Off without volumes of a driver, networks and log driver. A log driver `none` or without a name asks nothing."""
+    """Return the required volume and network plugins, and the log driver. The log driver `none` needs no plugin."""
     mounts, log = task.spec.container.mounts, task.spec.log_driver
     volumes = [m.volume_driver for m in mounts if _needs_volume_plugin(m)] if mounts else []
     if not volumes and not task.networks and log is None:
         return None
-    wanted = [("Volume", name) for name in volumes]
+    required = [("Volume", name) for name in volumes]
     for attachment in task.networks:
         network = store.networks.get(attachment.network_id)
         if network is not None and network.spec.driver:
-            wanted.append(("Network", network.spec.driver))
-    return tuple(wanted), "" if log is None or log.name == "none" else log.name
+            required.append(("Network", network.spec.driver))
+    return tuple(required), "" if log is None or log.name == "none" else log.name
 
 
 def _needs_volume_plugin(mount: Mount) -> bool:
     return mount.type == "volume" and mount.volume_driver not in ("", "local")
 
 
-def check_plugins(wanted: tuple[tuple[tuple[str, str], ...], str]) -> Check:
-    """A node that has not described itself passes; one that lists no log drivers at all takes any."""
-    drivers, log = wanted
+def check_plugins(required: tuple[tuple[tuple[str, str], ...], str]) -> Check:
+    """Check for the plugins. A node without a description passes, and one that lists no log drivers accepts any."""
+    drivers, log = required
 
     def check(info: NodeInfo) -> bool:
         description = info.node.description
@@ -119,7 +118,7 @@ def _installed(kind: str, name: str, plugins: tuple[tuple[str, str], ...]) -> bo
 
 # -- ConstraintFilter: the task's own placement constraints hold --
 def constraints(task: Task, store: MemoryStore) -> Hashable:
-    """Text that does not parse switches the filter off: the control API has refused it before."""
+    """Return the parsed constraints. Invalid ones disable the filter, but the control API rejects them earlier."""
     placement = task.spec.placement
     if placement is None or not placement.constraints:
         return None
@@ -129,8 +128,8 @@ def constraints(task: Task, store: MemoryStore) -> Hashable:
         return None
 
 
-def check_constraints(wanted: Any) -> Check:
-    holds = compile_constraints(wanted)
+def check_constraints(required: Any) -> Check:
+    holds = compile_constraints(required)
     return lambda info: holds(info.node)
 
 
@@ -147,26 +146,26 @@ def _normal(platform: Platform) -> tuple[str, str]:
     return platform.os, _ARCHITECTURES.get(platform.architecture, platform.architecture)
 
 
-def check_platforms(wanted: tuple[tuple[str, str], ...]) -> Check:
+def check_platforms(required: tuple[tuple[str, str], ...]) -> Check:
     def check(info: NodeInfo) -> bool:
         if info.node.description is None or info.node.description.platform == Platform():
-            return False  # it is not known: not even an empty part matches
-        has_os, has_arch = _normal(info.node.description.platform)
-        return any(os in ("", has_os) and arch in ("", has_arch) for os, arch in wanted)
+            return False  # an unknown platform matches nothing, not even an empty part
+        node_os, node_arch = _normal(info.node.description.platform)
+        return any(os in ("", node_os) and arch in ("", node_arch) for os, arch in required)
 
     return check
 
 
-# -- HostPortFilter: nobody on the node holds one of the task's host-mode ports --
+# -- HostPortFilter: none of the task's host-mode ports is in use on the node --
 def host_port(task: Task, store: MemoryStore) -> Hashable:
     return host_ports(task) or None
 
 
-def check_host_port(wanted: tuple[tuple[str, int], ...]) -> Check:
-    return lambda info: info.host_ports.isdisjoint(wanted)
+def check_host_port(required: tuple[tuple[str, int], ...]) -> Check:
+    return lambda info: info.host_ports.isdisjoint(required)
 
 
-# -- MaxReplicasFilter: fewer active tasks of the service on the node than its placement allows --
+# -- MaxReplicasFilter: the node has fewer active tasks of the service than the limit --
 def max_replicas(task: Task, store: MemoryStore) -> Hashable:
     placement = task.spec.placement
     if placement is None or placement.max_replicas <= 0:
@@ -174,19 +173,19 @@ def max_replicas(task: Task, store: MemoryStore) -> Hashable:
     return task.service_id, placement.max_replicas
 
 
-def check_max_replicas(wanted: tuple[str, int]) -> Check:
-    service, limit = wanted
+def check_max_replicas(required: tuple[str, int]) -> Check:
+    service, limit = required
     return lambda info: info.active_by_service.get(service, 0) < limit
 
 
-# -- VolumesFilter: any one of the cluster (CSI) volumes that the task mounts is usable on the node (a quirk) --
+# -- VolumesFilter: at least one of the task's cluster volumes is usable on the node (a SwarmKit quirk) --
 def volumes(task: Task, store: MemoryStore) -> Hashable:
     mounts = cluster_mounts(task)
     return tuple(Wanted(m.source, m.read_only) for m in mounts) if mounts else None
 
 
-def check_volumes(wanted: tuple[Wanted, ...]) -> Check:
-    return lambda info: any(info.volumes.usable(mount, info.node) for mount in wanted)
+def check_volumes(required: tuple[Wanted, ...]) -> Check:
+    return lambda info: any(info.volumes.usable(mount, info.node) for mount in required)
 
 
 def _on_nodes(text: str) -> tuple[str, str]:
@@ -213,10 +212,10 @@ _WANT = [f.want for f in FILTERS]
 
 
 def wants(task: Task, store: MemoryStore) -> Wants:
-    """What `task` asks of a node."""
-    return tuple([want(task, store) for want in _WANT])
+    """Return the task's requirement for each filter."""
+    return tuple([extract(task, store) for extract in _WANT])
 
 
-def of_nodes(wanted: Wants) -> Wants:
-    """The part that does not concern the service."""
-    return tuple([None if f.reads is Reads.SERVICE else w for f, w in zip(FILTERS, wanted, strict=True)])
+def of_nodes(required: Wants) -> Wants:
+    """Return the requirements without those that depend on the service."""
+    return tuple([None if f.reads is Reads.SERVICE else w for f, w in zip(FILTERS, required, strict=True)])

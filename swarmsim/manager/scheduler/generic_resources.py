@@ -1,7 +1,7 @@
-"""User-defined resources: kinds of which a node has so many, or a set of named ones.
+"""Accounting for user-defined (generic) resources, such as GPUs. Each kind is a count or a set of names.
 
-SwarmKit api/genericresource (parse.go, validate.go, resource_management.go).
-A node's free resources are held as `Free`: kind -> count, or kind -> names in list order.
+Follows SwarmKit's api/genericresource (parse.go, validate.go, resource_management.go). `FreeResources` maps each kind
+to a node's free count, or to its free names in their original order.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ class ParseError(ValueError):
 
 
 def parse(text: str) -> tuple[GenericResource, ...]:
-    """`apple=3,orange=red,orange=blue`: one integer is a count, all non-integers are a named set (parse.go)."""
+    """Parse text like `apple=3,orange=red,orange=blue`. An integer is a count, and others are names (parse.go)."""
     if "\n" in text:
         raise ParseError("unexpected '\\n' character")
     values: dict[str, list[str]] = {}
     for term in text.split(","):
-        kind, found, value = term.partition("=")
-        if not found or "=" in value:
+        kind, separator, value = term.partition("=")
+        if not separator or "=" in value:
             raise ParseError(f"incorrect term {term}, missing '=' or malformed expression")
         values.setdefault(kind.strip(), []).append(value.strip())
-    return tuple(_resource(kind, of_kind) for kind, of_kind in values.items())
+    return tuple(_resource(kind, kind_values) for kind, kind_values in values.items())
 
 
 def _resource(kind: str, values: list[str]) -> GenericResource:
@@ -44,48 +44,48 @@ def _resource(kind: str, values: list[str]) -> GenericResource:
 
 
 def _is_integer(text: str) -> bool:
-    """Of 64 bits, as Go's `strconv.ParseInt` reads it; what does not fit is a name."""
+    """Return whether Go's `strconv.ParseInt` accepts the text as a 64-bit integer. Anything else is a name."""
     digits = text[1:] if text[:1] in ("-", "+") else text
     return digits.isascii() and digits.isdigit() and -(2**63) <= int(text) < 2**63
 
 
 def free(described: Iterable[GenericResource]) -> Free:
-    """What a node of this description offers while nobody holds anything."""
+    """Return the free resources of a node that runs no tasks."""
     return {r.kind: r.names or r.count for r in described}
 
 
-def has_enough(available: Free, wanted: GenericResource) -> bool:
-    """Is there so much of that kind? A kind that is absent has not enough, even of 0 (validate.go `HasEnough`)."""
-    if wanted.names:
+def has_enough(available: Free, request: GenericResource) -> bool:
+    """Return whether the request can be met. A missing kind fails even a request for 0 (validate.go `HasEnough`)."""
+    if request.names:
         return False  # a task may reserve only counts
-    offered = available.get(wanted.kind)
+    offered = available.get(request.kind)
     if offered is None:
         return False
-    return wanted.count <= (offered if isinstance(offered, int) else len(offered))
+    return request.count <= (offered if isinstance(offered, int) else len(offered))
 
 
 def select(available: Free, reservations: Iterable[GenericResource]) -> Held:
-    """What a task that reserves these would get: counts, or the first free names in list order.
+    """Return the resources that these reservations would get: a count, or the first free names.
 
-    A reservation of 0 gets nothing of a count, but every name there is (resource_management.go
-    `selectNodeResources` stops once it has as many names as it wants, and it never has none).
+    A reservation of 0 gets nothing from a count, but gets all names. That is because resource_management.go
+    `selectNodeResources` adds a name before it checks whether it has exactly enough.
     """
     selected = []
-    for wanted in reservations:
-        offered = available.get(wanted.kind)
+    for request in reservations:
+        offered = available.get(request.kind)
         if offered is None:
             continue
         if not isinstance(offered, int):
-            selected.append(GenericResource(wanted.kind, names=offered[: wanted.count] if wanted.count else offered))
-        elif wanted.count:
-            selected.append(GenericResource(wanted.kind, count=wanted.count))
+            selected.append(GenericResource(request.kind, names=offered[: request.count] if request.count else offered))
+        elif request.count:
+            selected.append(GenericResource(request.kind, count=request.count))
     return tuple(selected)
 
 
 def claim(available: Free, reservations: Iterable[GenericResource]) -> Held:
-    """Take them from `available`, all or nothing (`Claim`)."""
+    """Take all the reservations from `available` and return them, or take nothing if any is short (`Claim`)."""
     reservations = tuple(reservations)
-    if not all(has_enough(available, wanted) for wanted in reservations):
+    if not all(has_enough(available, request) for request in reservations):
         return ()
     selected = select(available, reservations)
     consume(available, selected)
@@ -93,7 +93,7 @@ def claim(available: Free, reservations: Iterable[GenericResource]) -> Held:
 
 
 def consume(available: Free, held: Iterable[GenericResource]) -> None:
-    """Take exactly these; a kind of which nothing is left disappears (`ConsumeNodeResources`)."""
+    """Subtract `held` from `available`, and delete any kind that is used up (`ConsumeNodeResources`)."""
     for resource in held:
         offered = available.get(resource.kind)
         if offered is None:
@@ -110,29 +110,29 @@ def consume(available: Free, held: Iterable[GenericResource]) -> None:
 
 
 def reclaim(available: Free, held: Iterable[GenericResource], described: Iterable[GenericResource]) -> None:
-    """Give back what a task held, never beyond what the node describes now (`Reclaim`, `sanitize`)."""
+    """Add `held` back to `available`, up to the node's current totals (`Reclaim`, `sanitize`)."""
     for resource in held:
         offered = available.get(resource.kind)
         if resource.names:
-            known = offered if isinstance(offered, tuple) else ()
-            available[resource.kind] = known + tuple(n for n in resource.names if n not in known)
+            free_names = offered if isinstance(offered, tuple) else ()
+            available[resource.kind] = free_names + tuple(n for n in resource.names if n not in free_names)
         else:
             available[resource.kind] = (offered if isinstance(offered, int) else 0) + resource.count
     sanitize(available, described)
 
 
 def sanitize(available: Free, described: Iterable[GenericResource]) -> None:
-    """Drop kinds and names that the node no longer has, cap counts, reset a kind whose type changed."""
+    """Drop kinds and names that the node no longer has, cap the counts, and reset a kind whose type changed."""
     offers = free(described)
     for kind in list(available):
-        offered, whole = available[kind], offers.get(kind)
-        if not whole:
+        offered, total = available[kind], offers.get(kind)
+        if not total:
             del available[kind]
-        elif isinstance(offered, int) != isinstance(whole, int):
-            available[kind] = whole
-        elif isinstance(offered, int) and isinstance(whole, int):
-            available[kind] = min(offered, whole)
-        elif isinstance(offered, tuple) and isinstance(whole, tuple):
-            available[kind] = tuple(name for name in offered if name in whole)
+        elif isinstance(offered, int) != isinstance(total, int):
+            available[kind] = total
+        elif isinstance(offered, int) and isinstance(total, int):
+            available[kind] = min(offered, total)
+        elif isinstance(offered, tuple) and isinstance(total, tuple):
+            available[kind] = tuple(name for name in offered if name in total)
             if not available[kind]:
                 del available[kind]

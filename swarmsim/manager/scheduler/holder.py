@@ -1,7 +1,7 @@
-"""Does the old task of a slot hold what the new one lacks?
+"""Detects a pending task that is blocked by the old task in its own slot.
 
-A start-first update stops the old task only when the new one runs, and has no limit of time. Where both need one host
-port, or more memory together than a node has, it stands still for ever. SwarmKit says only that no node suits.
+A start-first update stops the old task only after the new one runs, and has no timeout. If both need the same host
+port, or more memory together than the node has, the update hangs forever. SwarmKit reports only "no suitable node".
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ from .pipeline import PASSED, Pipeline
 
 
 def holder_of(task: Task, infos: Mapping[str, NodeInfo], store: MemoryStore) -> str:
-    """The hostname of the node that would take `task` if the old task of its slot did not run there; "" if none."""
+    """Return the hostname of the node that would accept `task` if its slot's old task were not there, or ""."""
     pipeline = Pipeline(wants(task, store))
     for old in store.tasks_in_slot(slot_key(task)):
         info = infos.get(old.node_id)
         if info is None or old.id == task.id or old.id not in info.tasks or old.desired_state > TaskState.RUNNING:
             continue
-        without = NodeInfo(info.node, [other for other in info.tasks.values() if other.id != old.id])
-        without.volumes = info.volumes
-        if pipeline.process(without) == PASSED:
+        without_old = NodeInfo(info.node, [other for other in info.tasks.values() if other.id != old.id])
+        without_old.volumes = info.volumes
+        if pipeline.process(without_old) == PASSED:
             return info.node.hostname
     return ""

@@ -1,9 +1,9 @@
-"""What the scheduler knows of one node: its object, its tasks, what is free on it, and how it fared of late.
+"""The scheduler's view of one node: its tasks, its free resources and its recent task failures.
 
-SwarmKit manager/scheduler/nodeinfo.go and scheduler.go `createOrUpdateNode`. *Active* tasks (desired state at most
-COMPLETE) count for spreading and for max replicas; a task that shall stop counts no more, but holds its resources
-and host ports until it is observed to have ended. Every method costs the same however many tasks the node has,
-unless the node offers user-defined resources and its object changes.
+Follows SwarmKit's manager/scheduler/nodeinfo.go and scheduler.go `createOrUpdateNode`. Only *active* tasks, whose
+desired state is at most COMPLETE, count for spreading and for max replicas. A task that is being stopped still holds
+its resources and host ports until it is reported to have ended. No method's cost depends on the number of tasks, except
+for `set_node` on a node with user-defined resources.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from . import generic_resources as generic
 from .volumes import VolumeSet
 
 MONITOR_FAILURES: Micros = 300_000_000  # nodeinfo.go `monitorFailures`: failures older than 5 min are forgotten
-MAX_FAILURES = 5  # `maxFailures`: so many and the node is ranked last
+MAX_FAILURES = 5  # `maxFailures`: a node with this many recent failures is ranked last
 
 HostPort = tuple[str, int]  # (protocol, published port)
 VersionedService = tuple[str, int | None]
@@ -31,7 +31,7 @@ def reservations(task: Task) -> Resources:
 
 
 def host_ports(task: Task) -> tuple[HostPort, ...]:
-    """The ports that the task takes on its node itself: host mode, with a number."""
+    """Return the task's host-mode ports that have a fixed number."""
     if task.endpoint is None or not task.endpoint.ports:
         return ()
     return tuple(
@@ -50,10 +50,10 @@ def _described(node: Node) -> Resources:
 
 
 class NodeInfo:
-    """One node as the scheduler sees it, its own undecided placements included.
+    """One node as the scheduler sees it, including assignments that are not committed yet.
 
-    `place`, `stamp` and `volumes` belong to the `NodeSet`: where the node comes in its order, when it last changed, and
-    the cluster volumes, which all nodes share.
+    `NodeSet` maintains three of the fields: `place` is the node's position in the set's order, `stamp` identifies its
+    last change, and `volumes` holds the cluster volumes, which all nodes share.
     """
 
     __slots__ = (
@@ -73,16 +73,16 @@ class NodeInfo:
     )
 
     def __init__(self, node: Node, tasks: Iterable[Task] = ()) -> None:
-        described = _described(node)
+        total = _described(node)
         self.node = node
         self.ready = _is_schedulable(node)
-        self.nano_cpus = described.nano_cpus
-        self.memory_bytes = described.memory_bytes
-        self.generic = generic.free(described.generic)
+        self.nano_cpus = total.nano_cpus
+        self.memory_bytes = total.memory_bytes
+        self.generic = generic.free(total.generic)
         self.tasks: dict[str, Task] = {}
         self.active = 0
         self.active_by_service: dict[str, int] = {}
-        self.host_ports: set[HostPort] = set()  # asked for membership only, never iterated
+        self.host_ports: set[HostPort] = set()  # used only for membership tests, so its order does not matter
         self.recent_failures: dict[VersionedService, list[Micros]] = {}
         self.place = self.stamp = 0
         self.volumes = NO_VOLUMES
@@ -90,22 +90,22 @@ class NodeInfo:
             self.add_task(task)
 
     def set_node(self, node: Node) -> None:
-        """Replace the node object; what is free is what it describes minus what the tracked tasks hold."""
-        before, described = _described(self.node), _described(node)
+        """Replace the node object, and recompute the free resources from its new totals."""
+        before, total = _described(self.node), _described(node)
         self.node = node
         self.ready = _is_schedulable(node)
-        self.nano_cpus += described.nano_cpus - before.nano_cpus
-        self.memory_bytes += described.memory_bytes - before.memory_bytes
-        self.generic = generic.free(described.generic)
+        self.nano_cpus += total.nano_cpus - before.nano_cpus
+        self.memory_bytes += total.memory_bytes - before.memory_bytes
+        self.generic = generic.free(total.generic)
         if self.generic:
             for task in self.tasks.values():
                 generic.consume(self.generic, task.assigned_generic)
 
     def add_task(self, task: Task) -> bool:
-        """Track `task`, which holds what it recorded; returns whether anything changed (`addTask`)."""
-        known = self.tasks.get(task.id)
-        if known is not None:
-            return known.desired_state != task.desired_state and self._change_desired(known, task)
+        """Track a task and reserve its resources. Return whether anything changed (`addTask`)."""
+        tracked = self.tasks.get(task.id)
+        if tracked is not None:
+            return tracked.desired_state != task.desired_state and self._change_desired(tracked, task)
         self.tasks[task.id] = task
         resources = task.spec.resources
         if resources is not None:
@@ -120,17 +120,17 @@ class NodeInfo:
             self._count(task, 1)
         return True
 
-    def _change_desired(self, known: Task, task: Task) -> bool:
-        if is_active(known) == is_active(task):
+    def _change_desired(self, tracked: Task, task: Task) -> bool:
+        if is_active(tracked) == is_active(task):
             return False
         self.tasks[task.id] = task
         self._count(task, 1 if is_active(task) else -1)
         return True
 
-    def _count(self, task: Task, by: int) -> None:
-        self.active += by
+    def _count(self, task: Task, delta: int) -> None:
+        self.active += delta
         counts = self.active_by_service
-        count = counts.get(task.service_id, 0) + by
+        count = counts.get(task.service_id, 0) + delta
         assert count >= 0, f"{self.node.hostname} has {count} tasks of {task.service_name}"
         if count:
             counts[task.service_id] = count
@@ -138,25 +138,25 @@ class NodeInfo:
             del counts[task.service_id]
 
     def remove_task(self, task: Task) -> bool:
-        """Forget `task` and free what it held; returns whether it was tracked (`removeTask`)."""
-        known = self.tasks.pop(task.id, None)
-        if known is None:
+        """Stop tracking a task and free its resources. Return whether it was tracked (`removeTask`)."""
+        tracked = self.tasks.pop(task.id, None)
+        if tracked is None:
             return False
-        if is_active(known):
-            self._count(known, -1)
-        self.host_ports.difference_update(host_ports(known))
-        held = reservations(known)
+        if is_active(tracked):
+            self._count(tracked, -1)
+        self.host_ports.difference_update(host_ports(tracked))
+        held = reservations(tracked)
         self.nano_cpus += held.nano_cpus
         self.memory_bytes += held.memory_bytes
-        has = _described(self.node)
-        assert self.nano_cpus <= has.nano_cpus, f"{self.node.hostname}: more processors are free than there are"
-        assert self.memory_bytes <= has.memory_bytes, f"{self.node.hostname}: more memory is free than there is"
-        if known.assigned_generic:
-            generic.reclaim(self.generic, known.assigned_generic, has.generic)
+        total = _described(self.node)
+        assert self.nano_cpus <= total.nano_cpus, f"{self.node.hostname}: more processors are free than there are"
+        assert self.memory_bytes <= total.memory_bytes, f"{self.node.hostname}: more memory is free than there is"
+        if tracked.assigned_generic:
+            generic.reclaim(self.generic, tracked.assigned_generic, total.generic)
         return True
 
     def task_failed(self, task: Task, now: Micros) -> VersionedService:
-        """Remember a failure of a task that the scheduler placed here (`taskFailed`); returns whose it was."""
+        """Record a failure of a task that was placed here, and return its service and spec version (`taskFailed`)."""
         key = (task.service_id, task.spec_version)
         recent = [at for at in self.recent_failures.get(key, ()) if now - at < MONITOR_FAILURES]
         self.recent_failures[key] = [*recent, now]
@@ -168,7 +168,7 @@ class NodeInfo:
         return sum(now - at <= MONITOR_FAILURES for at in self.recent_failures.get(key, ()))
 
 
-#: Of a node outside of any set.
+#: The volumes of a node that is not in a `NodeSet`.
 NO_VOLUMES = VolumeSet()
 
 

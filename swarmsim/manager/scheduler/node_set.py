@@ -1,10 +1,10 @@
-"""All nodes that the scheduler knows: in the order in which they are visited, and which of them changed of late.
+"""The scheduler's set of nodes: the order in which they are visited, and which of them changed recently.
 
-SwarmKit manager/scheduler/nodeset.go (`nodeSet`). Following an event costs the same however large the cluster is;
-the trees that choose among the nodes (`tree`) catch up with `changed_since` when they are next asked.
+Follows SwarmKit's manager/scheduler/nodeset.go (`nodeSet`). Handling an event costs the same in a cluster of any size,
+because the decision trees (`tree`) call `changed_since` to catch up only when they are next used.
 
-The original's nodes are a Go map: each walk over it visits them in one fixed order from a random one on. Here each
-node has a *place* in that order, a number that stays the same while others come and go.
+SwarmKit keeps the nodes in a Go map, so each iteration visits them in a fixed order from a random start. Here each node
+has a *place* in that order: a number that stays the same when other nodes are added or removed.
 """
 
 from __future__ import annotations
@@ -19,28 +19,29 @@ from ...api.values import Micros
 from .node_info import NodeInfo, VersionedService
 from .volumes import VolumeSet
 
-GAP = 1 << 40  # between the places of neighbours, so that others find room between them
-GO_MAP_GROUP = 8  # a Go map of so many items keeps the order of insertion
+GAP = 1 << 40  # the distance between adjacent places, which leaves room for insertions
+GO_MAP_GROUP = 8  # a Go map with at most this many items keeps their insertion order
 
 
 class NodeSet:
     def __init__(self) -> None:
         self.infos: dict[str, NodeInfo] = {}
         self.order: list[NodeInfo] = []
-        self.places: list[int] = []  # of `order`, growing
-        self.removed: list[int] = []  # the places of the nodes that left, in that order
-        self.clock = 0  # stamp of the latest change
-        self.layout = 0  # how often places were numbered anew
+        self.places: list[int] = []  # the places of the nodes in `order`, ascending
+        self.removed: list[int] = []  # the places of removed nodes, in the order of removal
+        self.clock = 0  # the stamp of the latest change
+        self.layout = 0  # the number of times that the places were renumbered
         self.volumes = VolumeSet()
-        self._volumes_seen = 0  # their stamp when all nodes were last told
-        self._changed: dict[NodeInfo, None] = {}  # the latest change last
-        self._of_service: dict[str, dict[NodeInfo, None]] = {}  # the nodes with active tasks of a service
-        self._failing: dict[VersionedService, dict[NodeInfo, None]] = {}  # the nodes where such tasks failed
+        self._volumes_seen = 0  # the volumes' stamp at the last `follow_volumes`
+        self._changed: dict[NodeInfo, None] = {}  # ordered by last change, oldest first
+        self._of_service: dict[str, dict[NodeInfo, None]] = {}  # service ID -> the nodes with active tasks of it
+        # The nodes on which a service version has failed.
+        self._failing: dict[VersionedService, dict[NodeInfo, None]] = {}
 
     def __len__(self) -> int:
         return len(self.order)
 
-    # -- what happens to nodes --
+    # -- node changes --
     def create_or_update(self, node: Node, rng: Random) -> None:
         info = self.infos.get(node.id)
         if info is None:
@@ -50,16 +51,16 @@ class NodeSet:
             self._touch(info)
 
     def add(self, info: NodeInfo, rng: Random) -> None:
-        """Beyond eight nodes Go's map has no order of insertion: a new node takes a random place."""
+        """Add a node. Beyond eight nodes it gets a random place, because a Go map then loses its insertion order."""
         n = len(self.order)
-        at = n if n < GO_MAP_GROUP else rng.randrange(n + 1)
-        before = self.places[at - 1] if at else (self.places[0] if n else 0) - 2 * GAP
-        after = self.places[at] if at < n else before + 2 * GAP
+        index = n if n < GO_MAP_GROUP else rng.randrange(n + 1)
+        before = self.places[index - 1] if index else (self.places[0] if n else 0) - 2 * GAP
+        after = self.places[index] if index < n else before + 2 * GAP
         info.place = (before + after) // 2
         info.volumes = self.volumes
         self.infos[info.node.id] = info
-        self.order.insert(at, info)
-        self.places.insert(at, info.place)
+        self.order.insert(index, info)
+        self.places.insert(index, info.place)
         if info.place == before:
             self._number_anew()
         for service in info.active_by_service:
@@ -67,7 +68,7 @@ class NodeSet:
         self._touch(info)
 
     def _number_anew(self) -> None:
-        """There was no room left between two places."""
+        """Space all places evenly again, because there was no room left between two of them."""
         self.layout += 1
         for i, info in enumerate(self.order):
             info.place = self.places[i] = i * GAP
@@ -76,8 +77,8 @@ class NodeSet:
         info = self.infos.pop(node_id, None)
         if info is None:
             return
-        at = bisect_left(self.places, info.place)
-        del self.places[at], self.order[at], self._changed[info]
+        index = bisect_left(self.places, info.place)
+        del self.places[index], self.order[index], self._changed[info]
         for service in info.active_by_service:
             _discard(self._of_service, service, info)
         for versioned in info.recent_failures:
@@ -85,14 +86,14 @@ class NodeSet:
         self.removed.append(info.place)
         self.clock += 1
 
-    # -- what happens to their tasks --
+    # -- task changes --
     def add_task(self, task: Task) -> None:
         info = self.infos.get(task.node_id)
         if info is not None and info.add_task(task):
             self._note(info, task.service_id)
 
     def remove_task(self, task: Task) -> bool:
-        """Free what the task held on its node; returns whether it was tracked there."""
+        """Free the task's resources on its node, and return whether the node was tracking it."""
         info = self.infos.get(task.node_id)
         if info is None or not info.remove_task(task):
             return False
@@ -106,7 +107,7 @@ class NodeSet:
             self._touch(info)
 
     def _note(self, info: NodeInfo, service: str) -> None:
-        """A task of the service was added or removed, or shall stop."""
+        """Update the indexes after a task of the service was added, removed or marked for shutdown."""
         if service in info.active_by_service:
             self._of_service.setdefault(service, {})[info] = None
         else:
@@ -114,22 +115,22 @@ class NodeSet:
         self._touch(info)
 
     def follow_volumes(self) -> None:
-        """If cluster volumes changed, or their use did, any node may be fit or unfit by now."""
+        """Mark all nodes as changed if the cluster volumes or their use changed, since any verdict may now differ."""
         if self.volumes.stamp != self._volumes_seen:
             self._volumes_seen = self.volumes.stamp
             for info in self.order:
                 self._touch(info)
 
-    # -- which nodes --
+    # -- queries --
     def of_service(self, service: str) -> Iterable[NodeInfo]:
-        """Those with active tasks of the service."""
+        """Return the nodes with active tasks of the service."""
         return self._of_service.get(service, ())
 
     def count_of(self, service: str) -> int:
         return len(self._of_service.get(service, ()))
 
     def failing(self, versioned: VersionedService) -> list[NodeInfo]:
-        """Those where tasks of this service and spec version failed, some time ago perhaps."""
+        """Return the nodes on which tasks of this service version have failed, not necessarily recently."""
         return list(self._failing.get(versioned, ()))
 
     def _touch(self, info: NodeInfo) -> None:
@@ -139,7 +140,7 @@ class NodeSet:
         self._changed[info] = None
 
     def changed_since(self, stamp: int) -> list[NodeInfo]:
-        """The nodes that changed after the change of that stamp; each once."""
+        """Return each node that changed after `stamp`, once."""
         changed = []
         for info in reversed(self._changed):
             if info.stamp <= stamp:

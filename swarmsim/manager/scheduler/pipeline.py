@@ -1,7 +1,7 @@
-"""The filters asked in order, and the explanation when a task finds no node.
+"""Runs the scheduler's filters on a node in order, and explains why a task found no node.
 
-SwarmKit manager/scheduler/pipeline.go. The counts of refused nodes start again whenever a node passes, so after part
-of a batch was placed the explanation covers only the checks since.
+Follows SwarmKit's manager/scheduler/pipeline.go. The counts of rejected nodes are reset whenever a node passes. After
+part of a group was placed, the explanation therefore covers only the nodes that were checked since.
 """
 
 from __future__ import annotations
@@ -9,54 +9,55 @@ from __future__ import annotations
 from .filters import FILTERS, Check, Reads, Wants
 from .node_info import NodeInfo
 
-PASSED = len(FILTERS)  # a verdict beyond all filters
+PASSED = len(FILTERS)  # the verdict if no filter rejects the node
 
-Counts = list[int]  # nodes refused, by filter
+Counts = list[int]  # the number of nodes that each filter rejected
 Checks = list[tuple[int, Check]]
 
 
 class Pipeline:
-    """The filters of one kind of task (pipeline.go `SetTask`). A *verdict* is the index of the first that refuses.
+    """The filters for tasks with the same requirements (pipeline.go `SetTask`).
 
-    They may be asked in three steps, by what they look at, because some answers stand longer than others.
+    A *verdict* is the index of the first filter that rejects a node, or `PASSED`. The filters are grouped into three
+    stages by the data that they read, so that callers can cache the results of the early stages.
     """
 
     __slots__ = ("_of_node", "_of_service", "_of_tasks")
 
-    def __init__(self, wants: Wants) -> None:
-        self._of_node, self._of_tasks, self._of_service = (checks(wants, reads) for reads in Reads)
+    def __init__(self, requirements: Wants) -> None:
+        self._of_node, self._of_tasks, self._of_service = (checks(requirements, reads) for reads in Reads)
 
     def fixed(self, info: NodeInfo) -> int:
-        """The verdict of the filters that look at the node object only."""
+        """Return the verdict of the filters that read only the node object."""
         return first_refusing(self._of_node, info, PASSED)
 
     def verdict(self, info: NodeInfo, fixed: int) -> int:
-        """The verdict of these (`fixed`) and of the filters that look at what runs there."""
+        """Combine `fixed`, the result of `node_verdict`, with the filters that read the node's tasks."""
         return first_refusing(self._of_tasks, info, fixed) if self._of_tasks else fixed
 
     def of_service(self, info: NodeInfo, verdict: int) -> int:
-        """The verdict of all, where `verdict` is that of the others."""
+        """Combine the verdict of the first two stages with the filters that depend on the service."""
         return first_refusing(self._of_service, info, verdict) if self._of_service else verdict
 
     def process(self, info: NodeInfo) -> int:
-        """The verdict on a node that has not been asked before (pipeline.go `Process`)."""
+        """Run all filters on the node and return the verdict (pipeline.go `Process`)."""
         return self.of_service(info, self.verdict(info, self.fixed(info)))
 
 
-def checks(wants: Wants, reads: Reads) -> Checks:
-    """The questions of the filters that are on and look at that, with the filters' indexes."""
-    of_filters = enumerate(zip(FILTERS, wants, strict=True))
-    return [(i, f.check(wanted)) for i, (f, wanted) in of_filters if wanted is not None and f.reads is reads]
+def checks(requirements: Wants, reads: Reads) -> Checks:
+    """Return (filter index, predicate) for each applicable filter that reads this kind of data."""
+    indexed = enumerate(zip(FILTERS, requirements, strict=True))
+    return [(i, f.check(required)) for i, (f, required) in indexed if required is not None and f.reads is reads]
 
 
-def first_refusing(checks: Checks, info: NodeInfo, known: int) -> int:
-    """The first of `checks` that refuses, unless one before it is `known` to."""
+def first_refusing(checks: Checks, info: NodeInfo, verdict: int) -> int:
+    """Return the index of the first check that rejects the node, if it is lower than the existing `verdict`."""
     for i, check in checks:
-        if i > known:
+        if i > verdict:
             break
         if not check(info):
             return i
-    return known
+    return verdict
 
 
 def no_counts() -> Counts:
@@ -64,6 +65,6 @@ def no_counts() -> Counts:
 
 
 def explanation(refused: Counts) -> str:
-    """`insufficient resources on 2 nodes; 1 node not available for new tasks`; equal counts keep filter order."""
-    charged = sorted((-n, i) for i, n in enumerate(refused) if n)
-    return "; ".join(FILTERS[i].explain(-n) for n, i in charged)
+    """Format the counts, largest first: `insufficient resources on 2 nodes; missing plugin on 1 node`."""
+    by_count = sorted((-n, i) for i, n in enumerate(refused) if n)
+    return "; ".join(FILTERS[i].explain(-n) for n, i in by_count)

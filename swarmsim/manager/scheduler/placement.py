@@ -1,6 +1,6 @@
-"""A placement of one's own: the scheduler asks it for the node of each task instead of spreading them.
+"""Lets a user's `Placement` class choose the node for each task, instead of the default spread strategy.
 
-Not part of SwarmKit (docs/components.md). The filters stay in force: every node that is offered suits the task.
+This is not part of SwarmKit; see docs/components.md. The filters still apply, so every node offered can run the task.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from .tree import Tree
 
 
 class Placement:
-    """Chooses the node of each task. Where there is none of one's own, the scheduler spreads tasks."""
+    """A strategy that chooses the node for each task. Without a subclass, the scheduler spreads tasks."""
 
     def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
-        """One of `nodes`, all of which suit the task; None: it waits until something changes."""
+        """Return one of `nodes`, which all pass the filters, or None to leave the task pending until the next pass."""
         raise NotImplementedError
 
 
 class OneByOne:
-    """Places one group of equal tasks as a `Placement` says; the scheduler uses it as it uses `Spread`."""
+    """Places a group of identical tasks by calling a `Placement` for each. It has the same interface as `Spread`."""
 
     def __init__(self, placement: Placement, group: list[Task], tree: Tree, rng: Random) -> None:
         self.choices: list[Choice] = []
@@ -37,7 +37,7 @@ class OneByOne:
         self._why_not = ""
 
     def place(self, put: Put) -> list[Task]:
-        """Ask for a node for each task. Returns the tasks that got none."""
+        """Assign each task to the node that the placement chooses, and return the tasks that got no node."""
         unplaced = []
         for task in self._group:
             node = self._node_for(task)
@@ -50,7 +50,7 @@ class OneByOne:
         return unplaced
 
     def explain(self) -> str:
-        """Why the last task that got none did not get one."""
+        """Return the reason why the last unplaced task got no node."""
         return self._why_not
 
     def _node_for(self, task: Task) -> NodeInfo | None:
@@ -68,6 +68,6 @@ class OneByOne:
         node = self._placement.choose(task, suitable)
         if node is None:
             self._why_not = f"{self._name} chose none of {len(suitable)} that suit"
-        elif not any(node is one for one in suitable):
+        elif not any(node is offered for offered in suitable):
             raise ComponentError.at(self._placement.choose, f"`choose` gave {node!r}; return one of `nodes`, or None")
         return node

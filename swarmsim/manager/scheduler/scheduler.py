@@ -1,9 +1,10 @@
-"""The scheduler machine: follows commits, and places tasks once they calm down.
+"""The scheduler's state machine: follows the store's commits, and assigns pending tasks to nodes.
 
-SwarmKit manager/scheduler/scheduler.go. After a commit it waits until none came for 50 ms, or decides at once if it has
-waited for more than 1 s; a *pass* first tries the tasks that are bound to a node (global services), then, if anything
-relevant happened, groups the unassigned ones by service and spec version and places each group with one tree
-(`spread`, `tree`). Decisions are booked at once on the scheduler's own view and undone where the commit refuses them.
+Follows SwarmKit's manager/scheduler/scheduler.go. A scheduling *pass* runs after 50 ms without a commit, or at the next
+commit once it has been postponed for more than 1 s. The pass first checks *preassigned* tasks, which are already bound
+to a node (global services). If anything relevant has changed, it then groups the unassigned tasks by service and spec
+version, and places each group (`spread`, `tree`). Decisions are applied to the scheduler's own view immediately, and
+undone if the store rejects them.
 """
 
 from __future__ import annotations
@@ -46,7 +47,7 @@ Work = Generator[Any, Any, None]
 
 
 class Decision(NamedTuple):
-    """A task as it was and as it shall be, the event that tells of it, and its cause in the trace."""
+    """A task before and after a scheduling decision, with the trace event to emit and the event that caused it."""
 
     old: Task
     new: Task
@@ -58,9 +59,9 @@ Outcome = tuple[list[Decision], list[Decision]]  # applied, failed
 
 
 class Scheduler(Machine):
-    """Leader-only; rebuilt from the store at each start, so it forgets failures when leadership moves."""
+    """A leader-only machine. It rebuilds its state from the store, so a new leader forgets past task failures."""
 
-    # Its parts, by class: `swarmsim.ablation` puts others in their place.
+    # The classes of the parts. `swarmsim.ablation` can substitute others.
     node_set: ClassVar[type[NodeSet]] = NodeSet
     spread: ClassVar[type[Spread]] = Spread
     placement: ClassVar[type[Placement]] = Placement
@@ -70,20 +71,20 @@ class Scheduler(Machine):
         self.store = store
         self.nodes = self.node_set()
         self.volumes = self.nodes.volumes
-        self.tasks: dict[str, Task] = {}  # observed PENDING to RUNNING, own decisions included
+        self.tasks: dict[str, Task] = {}  # tasks from PENDING to RUNNING, including uncommitted decisions
         self.unassigned: dict[str, Task] = {}
         self.preassigned: dict[str, None] = {}
         self.pending_preassigned: dict[str, Task] = {}
-        self._causes: dict[str, int] = {}  # of waiting tasks: what made them wait
-        self._trigger = 0  # cause of the latest change that may have made room
+        self._causes: dict[str, int] = {}  # pending task ID -> the event that made it pending
+        self._trigger = 0  # the event behind the latest change that may have freed resources
         self._trees = Trees(self.nodes, store)
-        self._placement = self.placement()  # one's own, or none
+        self._placement = self.placement()  # a user's subclass, or the base class if there is none
         self._tick_required = False
         self._debouncing_since: Micros | None = None
 
-    # -- stimuli --
+    # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        """Build the state from the store, then place what waits: bound tasks first."""
+        """Load the state from the store, then place the pending tasks, preassigned ones first."""
         self._load(out)
         return self._first_pass(out)
 
@@ -125,11 +126,11 @@ class Scheduler(Machine):
 
     # -- following the store --
     def _load(self, out: Outbox) -> None:
-        """All tasks that hold or await a node (scheduler.go `setupTasksList`)."""
+        """Load the volumes, the nodes, and all tasks that have or need a node (scheduler.go `setupTasksList`)."""
         for volume in self.store.volumes.values():
             self.volumes.add_or_update(volume)
         by_node: dict[str, list[Task]] = {}
-        for task in by_id(self.store.tasks.values()):  # so the task that has waited longest has no advantage
+        for task in by_id(self.store.tasks.values()):  # IDs are random, so older tasks get no priority
             if not task_state.PENDING <= task.status.state <= task_state.RUNNING:
                 continue
             pending = task.status.state == task_state.PENDING
@@ -174,13 +175,13 @@ class Scheduler(Machine):
         return True
 
     def _follow_volume(self, change: Change) -> bool:
-        """One that is new has not been created by its driver yet, so nothing can be said of it."""
+        """Track a volume change. A new volume is ignored, because its driver has not created it yet."""
         if change.kind is REMOVE:
             self.volumes.remove(change.new)
         return change.kind is UPDATE and self.volumes.add_or_update(change.new)
 
     def _follow_task(self, change: Change, out: Outbox) -> bool:
-        """Book the change of a task; returns whether unassigned tasks should be tried (again)."""
+        """Track a task change, and return whether unassigned tasks should be tried again."""
         task: Task = change.new
         if change.kind is REMOVE:
             return self._forget(self.tasks.get(task.id, task))
@@ -193,9 +194,9 @@ class Scheduler(Machine):
             self.tasks[task.id] = task
             self.nodes.add_task(task)
             return False
-        known = self.tasks.get(task.id)
-        if known is not None:
-            self._forget(known)
+        tracked = self.tasks.get(task.id)
+        if tracked is not None:
+            self._forget(tracked)
         self.tasks[task.id] = task
         self._causes[task.id] = change.cause
         if not task.node_id:
@@ -205,20 +206,20 @@ class Scheduler(Machine):
         return False
 
     def _task_ended(self, task: Task, out: Outbox) -> bool:
-        """Free what it held; a failure of a task that we placed counts against its node (14.7)."""
-        known = self.tasks.get(task.id)
-        if known is None:
+        """Release the task's resources. If it failed on a node that the scheduler chose, penalize that node."""
+        tracked = self.tasks.get(task.id)
+        if tracked is None:
             return False
         failed = task.status.state in (task_state.FAILED, task_state.REJECTED)
-        if failed and task.status.state != known.status.state and task.id not in self.preassigned:
+        if failed and task.status.state != tracked.status.state and task.id not in self.preassigned:
             self.nodes.task_failed(task, out.now)
-        self._forget(known)
+        self._forget(tracked)
         return True
 
     def _forget(self, task: Task) -> bool:
-        """Stop tracking; returns whether that freed something (scheduler.go `deleteTask`).
+        """Stop tracking a task, and return whether that freed any resources (scheduler.go `deleteTask`).
 
-        A deleted task stays in the queue, as in the original: the next pass drops its decision.
+        As in SwarmKit, a deleted task stays in the queue, and the next pass drops its decision.
         """
         self.tasks.pop(task.id, None)
         self.preassigned.pop(task.id, None)
@@ -227,16 +228,16 @@ class Scheduler(Machine):
         self.volumes.release_of(task)
         return self.nodes.remove_task(task)
 
-    # -- tasks bound to a node --
+    # -- preassigned tasks --
     def _process_preassigned(self, out: Outbox) -> Work:
-        """Confirm each pending task on the node it is bound to, or say why not (`processPreassignedTasks`)."""
+        """Confirm each preassigned task on its node, or record why it does not fit (`processPreassignedTasks`)."""
         pipelines: dict[Wants, Pipeline] = {}
         decisions = []
         for task in map_order(list(self.pending_preassigned.values()), out.rng):
             info = self.nodes.infos.get(task.node_id)
             if info is not None:
-                wanted = wants(task, self.store)
-                pipeline = pipelines.get(wanted) or pipelines.setdefault(wanted, Pipeline(wanted))
+                requirements = wants(task, self.store)
+                pipeline = pipelines.get(requirements) or pipelines.setdefault(requirements, Pipeline(requirements))
                 decisions.append(self._fit(task, info, pipeline.process(info), out.now))
         applied, failed = yield from self._apply(decisions, out)
         for decision in applied:
@@ -246,14 +247,14 @@ class Scheduler(Machine):
             self._undo(decision)
 
     def _fit(self, task: Task, info: NodeInfo, verdict: int, now: Micros) -> Decision:
-        """scheduler.go `taskFitNode`: `verdict` is that of the filters on the node."""
+        """Confirm or refuse a preassigned task, given the filters' verdict (scheduler.go `taskFitNode`)."""
         name, host = _name(task, info), info.node.hostname
         if verdict != PASSED:
-            refusing = FILTERS[verdict]
-            reason = refusing.explain(1)
+            failed_filter = FILTERS[verdict]
+            reason = failed_filter.explain(1)
             new = task.evolve(status=task.status.evolve(timestamp=now, err=reason))
             self.tasks[task.id] = new
-            event = TaskNotPlaced(task.id, name, reason, ((refusing.name, 1, (host,)),))
+            event = TaskNotPlaced(task.id, name, reason, ((failed_filter.name, 1, (host,)),))
             return Decision(task, new, event, self._cause_of(task))
         service_tasks = info.active_by_service.get(task.service_id, 0)
         try:
@@ -264,15 +265,16 @@ class Scheduler(Machine):
         return Decision(task, new, placed, self._cause_of(task))
 
     def _without_volume(self, task: Task, text: str, now: Micros) -> Decision:
-        """The filter was content with one volume, but the task needs more: it waits on its node."""
+        """Keep a preassigned task pending. The filter passed because it found one volume, but another is missing."""
         new = task.evolve(status=task.status.evolve(timestamp=now, err=text))
         self.tasks[task.id] = new
         return Decision(task, new, TaskNotPlaced(task.id, task.name, text, ()), self._cause_of(task))
 
     def _book(self, message: str, now: Micros, task: Task, info: NodeInfo) -> Task:
-        """Put the task on the node in our own view. Raises `MissingVolumeError` for one that is bound to its node.
+        """Assign the task to the node in the scheduler's own view, and return the updated task.
 
-        An unassigned task goes there all the same, with no volumes at all (a quirk, probed on the original).
+        If a volume is missing, raise `MissingVolumeError` for a preassigned task. Any other task is assigned anyway,
+        without any volumes. This quirk was confirmed by testing SwarmKit.
         """
         assert info.ready, f"{task.id} was placed on {info.node.hostname}, which takes no tasks"
         assert task.node_id in ("", info.node.id), f"{task.id} was moved from {task.node_id} to {info.node.id}"
@@ -285,9 +287,9 @@ class Scheduler(Machine):
                     raise
                 task = task.evolve(volumes=())
             self.volumes.reserve_of(task)
-        wanted = reservations(task).generic
-        if wanted:
-            held = generic.select(info.generic, wanted)
+        requested = reservations(task).generic
+        if requested:
+            held = generic.select(info.generic, requested)
             new = task.evolve(node_id=info.node.id, status=status, assigned_generic=held)
         else:
             new = task.evolve(node_id=info.node.id, status=status)
@@ -297,7 +299,7 @@ class Scheduler(Machine):
 
     # -- unassigned tasks --
     def _tick(self, out: Outbox) -> Work:
-        """Place all that wait for a node (scheduler.go `tick`)."""
+        """Place all unassigned tasks (scheduler.go `tick`)."""
         queue, self.unassigned = self.unassigned, {}
         decisions = self._place_first_tasks(queue, out.now)
         for group in _groups(queue, out.rng):
@@ -308,7 +310,7 @@ class Scheduler(Machine):
             self.unassigned[decision.old.id] = decision.old
 
     def _place_first_tasks(self, queue: dict[str, Task], now: Micros) -> list[Decision]:
-        """Take the tasks out of the queue that fit the node which `starts_on` gives them."""
+        """Assign the tasks that fit the node given by their `starts_on` setting, and remove them from the queue."""
         decisions = []
         for task in [task for task in queue.values() if task.spec.container.behaviour.starts_on]:
             info = self.nodes.infos.get(first_node(task, self.store) or "")
@@ -323,7 +325,7 @@ class Scheduler(Machine):
         return decisions
 
     def _place_group(self, group: list[Task], out: Outbox) -> list[Decision]:
-        """Tasks of one spec, with one tree (`scheduleTaskGroup`)."""
+        """Place a group of tasks with the same spec, using one decision tree (`scheduleTaskGroup`)."""
         self.nodes.follow_volumes()
         tree = self._trees.tree(group[0], out.now)
         refused, refusals = tree.refusals()
@@ -332,10 +334,10 @@ class Scheduler(Machine):
         decisions = [self._chosen(choice, refused, refusals) for choice in placer.choices]
         if unplaced:
             reason = placer.explain()
-            last = placer.asked_last() if isinstance(placer, Spread) else ""
+            last_checked = placer.asked_last() if isinstance(placer, Spread) else ""
             self.nodes.follow_volumes()
             tree.refresh(out.now)
-            decisions += self._no_suitable_node(unplaced, reason, tree.refusals()[1], last, out.now)
+            decisions += self._no_suitable_node(unplaced, reason, tree.refusals()[1], last_checked, out.now)
         return decisions
 
     def _placer(self, group: list[Task], tree: Tree, rng: Random) -> Spread | OneByOne:
@@ -344,15 +346,15 @@ class Scheduler(Machine):
         return OneByOne(self._placement, group, tree, rng)
 
     def _chosen(self, choice: Choice, refused: str, refusals: Refusals) -> Decision:
-        old, new, info, tied, service_tasks, why, ranks = choice
+        old, new, info, tied, service_tasks, reason, ranks = choice
         name, host = _name(new, info), info.node.hostname
-        event = TaskPlaced(new.id, name, host, tied, service_tasks, refused, why, ranks, refusals)
+        event = TaskPlaced(new.id, name, host, tied, service_tasks, refused, reason, ranks, refusals)
         return Decision(old, new, event, self._cause_of(old))
 
     def _no_suitable_node(
-        self, unplaced: list[Task], reason: str, refusals: Refusals, last: str, now: Micros
+        self, unplaced: list[Task], reason: str, refusals: Refusals, last_checked: str, now: Micros
     ) -> list[Decision]:
-        """Write the explanation and queue again, unless the service is gone or newer (`noSuitableNode`)."""
+        """Record why tasks are unplaced and requeue them, unless the service is deleted or newer (`noSuitableNode`)."""
         text = f"no suitable node ({reason})" if reason else "no suitable node"
         decisions = []
         for task in unplaced:
@@ -363,28 +365,28 @@ class Scheduler(Machine):
             if task.spec_version is not None and service.spec_version > task.spec_version:
                 new = _outdated(task, now)
             else:
-                # Said before: nothing is written, so that a new time would not be seen either.
-                said = task.status.err == text
-                new = task if said else task.evolve(status=task.status.evolve(timestamp=now, err=text))
-                event = TaskNotPlaced(task.id, task.name, text, refusals, asked_last=last)
+                # An unchanged error is not written to the store, so the timestamp must not change either.
+                unchanged = task.status.err == text
+                new = task if unchanged else task.evolve(status=task.status.evolve(timestamp=now, err=text))
+                event = TaskNotPlaced(task.id, task.name, text, refusals, asked_last=last_checked)
                 self.unassigned[task.id] = new
             self.tasks[task.id] = new
             decisions.append(Decision(task, new, event, self._cause_of(task)))
         return decisions
 
-    # -- deciding --
+    # -- committing decisions --
     def _cause_of(self, task: Task) -> int:
-        """A task that was refused before owes its new chance to the latest change that made room."""
-        own = self._causes.get(task.id, 0)
-        return max(own, self._trigger) if task.status.err else own
+        """Return a decision's causing event. For a task that was refused before, that may be a later change."""
+        task_cause = self._causes.get(task.id, 0)
+        return max(task_cause, self._trigger) if task.status.err else task_cause
 
     def _apply(
         self, decisions: list[Decision], out: Outbox
     ) -> Generator[Any, Any, tuple[list[Decision], list[Decision]]]:
-        """Commit the decisions; gives those applied and those that failed (`applySchedulingDecisions`)."""
+        """Commit the decisions, and return the applied ones and the failed ones (`applySchedulingDecisions`)."""
         applied: list[Decision] = []
         failed: list[Decision] = []
-        written: dict[str, bool] = {}  # task -> did the store change?
+        written: dict[str, bool] = {}  # task ID -> whether the store changed
         changes: list[Callable[[Any], Any]] = [partial(self._write, d, written) for d in decisions]
         changes += [partial(self._free, id) for id in self.volumes.ids() if self._is_to_free(id)]
         if not changes:
@@ -409,24 +411,26 @@ class Scheduler(Machine):
             out.emit(event)
 
     def _write(self, decision: Decision, written: dict[str, bool], tx: Transaction) -> None:
-        """Writes one task: dropped if it is gone, nothing if all is as it was, an error if it changed meanwhile."""
+        """Write one decision. Skip a deleted or unchanged task, and raise if the task was modified in the meantime."""
         id = decision.old.id
-        now = tx.get(Task, id)
-        if now is None:
+        current = tx.get(Task, id)
+        if current is None:
             self._forget(decision.new)
             written[id] = False
             return
-        status, wanted = now.status, decision.new.status
-        same = status.state == wanted.state and status.message == wanted.message and status.err == wanted.err
-        if not same:
-            published = [self._published(given.id, decision.new.node_id, tx) for given in decision.new.volumes]
+        status, new_status = current.status, decision.new.status
+        unchanged = (
+            status.state == new_status.state and status.message == new_status.message and status.err == new_status.err
+        )
+        if not unchanged:
+            published = [self._published(volume.id, decision.new.node_id, tx) for volume in decision.new.volumes]
             tx.update(decision.new, decision.cause)
             for volume in filter(None, published):
                 tx.update(volume, decision.cause)
-        written[id] = not same
+        written[id] = not unchanged
 
     def _published(self, id: str, node_id: str, tx: Transaction) -> Volume | None:
-        """The chosen volume as it is to be published there; None: it has a status there. An error if it went away."""
+        """Return the volume with a publish request for the node, or None if it has one. Raise if it is unavailable."""
         volume: Volume | None = tx.get(Volume, id)
         if volume is None or volume.spec.availability is not Availability.ACTIVE:
             raise ApiError("FailedPrecondition", f"volume {id} is gone, or not for new tasks any more")
@@ -437,21 +441,21 @@ class Scheduler(Machine):
         return volume is not None and self.volumes.unused_on(volume) is not None
 
     def _free(self, id: str, tx: Transaction) -> None:
-        """In each pass, what is not used any more is let go of (volumes.go `freeVolumes`)."""
+        """Start unpublishing a volume from the nodes that no longer use it (volumes.go `freeVolumes`)."""
         volume: Volume | None = tx.get(Volume, id)
         freed = self.volumes.unused_on(volume) if volume is not None else None
         if freed is not None:
             tx.update(freed)
 
     def _undo(self, decision: Decision) -> None:
-        """The commit was refused: free what the task would have held."""
+        """Release the resources of a decision that the store rejected."""
         self.tasks[decision.old.id] = decision.old
         self.volumes.release_of(decision.new)
         self.nodes.remove_task(decision.new)
 
 
 def _outdated(task: Task, now: Micros) -> Task:
-    """Its service has a newer spec: no error, and if it shall stop anyway, it has (it would block an update)."""
+    """Handle an unplaced task with an old spec. If it should stop, mark it SHUTDOWN so it cannot block an update."""
     status = task.status.evolve(timestamp=now)
     if status.state == task_state.PENDING and task.desired_state >= task_state.SHUTDOWN:
         status = status.evolve(state=task_state.SHUTDOWN, err="")
@@ -459,15 +463,15 @@ def _outdated(task: Task, now: Micros) -> Task:
 
 
 def _groups(queue: Mapping[str, Task], rng: Random) -> list[list[Task]]:
-    """By service and spec version; then, each alone, the tasks that have no spec version."""
+    """Group tasks by service and spec version. Tasks without a spec version come last, each in its own group."""
     groups: dict[tuple[str, int], list[Task]] = {}
-    alone = []
+    singles = []
     for task in queue.values():
         if task.spec_version is None:
-            alone.append([task])
+            singles.append([task])
         else:
             groups.setdefault((task.service_id, task.spec_version), []).append(task)
-    return map_order(list(groups.values()), rng) + map_order(alone, rng)
+    return map_order(list(groups.values()), rng) + map_order(singles, rng)
 
 
 def _name(task: Task, info: NodeInfo) -> str:

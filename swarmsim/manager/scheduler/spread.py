@@ -1,13 +1,13 @@
-"""Choosing among the nodes that may take a task: spread over labels, then over nodes.
+"""Spreads a group of identical tasks over the nodes that pass the filters: first over labels, then over nodes.
 
-SwarmKit manager/scheduler/scheduler.go (`scheduleNTasksOnSubtree`, `scheduleNTasksOnNodes`) and
-decision_tree.go (`orderedNodes`). A batch of equal tasks is placed with one tree (`tree`, `suitable`).
+Follows SwarmKit's manager/scheduler/scheduler.go (`scheduleNTasksOnSubtree`, `scheduleNTasksOnNodes`) and
+decision_tree.go (`orderedNodes`). The decision tree (`tree`) has one level for each spread preference, and nodes in its
+leaves. A lower *rank* is a better node, a *place* is a node's position in `NodeSet`, and a *verdict* is the index of
+the first filter that rejects a node, or `PASSED`. Two surprising results are the same as in SwarmKit:
 
-Two results surprise, and are the original's:
-
-* unequal starting loads are not levelled: within a batch the next node is taken only once it is strictly better
-  than the current one, and no node is revisited before the end of the list (0/1/3 plus four tasks gives 2/3/3);
-* a branch of a nested tree can get one task more than its share.
+* Unequal loads are not evened out. A group moves to the next node only when that node is strictly better, and does not
+  return to a node before the end of the list. Adding four tasks to loads of 0/1/3 gives 2/3/3.
+* A branch of a nested tree can get one task more than its fair share.
 """
 
 from __future__ import annotations
@@ -29,16 +29,16 @@ from .volumes import cluster_mounts
 
 T = TypeVar("T")
 
-#: (failures that count, tasks of the service, all tasks, how many nodes)
+#: (penalized failures, tasks of the service, all tasks, number of nodes with this rank)
 Standing = tuple[int, int, int, int]
 SHOWN_RANKS = 3
-WORST: Rank = 1 << 128  # beyond all ranks
+WORST: Rank = 1 << 128  # worse than any real rank
 
-Put = Callable[[Task, NodeInfo], Task]  # books a task on a node; gives the task as booked
+Put = Callable[[Task, NodeInfo], Task]  # assigns a task to a node, and returns the updated task
 
 
 class Choice(NamedTuple):
-    """Which node a task got, and why, in numbers, for the trace."""
+    """The node that was chosen for a task, with the numbers that explain the choice in the trace."""
 
     old: Task
     new: Task
@@ -50,9 +50,10 @@ class Choice(NamedTuple):
 
 
 def map_order(items: Sequence[T], rng: Random) -> list[T]:
-    """The order in which Go's `range` visits a small map: the order of insertion from a random one of 8 places.
+    """Return the items in the order of Go's `range` over a small map: insertion order, from a random offset.
 
-    With up to eight items the first comes first more often than the others, as in Go; more start anywhere.
+    The offset is one of at least 8. As in Go, the first of fewer items therefore comes first more often than the
+    others.
     """
     start = _start(len(items), rng)
     return [*items[start:], *items[:start]] if start else [*items]
@@ -66,7 +67,7 @@ def _start(n: int, rng: Random) -> int:
 
 
 class Kept:
-    """A node that a group of tasks may use. Only the group's own placements change it meanwhile."""
+    """A node that a group of tasks may use. While the group is placed, only its own assignments change the node."""
 
     __slots__ = ("candidate", "failures", "info", "rank", "verdict")
 
@@ -79,7 +80,7 @@ class Kept:
 
 
 class Tally:
-    """How many passing nodes of a leaf have which rank: `ranked` gives them from the best on, and is read as needed."""
+    """The number of passing nodes with each rank in a leaf. It reads `ranked`, best rank first, only as needed."""
 
     __slots__ = ("_read_to", "_unread", "counts", "ranks", "total")
 
@@ -87,18 +88,17 @@ class Tally:
         self._unread = ranked
         self._read_to: Rank = -1
         self.counts: dict[Rank, int] = {}
-        self.ranks: list[Rank] = []  # growing
+        self.ranks: list[Rank] = []  # in ascending order
         self.total = 0
 
     def standings(self) -> tuple[Standing, ...]:
-        """The best ranks."""
         while len(self.ranks) < SHOWN_RANKS and self._read():
             pass
         counts = self.counts
         return tuple([(*read_rank(rank), counts[rank]) for rank in self.ranks[:SHOWN_RANKS]])
 
     def is_alone(self) -> bool:
-        """Does a single node pass? Asked after `standings`."""
+        """Return whether exactly one node passes. This is valid only after a call to `best_ranks`."""
         return self.total == 1
 
     def tied(self, rank: Rank) -> int:
@@ -138,29 +138,29 @@ class Tally:
 
 
 class Spread:
-    """Places one group of equal tasks on the nodes of `tree`."""
+    """Places one group of identical tasks on the nodes of `tree`."""
 
     def __init__(self, group: list[Task], tree: Tree, rng: Random) -> None:
-        self._waiting = group[::-1]  # taken from the end
+        self._waiting = group[::-1]  # reversed, so that `pop` takes the first task
         self._size = len(group)
         self._tree = tree
         self._rng = rng
         self._service = group[0].service_id
-        self._shares_volumes = bool(cluster_mounts(group[0]))  # then one task may make any other node unfit
+        self._shares_volumes = bool(cluster_mounts(group[0]))  # if so, one assignment can disqualify any other node
         places = tree.nodes.places
         self._start = places[_start(len(places), rng)] if places else 0
         self._kept: dict[Leaf, list[Kept]] = {}
         self._tallies: dict[Leaf, Tally] = {}
         root = tree.suitable.root
         self._children: dict[Branch, list[Branch]] = {}
-        self._tasks: dict[Branch, int] = {root: tree.tasks_below(root)}  # before the group's own
-        self._counts = no_counts()  # refusals since a node last passed, or since the tree was grown
-        self._refused = False  # are there any?
-        self._passed = False  # did a node pass since the tree was grown?
+        self._tasks: dict[Branch, int] = {root: tree.tasks_below(root)}  # the service's tasks before this group
+        self._counts = no_counts()  # rejections by filter, since a node last passed or the tree was built
+        self._refused = False  # whether `_counts` has a nonzero entry
+        self._passed = False  # whether a node has passed since the tree was built
         self.choices: list[Choice] = []
 
     def place(self, put: Put) -> list[Task]:
-        """Choose a node for each task while there is one. Returns the tasks that found none."""
+        """Assign as many tasks as possible by calling `put`, and return the remaining tasks."""
         self._put = put
         root = self._tree.suitable.root
         if self._size == 1 and isinstance(root, Leaf):
@@ -170,7 +170,7 @@ class Spread:
         return self._waiting[::-1]
 
     def _place_one(self, leaf: Leaf) -> None:
-        """A task without others beside it takes the first of the best nodes, and nobody asks how they rank then."""
+        """Put a single task on the first of the best nodes. This fast path does not need to update the ranks."""
         tree = self._tree
         ranked = list(islice(tree.ranked(leaf), SHOWN_RANKS))
         if not ranked:
@@ -180,15 +180,15 @@ class Spread:
         ranks = tuple([(*read_rank(rank), count) for rank, count, _, _ in ranked])
         self._choose(info, tied, ONLY if tied == len(ranked) == 1 else SPREAD, ranks)
 
-    def _choose(self, info: NodeInfo, tied: int, why: str, ranks: tuple[Standing, ...]) -> None:
-        """Book the next task there; what the trace tells is how things were just before."""
+    def _choose(self, info: NodeInfo, tied: int, reason: str, ranks: tuple[Standing, ...]) -> None:
+        """Assign the next task to the node, and record the numbers from just before the assignment."""
         service_tasks = info.active_by_service.get(self._service, 0)
         old = self._waiting.pop()
         new = self._put(old, info)
-        self.choices.append(Choice(old, new, info, tied, service_tasks, why, ranks))
+        self.choices.append(Choice(old, new, info, tied, service_tasks, reason, ranks))
 
     def explain(self) -> str:
-        """What pipeline.go `Explain` says of tasks left over: about all nodes, or those asked since one passed."""
+        """Explain why tasks are left, counting the nodes rejected since one last passed (pipeline.go `Explain`)."""
         if not self.choices:
             return explanation(self._tree.counts())
         if self._passed:
@@ -196,57 +196,58 @@ class Spread:
         return explanation([a + b for a, b in zip(self._refused_at_first(), self._counts, strict=True)])
 
     def asked_last(self) -> str:
-        """The node with which the tree was complete; it matters to `explain` only once a task is placed."""
+        """Return the last node that SwarmKit would add to the tree. It affects `explain` only if a task was placed."""
         if not self.choices:
             return ""
         places = self._tree.nodes.places
         return self._tree.suitable.candidates[places[bisect_left(places, self._start) - 1]].info.node.hostname
 
     def _refused_at_first(self) -> Counts:
-        """Refusals since a node last passed while the tree was grown: each leaf asks a node only if it has room or the
-        node is better than its worst (nodeset.go `tree`).
+        """Replay how SwarmKit builds the tree, and count the rejections after the last node that passed.
+
+        A leaf runs the filters on a node only if it has room, or the node is better than its worst (nodeset.go `tree`).
         """
         tree, places = self._tree, self._tree.nodes.places
         start = bisect_left(places, self._start)
         worst: dict[Leaf, list[Rank]] = {}  # heaps of negated ranks
         counts = no_counts()
         for place in (*places[start:], *places[:start]):
-            rank, kept = tree.rank(place), worst.setdefault(tree.suitable.candidates[place].leaf, [])
-            is_full = len(kept) == self._size
-            if is_full and rank >= -kept[0]:
+            rank, heap = tree.rank(place), worst.setdefault(tree.suitable.candidates[place].leaf, [])
+            is_full = len(heap) == self._size
+            if is_full and rank >= -heap[0]:
                 continue
             verdict = tree.verdict(place)
             if verdict != PASSED:
                 counts[verdict] += 1
                 continue
             counts = no_counts()
-            (heapreplace if is_full else heappush)(kept, -rank)
+            (heapreplace if is_full else heappush)(heap, -rank)
         return counts
 
     # -- branches --
     def _on_branch(self, branch: Branch, n: int) -> int:
-        """Place up to `n` tasks below `branch`, levelling its children (`scheduleNTasksOnSubtree`)."""
+        """Place up to `n` tasks below `branch`, balancing its children (`scheduleNTasksOnSubtree`)."""
         if isinstance(branch, Leaf):
             return self._on_leaf(branch, n)
         usable = dict.fromkeys(self._children_of(branch))
         before = self._tasks
-        existing, placed, asked = before[branch], 0, True
-        while placed != n and usable and asked:
-            desired, rest = _divide(existing + n - placed, len(usable))
-            asked = False
+        existing, placed, tried_any = before[branch], 0, True
+        while placed != n and usable and tried_any:
+            desired, remainder = _divide(existing + n - placed, len(usable))
+            tried_any = False
             for child in map_order(list(usable), self._rng):
-                has = before[child]
-                if has > desired or (has == desired and rest <= 0):
+                current = before[child]
+                if current > desired or (current == desired and remainder <= 0):
                     continue
-                asked = True
-                share = desired - has + (rest > 0)
-                got = self._on_branch(child, share)
-                placed += got
-                if got < share:
+                tried_any = True
+                quota = desired - current + (remainder > 0)
+                accepted = self._on_branch(child, quota)
+                placed += accepted
+                if accepted < quota:
                     del usable[child]
-                    existing -= has
-                elif rest > 0:
-                    rest -= 1
+                    existing -= current
+                elif remainder > 0:
+                    remainder -= 1
         return placed
 
     def _children_of(self, branch: Branch) -> list[Branch]:
@@ -258,7 +259,7 @@ class Spread:
 
     # -- leaves --
     def _nodes_of(self, leaf: Leaf) -> list[Kept]:
-        """The leaf's best nodes, best first; on a second visit those of them that still pass (`orderedNodes`)."""
+        """Return the leaf's best nodes, best first. Later calls drop the nodes that no longer pass (`orderedNodes`)."""
         nodes = self._kept.get(leaf)
         if nodes is None:
             tree, candidates = self._tree, self._tree.suitable.candidates
@@ -278,38 +279,38 @@ class Spread:
             return 0
         skips: dict[int, int] = {}
         current = placed = 0
-        why = SPREAD
+        reason = SPREAD
         while self._waiting:
             node = nodes[current % count]
-            self._put_on(leaf, node, why)
+            self._put_on(leaf, node, reason)
             placed += 1
             if placed == n:
                 break
             advance = current + 1 >= count or nodes[current + 1].rank < node.rank
-            found = self._next_passing(nodes, current + advance, skips)
-            if found is None:
+            following = self._next_passing(nodes, current + advance, skips)
+            if following is None:
                 break
-            why = IN_TURN if found >= count else STAYS if found == current else SPREAD
-            current = found
+            reason = IN_TURN if following >= count else STAYS if following == current else SPREAD
+            current = following
         return placed
 
     def _next_passing(self, nodes: list[Kept], start: int, skips: dict[int, int]) -> int | None:
-        """The first position from `start` on, going round once, whose node still passes the filters.
+        """Return the first position from `start`, wrapping around, whose node still passes the filters.
 
-        A node that failed is not asked again: `skips` has, for its index, how far it is to one that has not.
+        A node that failed is not checked again. `skips` maps its index to the distance to a later node.
         """
         count = len(nodes)
         position = start
         while len(skips) < count:
             position = _skip(position, count, skips) if skips else position
-            at = position % count
-            if self._passes(nodes[at]):
+            index = position % count
+            if self._passes(nodes[index]):
                 return position
-            skips[at] = 1
+            skips[index] = 1
         return None
 
     def _passes(self, node: Kept) -> bool:
-        """Ask the filters of the node again, and count (pipeline.go `Process`)."""
+        """Return whether the node still passes the filters, and update the rejection counts (pipeline.go `Process`)."""
         if self._shares_volumes and node.verdict == PASSED:
             self._judge_again(node)
         if node.verdict != PASSED:
@@ -326,20 +327,20 @@ class Spread:
         if node.verdict != PASSED:
             self._tallies[node.candidate.leaf].leave(node.rank)
 
-    def _put_on(self, leaf: Leaf, node: Kept, why: str) -> None:
-        info, tally = node.info, self._tallies[leaf]
-        ranks, tied = tally.standings(), tally.tied(node.rank)
-        if tally.is_alone():
-            why = ONLY
-        self._choose(info, tied, f"{leaf.name}: {why}" if leaf.name else why, ranks)
-        tally.leave(node.rank)
+    def _put_on(self, leaf: Leaf, node: Kept, reason: str) -> None:
+        info, rank_counts = node.info, self._tallies[leaf]
+        ranks, tied = rank_counts.standings(), rank_counts.tied(node.rank)
+        if rank_counts.is_alone():
+            reason = ONLY
+        self._choose(info, tied, f"{leaf.name}: {reason}" if leaf.name else reason, ranks)
+        rank_counts.leave(node.rank)
         node.rank = rank_of(node.failures, info.active_by_service.get(self._service, 0), info.active)
         node.verdict = self._tree.judge(node.candidate)
         if node.verdict == PASSED:
-            tally.enter(node.rank)
+            rank_counts.enter(node.rank)
 
 
-#: Why a node was chosen.
+#: The reasons for choosing a node, as they appear in the trace.
 ONLY = "the only node that fits"
 SPREAD = "fewest tasks of the service, then fewest tasks"
 STAYS = "the next node is not better"
@@ -347,7 +348,7 @@ IN_TURN = "next in turn"
 
 
 def _skip(position: int, count: int, skips: dict[int, int]) -> int:
-    """Where the skips lead from `position`; they are lengthened, so that next time one step does."""
+    """Follow `skips` from `position` to a node that has not failed, and compress the path for the next call."""
     begin = position
     while (step := skips.get(position % count)) is not None:
         position += step
@@ -359,6 +360,6 @@ def _skip(position: int, count: int, skips: dict[int, int]) -> int:
 
 
 def _divide(a: int, b: int) -> tuple[int, int]:
-    """Go's integer division, which rounds towards zero: `a` is negative when a branch got more than it was asked."""
+    """Divide like Go, rounding toward zero. `a` is negative if a branch took more tasks than its quota."""
     quotient = abs(a) // b
     return (quotient, a - quotient * b) if a >= 0 else (-quotient, a + quotient * b)

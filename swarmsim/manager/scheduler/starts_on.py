@@ -11,7 +11,7 @@ from ...store.memory_store import MemoryStore, slot_key
 
 
 def first_node(task: Task, store: MemoryStore) -> str | None:
-    """The node that is listed for the task's slot, if this is the first attempt to place the slot's first task."""
+    """Return the node listed for the task's slot, if this is the first attempt to place the slot's first task."""
     nodes = task.spec.container.behaviour.starts_on
     if not 1 <= task.slot <= len(nodes) or task.status.err or task.job_iteration is not None:
         return None

@@ -1,8 +1,11 @@
-"""Which nodes suit a kind of task, whatever its service: by label, whether they pass, and how loaded they are.
+"""The part of the scheduler's decision tree that services share: each node's labels, filter result and load.
 
-The part of SwarmKit's nodeset.go `tree` that does not depend on the service. The original builds it for each group of
-tasks, asking every node. Here it is kept, shared by all services that want the same, and catches up with the nodes
-that changed since it was last used. `tree` adds what one service knows.
+SwarmKit builds a tree for each group of tasks by checking every node (nodeset.go `tree`). Here one tree is shared by
+all services with the same requirements, and is updated only for nodes that changed. `tree` adds the data of one
+service.
+
+The tree has a level for each spread preference, and nodes in its leaves. A *place* is a node's position in `NodeSet`. A
+*verdict* is the index of the first filter that rejects a node, or `PASSED`.
 """
 
 from __future__ import annotations
@@ -19,37 +22,37 @@ from .pipeline import PASSED, Pipeline
 _NODE_LABEL = "node.labels."
 _ENGINE_LABEL = "engine.labels."
 
-Level = tuple[bool, str]  # (is it a node label, label's name)
+Level = tuple[bool, str]  # (True for a node label and False for an engine label, the label's name)
 
 
 def levels(task: Task) -> tuple[Level, ...]:
-    """The spread preferences that count: over node or engine labels; others are ignored (nodeset.go)."""
+    """Return the task's spread preferences over node or engine labels. Others are ignored (nodeset.go)."""
     placement = task.spec.placement
     if placement is None or not placement.preferences:
         return ()
-    out = []
+    preferences = []
     for descriptor in placement.preferences:
         for prefix in (_NODE_LABEL, _ENGINE_LABEL):
             if len(descriptor) > len(prefix) and descriptor[: len(prefix)].lower() == prefix:
-                out.append((prefix is _NODE_LABEL, descriptor[len(prefix) :]))
-    return tuple(out)
+                preferences.append((prefix is _NODE_LABEL, descriptor[len(prefix) :]))
+    return tuple(preferences)
 
 
 def _label(node: Node, level: Level) -> str:
-    """A node without the label counts as one where it is empty."""
-    of_node, name = level
-    if of_node:
+    """Return the node's value for a label, or "" if it does not have the label."""
+    is_node_label, name = level
+    if is_node_label:
         return node.spec.labels.get(name, "")
     return node.description.engine_labels.get(name, "") if node.description is not None else ""
 
 
 def discard(sorted_places: list[int], place: int) -> None:
-    """Take a place out of a sorted list that has it."""
+    """Remove a value from a sorted list, which must contain it."""
     del sorted_places[bisect_left(sorted_places, place)]
 
 
 class Buckets:
-    """Places by rank: `ranks` grows, and each bucket's places do."""
+    """Node places grouped by rank. `ranks` and each bucket are sorted."""
 
     __slots__ = ("buckets", "ranks")
 
@@ -75,7 +78,7 @@ class Buckets:
 
 
 class Branch:
-    """A part of the tree: all nodes with certain values of the labels."""
+    """A subtree, which holds all nodes with particular label values."""
 
     __slots__ = ("children", "name", "parent", "places", "value")
 
@@ -86,7 +89,7 @@ class Branch:
         if parent is not None:
             self.name = f"{parent.name}, " * bool(parent.name) + f"{label}={value}"
         self.children: dict[str, Branch] = {}
-        self.places: list[int] = []  # of all nodes below, sorted
+        self.places: list[int] = []  # the sorted places of all nodes in the subtree
 
     def up(self) -> Iterator[Branch]:
         branch: Branch | None = self
@@ -95,7 +98,7 @@ class Branch:
             branch = branch.parent
 
     def children_in_order(self, start: int) -> list[Branch]:
-        """As a walk over the nodes from `start` on meets them."""
+        """Return the children in the order in which a walk over the nodes from place `start` reaches them."""
         children = list(self.children.values())
         if len(children) > 1:
             children.sort(key=lambda child: _first(child.places, start))
@@ -108,7 +111,7 @@ def _first(places: list[int], start: int) -> tuple[bool, int]:
 
 
 class Leaf(Branch):
-    """Nodes at the end of all levels; those that pass are in `passing` by the number of their active tasks."""
+    """A branch at the last level. `passing` holds its nodes that pass the filters, by number of active tasks."""
 
     __slots__ = ("passing",)
 
@@ -118,37 +121,39 @@ class Leaf(Branch):
 
 
 class Candidate:
-    """A node as `Suitable` sees it: where it hangs, which filter refuses it (`verdict`), how many tasks it has."""
+    """A node in a `SharedTree`: its leaf, its verdict, and its number of active tasks (`load`)."""
 
     __slots__ = ("fixed", "info", "leaf", "load", "node", "place", "values", "verdict")
 
     def __init__(self, info: NodeInfo, leaf: Leaf, values: tuple[str, ...], fixed: int) -> None:
         self.info = info
         self.place = info.place
-        self.node = info.node  # the object that `values` and `fixed` were read off
+        self.node = info.node  # the node object from which `values` and `fixed` were computed
         self.leaf = leaf
+        # The node's label value at each level.
         self.values = values
+        # The verdict of the filters that read only the node object.
         self.fixed = fixed
-        self.verdict = -1  # in no list yet
+        self.verdict = -1  # not in any list yet
         self.load = 0
 
 
 class Suitable:
-    """All nodes, for tasks that want the same of a node and have the same spread preferences."""
+    """The tree of all nodes, for tasks with the same requirements and the same spread preferences."""
 
-    def __init__(self, nodes: NodeSet, wanted: Wants, levels: tuple[Level, ...]) -> None:
+    def __init__(self, nodes: NodeSet, requirements: Wants, levels: tuple[Level, ...]) -> None:
         self.nodes = nodes
-        self.pipeline = Pipeline(wanted)
-        self.changes = 0  # counts changes of `refused`
+        self.pipeline = Pipeline(requirements)
+        self.changes = 0  # incremented whenever `refused` changes
         self._levels = levels
         self._stamp = self._removals = 0
         self._grow()
 
-    # -- catching up --
+    # -- updating the tree --
     def _grow(self) -> None:
         self.root: Branch = Branch() if self._levels else Leaf()
         self.candidates: dict[int, Candidate] = {}  # by place
-        self.refused: list[list[int]] = [[] for _ in FILTERS]  # sorted places, by filter
+        self.refused: list[list[int]] = [[] for _ in FILTERS]  # for each filter, the sorted places that it rejects
         for info in self.nodes.order:
             self._add(info)
         self._layout = self.nodes.layout
@@ -158,7 +163,7 @@ class Suitable:
         self._stamp, self._removals = self.nodes.clock, len(self.nodes.removed)
 
     def refresh(self) -> None:
-        """Follow what changed since the last time."""
+        """Apply the changes to the node set since the last refresh."""
         nodes = self.nodes
         if self._stamp == nodes.clock:
             return
@@ -196,7 +201,7 @@ class Suitable:
                 del branch.parent.children[branch.value]
 
     def _describe(self, candidate: Candidate) -> None:
-        """The node object is new: hang the node where its labels say."""
+        """Recheck a node whose object has changed, and move it to another leaf if its labels require that."""
         candidate.node = candidate.info.node
         candidate.fixed = self.pipeline.fixed(candidate.info)
         values = self._values(candidate.node)
@@ -205,7 +210,7 @@ class Suitable:
             candidate.values, candidate.leaf = values, self._leaf(values)
             self._hang(candidate)
 
-    # -- where nodes hang --
+    # -- finding a node's leaf --
     def _values(self, node: Node) -> tuple[str, ...]:
         return tuple([_label(node, level) for level in self._levels]) if self._levels else ()
 
@@ -224,9 +229,9 @@ class Suitable:
         for branch in candidate.leaf.up():
             insort(branch.places, candidate.place)
 
-    # -- how they fare --
+    # -- verdicts and loads --
     def _judge(self, candidate: Candidate) -> None:
-        """Say anew which filter refuses it and how loaded it is."""
+        """Recompute the node's verdict and load, and move it to the matching list."""
         info = candidate.info
         verdict, load = self.pipeline.verdict(info, candidate.fixed), info.active
         if verdict == candidate.verdict and (load == candidate.load or verdict != PASSED):

@@ -1,8 +1,11 @@
-"""The decision tree of one service: how its tasks are spread, and how the nodes rank for the next.
+"""The decision tree of one service: how its tasks are spread, and how the nodes rank for its next task.
 
-SwarmKit manager/scheduler/nodeset.go (`tree`), decision_tree.go. Most nodes have no task of the service, and are what
-`suitable` says of them; the tree knows the others, its *own* nodes. It is kept and catches up, so that placing one more
-task costs the same however many nodes there are.
+Follows SwarmKit's manager/scheduler/nodeset.go (`tree`) and decision_tree.go. Most nodes run no task of the service, so
+the `SharedTree` already describes them. This tree overlays only the *service nodes*, which run tasks of the service or
+are penalized for its failures. It is updated incrementally, so placing a task costs the same with any number of nodes.
+
+A *place* is a node's position in `NodeSet`, and a *walk* visits the nodes in that order from a random start. A
+*verdict* is the index of the first filter that rejects a node, or `PASSED`.
 """
 
 from __future__ import annotations
@@ -22,8 +25,8 @@ from .node_set import NodeSet
 from .pipeline import PASSED, Counts, checks, explanation, first_refusing
 from .suitable import Branch, Buckets, Candidate, Leaf, Level, Suitable, discard, levels
 
-#: A node's rank for a task, smaller is better (scheduler.go `nodeLess`): its recent failures if they are `MAX_FAILURES`
-#: or more, then its active tasks of the service, then all its active tasks, as one number.
+#: A node's rank for a task; lower is better (scheduler.go `nodeLess`). It packs three numbers, most significant first:
+#: recent failures (0 below `MAX_FAILURES`), active tasks of the service, and all active tasks.
 Rank = int
 _FAILURES, _SERVICE, _LOW = 64, 32, (1 << 32) - 1
 
@@ -37,7 +40,7 @@ def read_rank(rank: Rank) -> tuple[int, int, int]:
     return rank >> _FAILURES, rank >> _SERVICE & _LOW, rank & _LOW
 
 
-#: (filter, how many nodes it refuses, the names of the first)
+#: (filter name, number of nodes that it rejects, hostnames of the first few)
 Refusal = tuple[str, int, tuple[str, ...]]
 Refusals = tuple[Refusal, ...]
 
@@ -45,21 +48,21 @@ SHOWN_NAMES = 8
 
 
 class Own:
-    """A node that has tasks of the service, or failed too many: `rank` is then beyond that of all others."""
+    """A node with tasks of the service or too many failures. It ranks below every node that has neither."""
 
     __slots__ = ("leaf", "load", "rank", "tasks", "verdict", "without")
 
     def __init__(self, candidate: Candidate, rank: Rank, tasks: int, verdict: int) -> None:
         self.leaf = candidate.leaf
         self.load = candidate.load
-        self.without = candidate.verdict  # the verdict of the filters that do not look at the service
+        self.without = candidate.verdict  # the verdict without the filters that depend on the service
         self.rank = rank
         self.tasks = tasks
         self.verdict = verdict
 
 
 class Share:
-    """The own nodes of one leaf. `hidden`: how many of each load among the leaf's passing nodes are own ones."""
+    """The service nodes of one leaf. `hidden` counts them by load, to subtract them from the shared leaf."""
 
     __slots__ = ("hidden", "passing")
 
@@ -72,14 +75,14 @@ class Share:
 
 
 class Tree:
-    """For the tasks of one service and spec version that want the same of a node."""
+    """The tree for tasks with the same service, spec version and requirements."""
 
-    def __init__(self, suitable: Suitable, task: Task, wanted: Wants) -> None:
-        self.nodes = suitable.nodes
-        self.suitable = suitable
+    def __init__(self, shared: Suitable, task: Task, requirements: Wants) -> None:
+        self.nodes = shared.nodes
+        self.suitable = shared
         self._service = task.service_id
         self._versioned = (task.service_id, task.spec_version)
-        self._checks = checks(wanted, Reads.SERVICE)
+        self._checks = checks(requirements, Reads.SERVICE)
         self._now: Micros = 0
         self._root: Branch | None = None
         self._stamp = self._removals = 0
@@ -89,15 +92,15 @@ class Tree:
         self._own: dict[int, Own] = {}  # by place
         self._shares: dict[Leaf, Share] = {}
         self._tasks: dict[Branch, int] = {}
-        self._blocked: dict[int, list[int]] = {}  # own nodes refused because of the service, by filter
+        self._blocked: dict[int, list[int]] = {}  # filter -> the places that it rejects for this service only
         self._blocked_changes = 0
         self._counts: Counts = []
         self._refusals: tuple[str, Refusals] = "", ()
         self._refusals_at = (-1, -1)
 
-    # -- catching up --
+    # -- updating the tree --
     def refresh(self, now: Micros) -> None:
-        """Follow what changed since the last time, or begin anew from the service's nodes if they are fewer."""
+        """Apply the changes since the last refresh, or rebuild from the service's nodes if that is less work."""
         self.suitable.refresh()
         self._now = now
         nodes = self.nodes
@@ -127,43 +130,43 @@ class Tree:
             self._remember(info.place, Own(candidate, rank, tasks, verdict))
 
     def _failures(self, info: NodeInfo) -> int:
-        """Its recent failures, if they are so many that they count."""
+        """Return the node's number of recent failures, or 0 if that is below `MAX_FAILURES`."""
         failures = info.count_recent_failures(self._versioned, self._now)
         return failures if failures >= MAX_FAILURES else 0
 
-    def _remember(self, place: int, own: Own) -> None:
-        self._own[place] = own
-        self._count(own.leaf, own.tasks)
-        if own.without == PASSED:
-            share = self._shares.get(own.leaf)
-            if share is None:
-                share = self._shares[own.leaf] = Share()
-            share.hidden[own.load] = share.hidden.get(own.load, 0) + 1
-            if own.verdict == PASSED:
-                share.passing.enter(own.rank, place)
-        if own.verdict != own.without:
-            insort(self._blocked.setdefault(own.verdict, []), place)
+    def _remember(self, place: int, entry: Own) -> None:
+        self._own[place] = entry
+        self._count(entry.leaf, entry.tasks)
+        if entry.without == PASSED:
+            overlay = self._shares.get(entry.leaf)
+            if overlay is None:
+                overlay = self._shares[entry.leaf] = Share()
+            overlay.hidden[entry.load] = overlay.hidden.get(entry.load, 0) + 1
+            if entry.verdict == PASSED:
+                overlay.passing.enter(entry.rank, place)
+        if entry.verdict != entry.without:
+            insort(self._blocked.setdefault(entry.verdict, []), place)
             self._blocked_changes += 1
 
     def _forget(self, place: int) -> None:
-        own = self._own.pop(place, None)
-        if own is None:
+        entry = self._own.pop(place, None)
+        if entry is None:
             return
-        self._count(own.leaf, -own.tasks)
-        if own.without == PASSED:
-            share = self._shares[own.leaf]
-            if share.hidden[own.load] == 1:
-                del share.hidden[own.load]
+        self._count(entry.leaf, -entry.tasks)
+        if entry.without == PASSED:
+            overlay = self._shares[entry.leaf]
+            if overlay.hidden[entry.load] == 1:
+                del overlay.hidden[entry.load]
             else:
-                share.hidden[own.load] -= 1
-            if own.verdict == PASSED:
-                share.passing.leave(own.rank, place)
-            if share.is_empty():
-                del self._shares[own.leaf]
-        if own.verdict != own.without:
-            discard(self._blocked[own.verdict], place)
-            if not self._blocked[own.verdict]:
-                del self._blocked[own.verdict]
+                overlay.hidden[entry.load] -= 1
+            if entry.verdict == PASSED:
+                overlay.passing.leave(entry.rank, place)
+            if overlay.is_empty():
+                del self._shares[entry.leaf]
+        if entry.verdict != entry.without:
+            discard(self._blocked[entry.verdict], place)
+            if not self._blocked[entry.verdict]:
+                del self._blocked[entry.verdict]
             self._blocked_changes += 1
 
     def _count(self, leaf: Leaf, tasks: int) -> None:
@@ -173,40 +176,40 @@ class Tree:
                 if total:
                     self._tasks[branch] = total
 
-    # -- asking --
+    # -- queries --
     def tasks_below(self, branch: Branch) -> int:
-        """The service's active tasks on all nodes there, also on those that fail the filters. Not for a lone leaf."""
+        """Count the service's active tasks in a subtree, even on rejected nodes. Returns 0 if the root is a leaf."""
         return self._tasks.get(branch, 0)
 
     def verdict(self, place: int) -> int:
-        own = self._own.get(place)
-        return own.verdict if own is not None else self.suitable.candidates[place].verdict
+        entry = self._own.get(place)
+        return entry.verdict if entry is not None else self.suitable.candidates[place].verdict
 
     def rank(self, place: int) -> Rank:
-        own = self._own.get(place)
-        return own.rank if own is not None else self.suitable.candidates[place].load
+        entry = self._own.get(place)
+        return entry.rank if entry is not None else self.suitable.candidates[place].load
 
     def judge(self, candidate: Candidate) -> int:
-        """The verdict on a node as it is at this moment, also when the tree has not caught up with it."""
+        """Run the filters on the node's current state, even if the tree has not been refreshed."""
         info = candidate.info
         return first_refusing(self._checks, info, self.suitable.pipeline.verdict(info, candidate.fixed))
 
     def ranked(self, leaf: Leaf) -> Iterator[tuple[Rank, int, list[int], bool]]:
-        """Ranks from the best on: (rank, how many nodes, their places, must own nodes among these be skipped?)."""
-        share = self._shares.get(leaf)
-        hidden = share.hidden if share is not None else {}
+        """Yield (rank, node count, places, whether to skip service nodes among the places), best rank first."""
+        overlay = self._shares.get(leaf)
+        hidden = overlay.hidden if overlay is not None else {}
         for load in leaf.passing.ranks:
             bucket = leaf.passing.buckets[load]
             skipped = hidden.get(load, 0)
             if len(bucket) > skipped:
                 yield load, len(bucket) - skipped, bucket, skipped > 0
-        if share is not None:
-            for rank in share.passing.ranks:
-                bucket = share.passing.buckets[rank]
+        if overlay is not None:
+            for rank in overlay.passing.ranks:
+                bucket = overlay.passing.buckets[rank]
                 yield rank, len(bucket), bucket, False
 
     def best(self, leaf: Leaf, k: int, start: int) -> list[int]:
-        """The `k` best of a walk from `start` on; best first, equals as they are met (nodeset.go, the node heap)."""
+        """Return the places of the `k` best nodes, with ties in walk order (the node heap of nodeset.go)."""
         best: list[int] = []
         for _, count, bucket, skip in self.ranked(leaf):
             room = k - len(best)
@@ -221,38 +224,38 @@ class Tree:
         return best
 
     def first(self, bucket: list[int], start: int, skip: bool) -> int:
-        """The one that a walk from `start` on meets first."""
+        """Return the first place in the bucket that a walk from `start` reaches."""
         if skip:
             return self._met(bucket, start, 1, skip)[0]
         i = bisect_left(bucket, start)
         return bucket[i if i < len(bucket) else 0]
 
     def _met(self, bucket: list[int], start: int, limit: int, skip: bool) -> list[int]:
-        """The first `limit` places of the bucket that a walk from `start` on meets; `skip`: leave out own nodes."""
+        """Return the bucket's first `limit` places in a walk from `start`. With `skip`, leave out service nodes."""
         i = bisect_left(bucket, start)
         if not skip:
             return bucket[i : i + limit] + bucket[: min(i, max(0, i + limit - len(bucket)))]
-        own = self._own
-        return list(islice((p for p in chain(bucket[i:], bucket[:i]) if p not in own), limit))
+        service_nodes = self._own
+        return list(islice((p for p in chain(bucket[i:], bucket[:i]) if p not in service_nodes), limit))
 
     # -- refusals --
     def refusals(self) -> tuple[str, Refusals]:
-        """Which filters refuse how many nodes at present, as a text, and with the names of some."""
-        at = (self.suitable.changes, self._blocked_changes)
-        if at != self._refusals_at:
-            self._refusals_at = at
-            told = [self._refusal(i, self._refused(i)) for i in range(len(FILTERS))]
-            self._counts = [n for _, n, _ in told]
-            self._refusals = explanation(self._counts), tuple([refusal for refusal in told if refusal[1]])
+        """Return the current rejections as a message, and by filter with some hostnames."""
+        version = (self.suitable.changes, self._blocked_changes)
+        if version != self._refusals_at:
+            self._refusals_at = version
+            by_filter = [self._refusal(i, self._refused(i)) for i in range(len(FILTERS))]
+            self._counts = [n for _, n, _ in by_filter]
+            self._refusals = explanation(self._counts), tuple([refusal for refusal in by_filter if refusal[1]])
         return self._refusals
 
     def counts(self) -> Counts:
-        """How many nodes each filter refuses at present."""
+        """Return the number of nodes that each filter currently rejects."""
         self.refusals()
         return list(self._counts)
 
     def _refused(self, index: int) -> list[int]:
-        """The places of the nodes that this filter refuses."""
+        """Return the places of the nodes that the filter at `index` rejects."""
         refused = self.suitable.refused[index]
         if not self._blocked or index < min(self._blocked):
             return refused
@@ -265,16 +268,16 @@ class Tree:
         return FILTERS[index].name, len(places), tuple(sorted(names))
 
 
-def _last_to_stay(met: list[int], better: list[int], room: int, start: int) -> list[int]:
-    """Which `room` nodes of the worst rank kept stay, when `better` ones have a place for certain.
+def _last_to_stay(tied: list[int], better: list[int], room: int, start: int) -> list[int]:
+    """Return which `room` of the `tied` nodes stay in the heap of k nodes, along with all `better` nodes.
 
-    The walk keeps the first k that are not worse; each better one that it meets later takes the place of the
-    earliest of the worst. `met` are the first k of the worst rank.
+    The walk first fills the heap. Each better node that it reaches later replaces the earliest tied node. `tied` holds
+    the first k nodes of the worst rank that is kept.
     """
     k = room + len(better)
-    first = sorted(better + met, key=lambda place: (place < start, place))[:k]
+    first = sorted(better + tied, key=lambda place: (place < start, place))[:k]
     better_early = len(set(first).intersection(better))
-    return met[: k - better_early][-room:]
+    return tied[: k - better_early][-room:]
 
 
 class Key(NamedTuple):
@@ -287,7 +290,7 @@ class Key(NamedTuple):
 
 
 class Trees:
-    """The trees of the kinds of tasks that were placed last; each costs memory for its nodes."""
+    """A cache of the most recently used trees. It is bounded, because a tree's size grows with the cluster."""
 
     MAX_CANDIDATES = 200_000
     MAX_TREES = 1_000
@@ -296,11 +299,11 @@ class Trees:
         self._nodes = nodes
         self._store = store
         self._suitable: dict[tuple[Wants, tuple[Level, ...]], Suitable] = {}
-        self._trees: dict[Key, Tree] = {}  # the latest used last
-        self._latest: tuple[Task, Tree] | None = None  # who asked last, and what was given
+        self._trees: dict[Key, Tree] = {}  # least recently used first
+        self._latest: tuple[Task, Tree] | None = None  # the last request and its result
 
     def tree(self, task: Task, now: Micros) -> Tree:
-        """The tree for tasks such as this one, up to date."""
+        """Return the up-to-date tree for tasks like this one."""
         tree = self._latest[1] if self._latest is not None and _alike(self._latest[0], task) else self._find(task)
         self._latest = task, tree
         tree.refresh(now)
@@ -316,21 +319,21 @@ class Trees:
         return tree
 
     def _suitable_for(self, key: Key) -> Suitable:
-        of_node = of_nodes(key.wants), key.levels
-        suitable = self._suitable.pop(of_node, None) or Suitable(self._nodes, *of_node)
-        self._suitable[of_node] = suitable
+        shared_key = of_nodes(key.wants), key.levels
+        shared = self._suitable.pop(shared_key, None) or Suitable(self._nodes, *shared_key)
+        self._suitable[shared_key] = shared
         self._shrink(self._suitable)
-        return suitable
+        return shared
 
-    def _shrink(self, kept: dict[Any, Any]) -> None:
-        """Forget the oldest, but never the last."""
-        most = min(self.MAX_TREES, self.MAX_CANDIDATES // max(1, len(self._nodes)))
-        while len(kept) > max(1, most):
-            del kept[next(iter(kept))]
+    def _shrink(self, cache: dict[Any, Any]) -> None:
+        """Evict the oldest entries until the cache is within its limit, but always keep the newest."""
+        capacity = min(self.MAX_TREES, self.MAX_CANDIDATES // max(1, len(self._nodes)))
+        while len(cache) > max(1, capacity):
+            del cache[next(iter(cache))]
 
 
 def _alike(a: Task, b: Task) -> bool:
-    """Are their keys equal for certain? What a task with networks wants depends on the store, too."""
+    """Return True if the tasks certainly have the same key. With networks, the key also depends on the store."""
     return (
         a.spec is b.spec
         and a.endpoint is b.endpoint

@@ -1,19 +1,13 @@
-"""The cluster (CSI) volumes as the scheduler sees them: which exist, who uses them where, and which a task would get.
+"""The scheduler's view of cluster (CSI) volumes: where they are in use, and which ones a task can get.
 
-SwarmKit manager/scheduler/volumes.go (`volumeSet`) and topology.go. A volume counts from when its driver has created
-it. It is *usable* on a node if its availability is ACTIVE, its access mode bears with how it is used already, and the
-node lies where the volume is accessible. What a task gets is booked here at once, like its node's resources, and
-written with the task: the volume is then to be published on that node (`publish_on`).
+Follows SwarmKit's manager/scheduler/volumes.go (`volumeSet`) and topology.go. A volume is tracked once its driver has
+created it. It is *usable* on a node if it is ACTIVE, its access mode allows another user, and the node is in its
+topology. A task's volumes are reserved here immediately, and the commit that assigns the task also requests publishing
+them on the node (`publish_on`). Each scheduling pass frees volumes on nodes that no longer use them.
 
-Each pass of the scheduler looks for volumes that nobody uses on a node any more (`unused_on`), so the end of the last
-task there frees its volume.
-
-Departures (2026-11-25):
-
-* Of a group's usable volumes the first known is taken, where the original takes its map's whim.
-* The original does not book the volumes of tasks that are bound to a node (global services), and so takes a volume away
-  from under them; and it sees a volume's new availability only after a change of leader. Both are mistakes, and ours
-  does what is meant.
+Unlike SwarmKit, this chooses the first usable volume of a group instead of an arbitrary one. It also avoids two
+SwarmKit bugs. SwarmKit does not reserve the volumes of preassigned tasks (global services), so it unpublishes them
+while they are in use. It also notices a change in a volume's availability only after a change of leader.
 """
 
 from __future__ import annotations
@@ -29,7 +23,7 @@ GROUP = "group:"
 
 
 class Wanted(NamedTuple):
-    """What matters of a mount: a volume's name, or `group:NAME` for any of a group."""
+    """The relevant part of a mount. `source` is a volume's name, or `group:NAME` for any volume in a group."""
 
     source: str
     read_only: bool
@@ -65,7 +59,7 @@ class Known:
 
 
 class VolumeSet:
-    """`stamp` grows with each change, after which nodes that were asked before may answer otherwise."""
+    """All tracked volumes. `stamp` is incremented by each change, which invalidates cached filter results."""
 
     def __init__(self) -> None:
         self.stamp = 0
@@ -73,16 +67,16 @@ class VolumeSet:
         self._by_name: dict[str, str] = {}
         self._by_group: dict[str, dict[str, None]] = {}
 
-    # -- what is there --
+    # -- tracking volumes --
     def add_or_update(self, volume: Volume) -> bool:
-        """Returns whether it counts: its driver has created it."""
+        """Track a volume if its driver has created it, and return whether it is tracked."""
         if volume.info is None or not volume.info.volume_id:
             return False
-        known = self._known.get(volume.id)
-        if known is None:
+        tracked = self._known.get(volume.id)
+        if tracked is None:
             self._known[volume.id] = Known(volume)
         else:
-            known.volume = volume
+            tracked.volume = volume
         self._by_name[volume.name] = volume.id
         self._by_group.setdefault(volume.spec.group, {})[volume.id] = None
         self.stamp += 1
@@ -96,35 +90,35 @@ class VolumeSet:
             del self._by_name[volume.name]
         self.stamp += 1
 
-    # -- who uses it --
+    # -- reservations --
     def reserve(self, volume_id: str, task_id: str, usage: Usage) -> None:
-        known = self._known.get(volume_id)
-        if known is not None:
-            known.tasks[task_id] = usage
+        tracked = self._known.get(volume_id)
+        if tracked is not None:
+            tracked.tasks[task_id] = usage
             self.stamp += 1
 
     def release(self, volume_id: str, task_id: str) -> None:
-        known = self._known.get(volume_id)
-        if known is not None and known.tasks.pop(task_id, None) is not None:
+        tracked = self._known.get(volume_id)
+        if tracked is not None and tracked.tasks.pop(task_id, None) is not None:
             self.stamp += 1
 
     def reserve_of(self, task: Task) -> None:
-        """All that the task was given (`reserveTaskVolumes`)."""
-        for given in task.volumes:
+        """Reserve all volumes that were assigned to the task (`reserveTaskVolumes`)."""
+        for attachment in task.volumes:
             for mount in task.spec.container.mounts:
-                if (mount.source, mount.target) == (given.source, given.target):
-                    self.reserve(given.id, task.id, Usage(task.node_id, mount.read_only))
+                if (mount.source, mount.target) == (attachment.source, attachment.target):
+                    self.reserve(attachment.id, task.id, Usage(task.node_id, mount.read_only))
 
     def release_of(self, task: Task) -> None:
-        for given in task.volumes:
-            self.release(given.id, task.id)
+        for attachment in task.volumes:
+            self.release(attachment.id, task.id)
 
-    # -- what a task could get --
+    # -- choosing volumes --
     def choose(self, task: Task, node: Node) -> tuple[VolumeAttachment, ...]:
-        """A volume for each cluster mount, none booked yet (`chooseTaskVolumes`). Raises `MissingVolumeError`.
+        """Choose a volume for each cluster mount without reserving it (`chooseTaskVolumes`).
 
-        While choosing, what was chosen counts as used by the task, so that two mounts of a group get two volumes
-        where these cannot be shared.
+        Raise `MissingVolumeError` if a mount has no usable volume. Volumes are reserved temporarily during the choice,
+        so that two mounts of one group get different volumes if these cannot be shared.
         """
         chosen: list[VolumeAttachment] = []
         try:
@@ -135,74 +129,74 @@ class VolumeSet:
                 self.reserve(id, task.id, Usage(node.id, mount.read_only))
                 chosen.append(VolumeAttachment(id, mount.source, mount.target))
         finally:
-            for given in chosen:
-                self.release(given.id, task.id)
+            for attachment in chosen:
+                self.release(attachment.id, task.id)
         return tuple(chosen)
 
-    def usable(self, wanted: Wanted, node: Node) -> str:
-        """The id of a volume that satisfies the mount on the node, or "" (`isVolumeAvailableOnNode`)."""
-        if wanted.source.startswith(GROUP):
-            ids: Sequence[str] = tuple(self._by_group.get(wanted.source.removeprefix(GROUP), ()))
+    def usable(self, request: Wanted, node: Node) -> str:
+        """Return the ID of a volume that satisfies the mount on the node, or "" (`isVolumeAvailableOnNode`)."""
+        if request.source.startswith(GROUP):
+            ids: Sequence[str] = tuple(self._by_group.get(request.source.removeprefix(GROUP), ()))
         else:
-            ids = (self._by_name[wanted.source],) if wanted.source in self._by_name else ()
-        return next((id for id in ids if self.is_usable(id, node, wanted.read_only)), "")
+            ids = (self._by_name[request.source],) if request.source in self._by_name else ()
+        return next((id for id in ids if self.is_usable(id, node, request.read_only)), "")
 
     def is_usable(self, id: str, node: Node, read_only: bool) -> bool:
-        """volumes.go `checkVolume`."""
-        known = self._known[id]
-        spec = known.volume.spec
+        """Return whether another task can use the volume on the node (volumes.go `checkVolume`)."""
+        tracked = self._known[id]
+        spec = tracked.volume.spec
         if spec.availability is not Availability.ACTIVE:
             return False
         assert spec.access_mode is not None, f"volume {id} has no access mode"
         if spec.access_mode.scope is VolumeScope.SINGLE_NODE:
-            if any(usage.node_id != node.id for usage in known.tasks.values()):
+            if any(usage.node_id != node.id for usage in tracked.tasks.values()):
                 return False
-        if not _may_share(spec.access_mode.sharing, known, read_only):
+        if not _may_share(spec.access_mode.sharing, tracked, read_only):
             return False
-        info = known.volume.info
-        return is_in_topology(_topology(node, known.volume), info.topologies if info is not None else ())
+        info = tracked.volume.info
+        return is_in_topology(_topology(node, tracked.volume), info.topologies if info is not None else ())
 
-    # -- what is written of it --
+    # -- changes to write to the store --
     def unused_on(self, volume: Volume) -> Volume | None:
-        """The volume with each node PENDING_NODE_UNPUBLISH where it is published and used no more; None: all are used.
+        """Return the volume with PENDING_NODE_UNPUBLISH on each node that no longer uses it, or None if none.
 
-        volumes.go `freeVolumes`.
+        Follows volumes.go `freeVolumes`.
         """
-        known = self._known.get(volume.id)
-        if known is None:
+        tracked = self._known.get(volume.id)
+        if tracked is None:
             return None
-        statuses = tuple(_freed(status, known) for status in volume.publish_status)
+        statuses = tuple(_freed(status, tracked) for status in volume.publish_status)
         return None if statuses == volume.publish_status else volume.evolve(publish_status=statuses)
 
     def ids(self) -> tuple[str, ...]:
         return tuple(self._known)
 
 
-def _freed(status: VolumePublishStatus, known: Known) -> VolumePublishStatus:
-    if status.state is not PublishState.PUBLISHED or known.is_used_on(status.node_id):
+def _freed(status: VolumePublishStatus, tracked: Known) -> VolumePublishStatus:
+    if status.state is not PublishState.PUBLISHED or tracked.is_used_on(status.node_id):
         return status
     return status.evolve(state=PublishState.PENDING_NODE_UNPUBLISH)
 
 
-def _may_share(sharing: VolumeSharing, known: Known, read_only: bool) -> bool:
+def _may_share(sharing: VolumeSharing, tracked: Known, read_only: bool) -> bool:
     if sharing is VolumeSharing.NONE:
-        return not known.tasks
+        return not tracked.tasks
     if sharing is VolumeSharing.ONE_WRITER:
-        return read_only or all(usage.read_only for usage in known.tasks.values())
+        return read_only or all(usage.read_only for usage in tracked.tasks.values())
     return read_only or sharing is VolumeSharing.ALL
 
 
 def _topology(node: Node, volume: Volume) -> Topology | None:
-    """Where the node is, as the volume's driver there says."""
-    described = node.description.csi if node.description is not None else ()
+    """Return the node's topology, as reported by the volume's driver on that node."""
+    plugins = node.description.csi if node.description is not None else ()
     driver = volume.spec.driver.name if volume.spec.driver is not None else ""
-    return next((about.topology for about in described if about.plugin == driver), None)
+    return next((info.topology for info in plugins if info.plugin == driver), None)
 
 
 def is_in_topology(node: Topology | None, accessible: Sequence[Topology]) -> bool:
-    """Is there one of `accessible` all of whose segments the node has? (topology.go)
+    """Return whether the node matches all segments of one of the `accessible` topologies (topology.go).
 
-    None listed: everywhere. A node that tells no topology, perhaps because it lacks the plugin, fits everywhere, too.
+    An empty list allows every node. A node without a topology, perhaps because it lacks the plugin, always matches.
     """
     if node is None or not accessible:
         return True
@@ -210,7 +204,7 @@ def is_in_topology(node: Topology | None, accessible: Sequence[Topology]) -> boo
 
 
 def publish_on(volume: Volume, node_id: str) -> Volume | None:
-    """The volume as it is to be published on the node too; None: it has a status there already."""
+    """Return the volume with a request to publish it on the node, or None if it already has a status there."""
     if any(status.node_id == node_id for status in volume.publish_status):
         return None
     return volume.evolve(publish_status=(*volume.publish_status, VolumePublishStatus(node_id)))
