@@ -241,7 +241,8 @@ class Agent(Machine):
 
     def _wake(self, out: Outbox) -> None:
         if self._dozing is not None:
-            pulse, self._dozing = catch_up(self._dozing, self.session_id, out), None
+            pulse = catch_up(self._dozing, self.session_id, out)
+            self._dozing = None
             out.set_timer("heartbeat", max(pulse.at + pulse.period - out.now, 0))
 
     def _fail(self, reason: str, epoch: int, out: Outbox) -> None:
@@ -369,7 +370,8 @@ class Agent(Machine):
     def _tell_secrets(self, out: Outbox) -> None:
         names = tuple(sorted({secret.name for secret in self.secrets.values()}))
         if names != self._held:
-            self._held, cause = names, out.cause
+            self._held = names
+            cause = out.cause
             out.emit(SecretsHeld(self.host, names))
             out.cause = cause
 

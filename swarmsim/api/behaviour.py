@@ -218,7 +218,7 @@ def _commands(value: Any) -> tuple[tuple[str, CommandResult], ...]:
 def _output(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int):
         raise ValueError(f"the output {said(value)} must be in quotes")
-    return f"{value}".removesuffix("\n") + "\n" * (value != "")
+    return "" if value == "" else f"{value}".removesuffix("\n") + "\n"
 
 
 def _cpu(value: Any) -> float:

@@ -42,7 +42,7 @@ def sent(text: str) -> str:
         raise ValueError(f"repository name must not be more than {_MAX_NAME} characters")
     familiar = path.removeprefix("library/") if host == _HUB and path.count("/") == 1 else path
     familiar = familiar if host == _HUB else f"{host}/{familiar}"
-    suffix = f":{tag}" * bool(colon) + f"@{digest}" * bool(at)
+    suffix = colon + tag + at + digest
     return familiar + (suffix or ":latest")
 
 

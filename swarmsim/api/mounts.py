@@ -42,7 +42,8 @@ class StorageOutage:
         """Return the container's first unavailable mount, or None, and count it."""
         mounts = filter(self._includes, container.mounts) if self.path else remote_mounts(container)
         blocked = next(iter(mounts), None)
-        self.hits += blocked is not None
+        if blocked is not None:
+            self.hits += 1
         return blocked
 
     def _includes(self, mount: Mount) -> bool:

@@ -148,4 +148,6 @@ def _kind(value: Any) -> str:
         return "nothing"
     if isinstance(value, bool):
         return f"`{str(value).lower()}`"
-    return "a mapping" if isinstance(value, dict) else "a list" if isinstance(value, list) else f"`{value}`"
+    if isinstance(value, dict):
+        return "a mapping"
+    return "a list" if isinstance(value, list) else f"`{value}`"

@@ -34,14 +34,17 @@ def signature(cluster: Cluster, ask_ca: Ask) -> tuple[Micros, bool]:
     Returns the time taken and whether signing succeeded. A failure is not final: the caller tries again later.
     """
     root = cluster.root
-    signer, key = root.signer, root.ca_key if root.rotation is None else root.rotation.ca_key
+    signer = root.signer
+    key = root.ca_key if root.rotation is None else root.rotation.ca_key
     external_cas = [e for e in cluster.spec.external_cas if (e.certificate or root.ca_cert) == signer]
     if not external_cas:
         return 0, bool(key)
     elapsed = 0
     for external_ca in external_cas:
         latency = ask_ca(external_ca, signer) if external_ca.protocol == "cfssl" else None
-        if latency is not None and latency <= LIMIT:
+        if latency is None:
+            continue
+        if latency <= LIMIT:
             return elapsed + latency, True
-        elapsed += LIMIT if latency is not None else 0
+        elapsed += LIMIT
     return elapsed, False

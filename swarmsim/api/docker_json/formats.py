@@ -106,7 +106,7 @@ def unlock_key_from_json(data: Any) -> str:
     if text == unlock_key_to_json(key):
         return text[: len(_KEY_PREFIX) + 25]
     # The first 25 characters alone must not unlock the node.
-    return text + "A" * (len(text) == len(_KEY_PREFIX) + 25)
+    return text + "A" if len(text) == len(_KEY_PREFIX) + 25 else text
 
 
 def certificate(root: str) -> str:

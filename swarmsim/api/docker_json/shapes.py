@@ -190,7 +190,9 @@ def _kind(value: Any) -> str:
         return "bool"
     if isinstance(value, int | float):
         return f"number {value}" if abs(value) < 1e30 else "number"
-    return "string" if isinstance(value, str) else "object" if isinstance(value, Mapping) else "array"
+    if isinstance(value, str):
+        return "string"
+    return "object" if isinstance(value, Mapping) else "array"
 
 
 def _go(shape: Any) -> str:

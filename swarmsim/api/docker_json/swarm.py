@@ -227,7 +227,7 @@ def _is_address(text: str, allow_zero: bool, allow_port: bool = True) -> bool:
     """Return whether the text is an IP address or a typical name of a network interface."""
     for host in (text, re.sub(r":\d{1,5}$", "", text) if allow_port else text):
         try:
-            return allow_zero | (not ipaddress.ip_address(host.strip("[]") or "0.0.0.0").is_unspecified)
+            return not ipaddress.ip_address(host.strip("[]") or "0.0.0.0").is_unspecified or allow_zero
         except ValueError:
             if _INTERFACE.fullmatch(host):
                 return True

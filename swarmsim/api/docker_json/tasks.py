@@ -58,8 +58,8 @@ def _status_to_json(task: Task, clock: Clock) -> Json:
     )
     running = status.state is TaskState.RUNNING
     if TaskState.READY <= status.state <= TaskState.RUNNING or status.exit_code is not None:
-        id, pid = container_id(task.id), process_id(task.id) * running
-        data["ContainerStatus"] = {"ContainerID": id, "PID": pid, "ExitCode": status.exit_code or 0}
+        pid = process_id(task.id) if running else 0
+        data["ContainerStatus"] = {"ContainerID": container_id(task.id), "PID": pid, "ExitCode": status.exit_code or 0}
     elif status.state is TaskState.FAILED:  # the container did not start; 127 means "command not found"
         code = 127 if task.spec.container.behaviour.fail == "start" else 128
         data["ContainerStatus"] = {"ContainerID": container_id(task.id), "PID": 0, "ExitCode": code}
