@@ -184,13 +184,10 @@ class Levels(Spread):
 class Rule(NamedTuple):
     """A rule or quirk that can be disabled."""
 
-    #: The subclass that lacks the rule.
-    override: type
-    #: The rule's source in SwarmKit or the Raft literature.
-    where: str
+    override: type  # the subclass that lacks the rule
+    where: str  # the rule's source in SwarmKit or the Raft literature
     protects: str
-    #: The check or expectation that fails without the rule.
-    fails: str
+    fails: str  # the check or expectation that fails without the rule
     exact: bool = False  # without the rule, healthy heartbeats may fail, so none can be skipped
     quirk: bool = False
 

@@ -87,12 +87,10 @@ class Call(NamedTuple):
     src: Address
     id: int
     request: Any
-    #: The absolute time at which the caller gives up.
-    deadline: Micros
+    deadline: Micros  # the absolute time at which the caller gives up
     #: The machine that was addressed. A manager's proxy also serves calls for machines that run on another host.
     service: str
-    #: The caller's `ca.access.Credentials`, or None if its node has no certificate.
-    certificate: Any = None
+    certificate: Any = None  # the caller's `ca.access.Credentials`, or None if its node has no certificate
 
 
 class DiskFull(Exception):

@@ -49,8 +49,7 @@ class HandedOver(NamedTuple):
     session_id: str
     manager: str
     node: Node
-    #: The nodes on the ingress network.
-    on_ingress: tuple[str, ...]
+    on_ingress: tuple[str, ...]  # the nodes on the ingress network
     keys: tuple[EncryptionKey, ...]
 
 

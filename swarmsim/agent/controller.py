@@ -55,8 +55,7 @@ class DeadlineExceeded(Exception):
 class Operation:
     """The state of the step that is currently running for a task."""
 
-    #: Whether the step is waiting, in which case a change to the task cancels it.
-    waits: bool = False
+    waits: bool = False  # whether the step is waiting, in which case a change to the task cancels it
     cancelled: bool = False
     #: If set, cancelling the step ends the task with this error instead of retrying the step.
     error_if_cancelled: ContainerError | None = None

@@ -24,10 +24,8 @@ class Managed:
 
     task: Task
     status: TaskStatus
-    #: Incremented to stop the handler that is currently running this task.
-    epoch: int = 0
-    #: None while the task is idle or waiting for a retry.
-    operation: Operation | None = None
+    epoch: int = 0  # incremented to stop the handler that is currently running this task
+    operation: Operation | None = None  # None while the task is idle or waiting for a retry
 
 
 Report = Callable[[str, TaskStatus, Outbox], None]

@@ -81,8 +81,7 @@ class RestartPolicy(Spec):
     """A restart policy. The defaults also apply to a service that has none (api/defaults)."""
 
     condition: RestartCondition = RestartCondition.ANY
-    #: None means 5 s.
-    delay: Micros | None = None
+    delay: Micros | None = None  # None means 5 s
     max_attempts: int = 0  # 0 means unlimited
     window: Micros | None = None  # None or 0 means unlimited
 
@@ -270,21 +269,16 @@ class ContainerBehaviour(Spec):
     pull: Times = (2_000_000, 2_000_000)
     start: Times = (500_000, 500_000)
     stop: Times = (500_000, 500_000)
-    #: None means that it runs until it is stopped.
-    run: Times | None = None
+    run: Times | None = None  # None means that it runs until it is stopped
     exit: int = 0
     on_stop: str = "shutdown"  # or "complete", like SwarmKit's no-op container executor, which no engine uses
     stop_exit: int = 143  # the exit code when it is stopped; the default is 128 + SIGTERM
-    #: The time until health probes succeed; None if the image has no health check.
-    health: Times | None = None
-    #: The time until it accepts connections.
-    listen: Times = (0, 0)
+    health: Times | None = None  # the time until health probes succeed; None if the image has no health check
+    listen: Times = (0, 0)  # the time until it accepts connections
     fail: str = "none"  # or "pull" or "start": the step that fails after its usual duration
     paths: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, bind paths) that no other nodes have
-    #: (node, bind paths) that the node lacks.
-    missing: tuple[tuple[str, tuple[str, ...]], ...] = ()
-    #: Bind paths that are the same folder on all nodes.
-    shared: tuple[str, ...] = ()
+    missing: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, bind paths) that the node lacks
+    shared: tuple[str, ...] = ()  # bind paths that are the same folder on all nodes
     needs: tuple[tuple[str, str], ...] = ()  # (full name of a service, reaction: exit, unhealthy or fail)
     needs_timeout: Times = (1_000_000, 1_000_000)  # the time until it exits without a needed service
     memory: int = 0  # the bytes that it really uses; 0 means its reservation
@@ -518,8 +512,7 @@ class RaftSpec(Spec):
 
     rules: str = "swarmkit"  # a key of `raft.dialects.DIALECTS`
     tick: Micros = 1_000_000
-    #: If true, timeouts use the clock instead of ticks, and `tick` is one microsecond.
-    by_clock: bool = False
+    by_clock: bool = False  # if true, timeouts use the clock instead of ticks, and `tick` is one microsecond
     election_tick_most: int = 0  # the longest election timeout; 0 means 2 * election_tick - 1, as in etcd
     candidate_ticks: tuple[int, int] | None = None
     backoff: bool = False

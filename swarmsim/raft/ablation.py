@@ -290,13 +290,10 @@ class VotesInLease(RawNode):
 class Rule(NamedTuple):
     """A rule of Raft that can be disabled."""
 
-    #: The subclass that lacks the rule.
-    override: type[RawNode]
-    #: The rule's source in the paper, the thesis or etcd.
-    where: str
+    override: type[RawNode]  # the subclass that lacks the rule
+    where: str  # the rule's source in the paper, the thesis or etcd
     protects: str
-    #: The property that fails without the rule.
-    breaks: str
+    breaks: str  # the property that fails without the rule
 
 
 ELECTION_SAFETY = "election safety"

@@ -89,13 +89,10 @@ class ConfState(NamedTuple):
     """A cluster configuration (Raft section 6). The ids in each tuple are sorted."""
 
     voters: tuple[int, ...] = ()
-    #: C_old while the configuration is joint, and empty otherwise.
-    voters_outgoing: tuple[int, ...] = ()
+    voters_outgoing: tuple[int, ...] = ()  # C_old while the configuration is joint, and empty otherwise
     learners: tuple[int, ...] = ()
-    #: Outgoing voters that become learners when the joint configuration ends.
-    learners_next: tuple[int, ...] = ()
-    #: Whether the leader ends the joint configuration automatically.
-    auto_leave: bool = False
+    learners_next: tuple[int, ...] = ()  # outgoing voters that become learners when the joint configuration ends
+    auto_leave: bool = False  # whether the leader ends the joint configuration automatically
 
 
 class Snapshot(NamedTuple):

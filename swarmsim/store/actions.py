@@ -30,8 +30,7 @@ class Proposal(NamedTuple):
 
     actions: tuple[Action, ...]
     component: Component
-    #: True if the transaction comes from `out.update`, and False if it is part of a batch.
-    single: bool = False
+    single: bool = False  # True if the transaction comes from `out.update`, and False if it is part of a batch
 
     @property
     def size(self) -> int:

@@ -87,12 +87,9 @@ class StepSent(NamedTuple):
     target: str
     detail: str
     via: str
-    #: Its targets, if they are nodes.
-    nodes: tuple[str, ...] = ()
-    #: Whether it may stop containers.
-    stops: bool = False
-    #: Whether it may start a rolling update.
-    updates: bool = False
+    nodes: tuple[str, ...] = ()  # its targets, if they are nodes
+    stops: bool = False  # whether it may stop containers
+    updates: bool = False  # whether it may start a rolling update
 
 
 class StepAnswered(NamedTuple):
@@ -192,17 +189,13 @@ class FaultStarted(NamedTuple):
     entry: str
     kind: str
     nodes: tuple[str, ...]
-    #: For a network fault, the nodes at the other end of the links.
-    peers: tuple[str, ...]
+    peers: tuple[str, ...]  # for a network fault, the nodes at the other end of the links
     duration: Micros | None
     detail: str
     at_once: bool = False
-    #: The affected tasks, for a fault that targets containers instead of nodes.
-    tasks: tuple[str, ...] = ()
-    #: Whether it may cause containers to be stopped gracefully.
-    stops: bool = False
-    #: How it stops the nodes' engines (see `HostCrashed.how`), if it does.
-    off: str = ""
+    tasks: tuple[str, ...] = ()  # the affected tasks, for a fault that targets containers instead of nodes
+    stops: bool = False  # whether it may cause containers to be stopped gracefully
+    off: str = ""  # how it stops the nodes' engines (see `HostCrashed.how`), if it does
 
     @property
     def disturbs_links(self) -> bool:
