@@ -180,7 +180,8 @@ class HostFault(Fault):
         for name in injection.nodes:
             injection.holds[name] = injection.holds.get(name, 0) + 1
             host = cluster.hosts[name]
-            outage.hits += host.up or injection.holds[name] == 1 or (self.off == "power" and host.refuses)
+            if host.up or injection.holds[name] == 1 or (self.off == "power" and host.refuses):
+                outage.hits += 1
             if host.up:
                 self.take_away(host, injection)
             else:
@@ -189,9 +190,8 @@ class HostFault(Fault):
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
         """Count keeping a node off for longer as an effect, even if the node was already off."""
-        if injection.done.hits or (
-            not injection.done.is_over and any(injection.holds[name] == 1 for name in injection.nodes)
-        ):
+        outage: Outage = injection.done
+        if outage.hits or (not outage.is_over and any(injection.holds[name] == 1 for name in injection.nodes)):
             return ""
         return f"{', '.join(injection.nodes)} {'was' if len(injection.nodes) == 1 else 'were'} already off"
 

@@ -32,7 +32,8 @@ class ExternalCaFault(SlowFault):
     is_: Literal["slow", "unreachable", "endless"] = Field(alias="is")
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        return "" if injection.done.hits else "none of its nodes asked an external CA for a certificate"
+        fault: Trouble = injection.done
+        return "" if fault.hits else "none of its nodes asked an external CA for a certificate"
 
     def begin(self, cluster: Cluster, injection: Hit) -> Trouble:
         fault = Trouble(

@@ -7,7 +7,7 @@ with backoff.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar, Literal
+from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
@@ -16,6 +16,7 @@ from .base import Aim, Hit, SlowFault
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
+    from ..sim.disk import Trouble
 
 
 class Disk(SlowFault):
@@ -33,9 +34,10 @@ class Disk(SlowFault):
     is_: Literal["slow", "stalled", "full"] = Field(alias="is")
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        return "" if any(fault.hits for fault in injection.done.values()) else "it affected no write"
+        faults: dict[str, Trouble] = injection.done
+        return "" if any(fault.hits for fault in faults.values()) else "it affected no write"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> dict[str, Any]:
+    def begin(self, cluster: Cluster, injection: Hit) -> dict[str, Trouble]:
         faults = {}
         for name in injection.nodes:
             random_source = rng.stream(injection.seed, "disk", injection.entry, name)
@@ -43,7 +45,7 @@ class Disk(SlowFault):
             cluster.network.disturb(name, injection.started)
         return faults
 
-    def undo(self, cluster: Cluster, injection: Hit, state: dict[str, Any], cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Hit, state: dict[str, Trouble], cause: int) -> None:
         for name, fault in state.items():
             cluster.hosts[name].disk.relieve(fault)
             cluster.network.disturb(name, cause)

@@ -28,7 +28,8 @@ class RegistryFault(SlowFault):
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        return "" if injection.done.hits else "it affected no pull of an image"
+        fault: Trouble | Expiry = injection.done
+        return "" if fault.hits else "it affected no pull of an image"
 
     def begin(self, cluster: Cluster, injection: Hit) -> Trouble | Expiry:
         if self.is_ == "unauthorized":

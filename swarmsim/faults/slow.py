@@ -36,11 +36,8 @@ class Slow(Fault):
         return f"by {format_times(self.by)}"
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        return (
-            ""
-            if any(slowness.hits and slowness.by[1] for _, slowness in injection.done[1])
-            else "it delayed no message"
-        )
+        slowdowns: list[tuple[Tempo, Slowness]] = injection.done[1]
+        return "" if any(slowness.hits and slowness.by[1] for _, slowness in slowdowns) else "it delayed no message"
 
     def begin(self, cluster: Cluster, injection: Hit) -> tuple[Unsteady, list[tuple[Tempo, Slowness]]]:
         from ..sim.tempo import Tempo
@@ -48,10 +45,8 @@ class Slow(Fault):
         rule = Unsteady(injection, cluster.names, "both")
         slowdowns = []
         for name in injection.nodes:
-            tempo, random_source = (
-                Tempo.of(cluster.hosts[name]),
-                rng.stream(injection.seed, "slow", injection.entry, name),
-            )
+            tempo = Tempo.of(cluster.hosts[name])
+            random_source = rng.stream(injection.seed, "slow", injection.entry, name)
             slowdowns.append((tempo, tempo.slow_down(self.by, random_source)))
         cluster.network.install(rule)
         return rule, slowdowns

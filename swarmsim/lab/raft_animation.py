@@ -117,7 +117,8 @@ class Animation:
     def page(self, failure: Failure, culprit: str, actions: list[str]) -> str:
         self.note(f"{failure.rule}: {failure.seen}")
         last = self.trace.events[-1]
-        cause = self._cause if self._handled == failure.at else last.seq if last.at == failure.at else 0
+        last_seq = last.seq if last.at == failure.at else 0
+        cause = self._cause if self._handled == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
         picture |= {"view": "raft", "highlight": [{"node": culprit}] if culprit else []}

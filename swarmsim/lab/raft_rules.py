@@ -205,8 +205,9 @@ class Rules:
             leader, log = self._leaders.get(new.current_term, ("", ()))
             if log[kept : kept + 1] == (lost,):
                 details = f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too"
-                is_late = type(received) is AppendEntries and received.prev_log_index + len(received.entries) <= kept
-                self.fail(CONFLICT, details + "; the AppendEntries ends before it, as a late one can" * is_late)
+                if type(received) is AppendEntries and received.prev_log_index + len(received.entries) <= kept:
+                    details += "; the AppendEntries ends before it, as a late one can"
+                self.fail(CONFLICT, details)
             elif kept < len(self.committed) and self.committed[kept][0] == lost:
                 self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {said(lost)}")
 

@@ -82,27 +82,18 @@ def scenario(stage: str, seed: int) -> Words:
         else:
             action = {verb: "all", **duration}
         timeline.append({"at": f"{at}ms", **action})
-        if (
-            target == "leader"
-            and verb in ("partition", "crash")
-            and stage != "elections"
-            and random_source.random() < 0.6
-        ):
-            request = (
-                {"append": "x", "name": random_source.choice(CLIENTS)}
-                if stage == "key-value"
-                else {"propose": "leader"}
-            )
-            timeline.append(
-                {"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request}
-            )  # so that logs diverge
+        isolates_leader = target == "leader" and verb in ("partition", "crash")
+        if isolates_leader and stage != "elections" and random_source.random() < 0.6:
+            request = {"propose": "leader"}  # a request close to the fault makes the logs diverge
+            if stage == "key-value":
+                request = {"append": "x", "name": random_source.choice(CLIENTS)}
+            timeline.append({"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request})
     if random_source.random() < 0.4:  # a minority never returns
         timeline += [{"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
     if stage == "replication" and random_source.random() < 0.4:  # makes a follower's log extend past the last new entry
         timeline.append({"at": f"{random_source.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
-    if (
-        stage == "persistence" and random_source.random() < 0.7
-    ):  # restart before the next append can hide an unsaved overwrite
+    # Crash a server right after it overwrites an entry, because its next append would save the change anyway.
+    if stage == "persistence" and random_source.random() < 0.7:
         timeline.append({"at": "0ms", "restart": "all", "for": "3600ms"})
     return {
         "cluster": {"managers": size},
@@ -344,7 +335,8 @@ class Run:
         """Resolve a target to running servers. Without a leader, `leader` is the server with the highest term."""
         up = self._up()
         ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
-        return {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}.get(target, [target] * (target in up))
+        groups = {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}
+        return groups.get(target, [target] if target in up else [])
 
     def act(self, action: dict[str, Any]) -> Process:
         yield self.env.timeout(parse_duration(action["at"]))
@@ -361,10 +353,10 @@ class Run:
             nodes = sorted({*nodes, action["with"]})
         peers = [name for name in self.names if name not in nodes]
         peers = [action["from"]] if action.get("from") in peers else peers
-        crash_kind, duration = "power" * (kind == "crash"), parse_duration(action["for"]) if "for" in action else None
-        if duration is None and sum("for" not in other and "crash" in other for other in self.timeline) * 2 > len(
-            self.names
-        ):
+        crash_kind = "power" if kind == "crash" else ""
+        duration = parse_duration(action["for"]) if "for" in action else None
+        permanent_crashes = sum("for" not in other and "crash" in other for other in self.timeline)
+        if duration is None and permanent_crashes * 2 > len(self.names):
             return  # the scenario was shrunk to fewer servers, and a majority must remain
         text = {
             "crash": f"crash {', '.join(nodes)}",
@@ -412,7 +404,8 @@ class Run:
     def _request(self, op: str, key: str, client: str) -> Command:
         """Submit a command. Without a client, all servers get it immediately and once, and no answer is expected."""
         number = 1 + sum(other.client == (client or "c0") for other in self._commands)
-        command = Command(client or "c0", number, op, key, ascii_letters[len(self._commands)] * (op == "append"))
+        letter = ascii_letters[len(self._commands)]
+        command = Command(client or "c0", number, op, key, letter if op == "append" else "")
         leaders = [name for name, state in self._up().items() if state.role == "leader"]
         proposal = f"propose {command} to all servers (leader: {', '.join(leaders) or 'none'})"
         self._note(f"{client} requests {command}" if client else proposal)
@@ -428,7 +421,7 @@ class Run:
 
     def _answered(self, server: str, command: Command, result: str) -> None:
         attempts = self.clients[command.client].attempts
-        retried = f" (sent {attempts} times)" * (attempts > 1)
+        retried = f" (sent {attempts} times)" if attempts > 1 else ""
         details = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
         entry = f"{command.client} #{command.number}"
         self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])

@@ -31,7 +31,7 @@ class View(NamedTuple):
         groups: dict[str, list[str]] = {}
         for task in sorted(tasks, key=lambda task: task.slot):
             node = self.nodes.get(task.node or "", "ready")
-            facts = f"{task.state}, image {task.image}" + f", node {node}" * (node != "ready")
+            facts = f"{task.state}, image {task.image}" + ("" if node == "ready" else f", node {node}")
             groups.setdefault(facts, []).append(f"web.{task.slot}")
         return " and ".join(f"{', '.join(names)} ({facts})" for facts, names in groups.items())
 
@@ -50,15 +50,13 @@ def violation(view: View, created: Sequence[int], stopped: Collection[str]) -> t
     if len(current) > max(0, len(live) - replicas):
         counts = f"there were {len(live)} live tasks, and the service wants {replicas}"
         return NEEDLESS, f"stopped {view.describe(current)}; {counts}"
-    running, available = (
-        [task for task in removed if task.state == "running"],
-        sum(task.state == "running" for task in kept),
-    )
+    running = [task for task in removed if task.state == "running"]
+    available = sum(task.state == "running" for task in kept)
     if running and available < replicas - max_unavailable:
         counts = f"{available} task{'s' * (available != 1)} available instead of at least {replicas - max_unavailable}"
         details = f"stopped {view.describe(running)}, which leaves {counts}"
         starting = view.describe(task for task in kept if task.state == "starting")
-        return AVAILABLE, details + f". It kept {starting}" * bool(starting)
+        return AVAILABLE, f"{details}. It kept {starting}" if starting else details
     return None
 
 

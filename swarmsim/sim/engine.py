@@ -254,9 +254,7 @@ class Engine:
                 fire(done, failure or self._create(task), cause or waiter_cause)
 
     def _give_up_pull(self, task: Task) -> None:
-        """Stop waiting for an image, and cancel its pull if no task is left (controller.go `Shutdown`,
-        `cancelPull`).
-        """
+        """Stop waiting for an image, and cancel a pull without waiters (controller.go `Shutdown`, `cancelPull`)."""
         image = task.spec.container.image
         pull = self._pulling.get(image)
         if pull is None or task.id not in pull.waiting:

@@ -112,7 +112,8 @@ class References:
             entry["refused"] = entry["refused"][: next((match.start() for match in others), None)]
         version = _current_version(daemon, request.model_copy(update={"api": entry["api"]}))
         if version is not None:
-            version += OUT_OF_SEQUENCE in (request.refused or "")
+            if OUT_OF_SEQUENCE in (request.refused or ""):
+                version += 1  # a wrong version reproduces the recorded refusal
             entry["api"] = re.sub(r"(?<=[?&]version=)[^&]*", str(version), entry["api"])
         return entry
 

@@ -114,7 +114,7 @@ class InitSwarm(Write):
 
     def summary(self, daemon: Daemon) -> Summary:
         forced = self.force and daemon.node.in_swarm
-        return Summary("init_swarm", daemon.name, "force new cluster" * forced, (daemon.name,))
+        return Summary("init_swarm", daemon.name, "force new cluster" if forced else "", (daemon.name,))
 
     def run(self, daemon: Daemon) -> Asking:
         yield from daemon.cluster.await_engine(daemon.name)
@@ -158,7 +158,8 @@ class LeaveSwarm(Write):
     has_body = False
 
     def summary(self, daemon: Daemon) -> Summary:
-        return Summary("leave", daemon.name, "force" * flag(self.request.query, "force"), (daemon.name,), stops=True)
+        detail = "force" if flag(self.request.query, "force") else ""
+        return Summary("leave", daemon.name, detail, (daemon.name,), stops=True)
 
     def run(self, daemon: Daemon) -> Asking:
         yield from daemon.leave(flag(self.request.query, "force"))
@@ -243,7 +244,7 @@ class RemoveNode(Write):
 
     def summary(self, daemon: Daemon) -> Summary | None:
         node = _look(daemon, m.GetNode(self.request.id))
-        detail = "force" * flag(self.request.query, "force")
+        detail = "force" if flag(self.request.query, "force") else ""
         return None if node is None else Summary("remove_node", node.hostname, detail, (node.hostname,))
 
     def run(self, daemon: Daemon) -> Asking:
@@ -293,11 +294,9 @@ def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> Ser
         else mount
         for mount in container.mounts
     )
-    return (
-        spec
-        if mounts == container.mounts
-        else replace(spec, task=replace(spec.task, container=replace(container, mounts=mounts)))
-    )
+    if mounts == container.mounts:
+        return spec
+    return replace(spec, task=replace(spec.task, container=replace(container, mounts=mounts)))
 
 
 class CreateService(ServiceWrite):
@@ -338,8 +337,9 @@ class UpdateService(ServiceWrite):
         if isinstance(new.mode, Replicated) and new.mode != old.mode and replace(new, mode=old.mode) == old:
             return Summary("scale", service.name, f"to {new.mode.replicas}", stops=True)
         image = new.task.container.image
-        changes = [f"image {image.partition('@')[0]}"] * (image != old.task.container.image)
-        changes += ["force"] * (new.task.force_update != old.task.force_update)
+        changes = [f"image {image.partition('@')[0]}"] if image != old.task.container.image else []
+        if new.task.force_update != old.task.force_update:
+            changes.append("force")
         return Summary("update", service.name, ", ".join(changes), stops=True, updates=True)
 
     def run(self, daemon: Daemon) -> Asking:

@@ -108,7 +108,8 @@ class Deploy(Step):
     with_registry_auth: StrictBool = False
 
     def detail(self, context: Order) -> str:
-        flags = ["prune"] * self.prune + ["with-registry-auth"] * self.with_registry_auth
+        flags = ["prune"] if self.prune else []
+        flags += ["with-registry-auth"] if self.with_registry_auth else []
         flags += [f"resolve-image {self.resolve_image}"] if self.resolve_image != "always" else []
         return ", ".join([" + ".join(file.split(FOLDER_END, 1)[-1] for file in self.deploy), *flags])
 

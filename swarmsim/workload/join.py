@@ -33,9 +33,9 @@ class Join(Step):
     token: Text | None = None
 
     def detail(self, context: Order) -> str:
-        token = (
-            f", token of {self.token}" if self.token in context.book.printed else ", another token" * bool(self.token)
-        )
+        token = ", another token" if self.token else ""
+        if self.token in context.book.printed:
+            token = f", token of {self.token}"
         return f"as {self.role}" + ("" if self.availability == "active" else f", {self.availability}") + token
 
     def ask(self, cluster: Cluster, context: Order) -> Asking:

@@ -21,7 +21,9 @@ class UnlockSwarm(DirectStep):
     key: Text | None = None
 
     def detail(self, context: Order) -> str:
-        return f"key of {self.key}" if self.key in context.book.printed else "another key" * bool(self.key)
+        if self.key in context.book.printed:
+            return f"key of {self.key}"
+        return "another key" if self.key else ""
 
     def ask(self, cluster: Cluster, context: Order) -> Asking:
         from .daemon import Daemon

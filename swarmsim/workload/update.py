@@ -49,7 +49,8 @@ class Update(Step):
 
     def detail(self, context: Order) -> str:
         parts = [f"{key} {value}" if isinstance(value, str) else key for key, value in self.patch.items()]
-        return ", ".join(parts + ["force"] * self.force + ["with-registry-auth"] * self.with_registry_auth)
+        flags = {"force": self.force, "with-registry-auth": self.with_registry_auth}
+        return ", ".join(parts + [flag for flag, is_set in flags.items() if is_set])
 
     def ask(self, cluster: Cluster, context: Order) -> Asking:
         service = yield from find_service(cluster, context)
