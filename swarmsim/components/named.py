@@ -107,7 +107,7 @@ def check(cls: type) -> None:
     needed = NEEDED.get(base)
     if needed and needed not in overrides:
         raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_header(base, needed)}")
-    if not overrides.keys() - {"__init__"} if base is Invariant else not overrides:
+    if not overrides or (base is Invariant and overrides.keys() == {"__init__"}):
         methods = hooks_of(base)
         close = [match for name in defined for match in get_close_matches(name, methods, n=1)]
         hint = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"

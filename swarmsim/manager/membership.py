@@ -147,10 +147,10 @@ class Membership:
         """Return why the change is invalid, or "" (membership/cluster.go `ValidateConfigurationChange`)."""
         if change.node_id in self.removed:
             return "membership: node was removed during cluster lifetime"
-        known = change.node_id in self.members
-        if change.type is ConfChangeType.ADD_NODE and known:
+        is_member = change.node_id in self.members
+        if change.type is ConfChangeType.ADD_NODE and is_member:
             return "membership: can't add node to cluster, node id is a duplicate"
-        if change.type in (ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE) and not known:
+        if change.type in (ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE) and not is_member:
             return "membership: member not found in cluster list"
         if change.type not in CHANGES:
             return "membership: ConfChange type should be either AddNode, RemoveNode or UpdateNode"

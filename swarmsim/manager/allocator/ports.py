@@ -151,7 +151,7 @@ class _Allocated:
         ports = self._ports.get(_key(requested), [])
         number = requested.published_port
         for i, port in enumerate(ports):
-            if port.published_port == number if number else port.published_port:
+            if port.published_port and number in (0, port.published_port):
                 return ports.pop(i)
         return None
 

@@ -129,7 +129,8 @@ def _desired(service: Service, tasks: list[Task]) -> int:
         case Global():
             return sum(t.desired_state is TaskState.RUNNING for t in tasks)
         case GlobalJob():
-            return sum(t.desired_state is TaskState.COMPLETE is not t.status.state for t in tasks)
+            unfinished = [t for t in tasks if t.status.state is not TaskState.COMPLETE]
+            return sum(t.desired_state is TaskState.COMPLETE for t in unfinished)
 
 
 def updated(current: Service, spec: ServiceSpec, version: int) -> Service:

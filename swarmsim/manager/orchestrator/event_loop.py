@@ -8,7 +8,7 @@ handler with a backlog of commits, while the restart and update supervisors see 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import Any, ClassVar
 
 from ...api.messages import Committed
@@ -55,16 +55,18 @@ class EventLoop(Machine):
             self.restarts.follow(change, out)
         # Updaters and the loop race to write. A task that has just failed is restarted before its failure pauses or
         # rolls back the update. However, an updater with an earlier failure still to evaluate goes before the loop.
-        updater_first = (
-            self.updates.with_unjudged_failures(map(_service_of, message.changes)) if self.updates.updates else ()
-        )
-        for change in message.changes if updater_first else ():
-            if _service_of(change) in updater_first:
-                self.updates.follow(change, out)
+        updater_first: Container[str] = ()
+        if self.updates.updates:
+            updater_first = self.updates.with_unjudged_failures(map(_service_of, message.changes))
+        if updater_first:
+            for change in message.changes:
+                if _service_of(change) in updater_first:
+                    self.updates.follow(change, out)
         self._take_up(message.changes, out)
-        for change in message.changes if self.updates.updates else ():
-            if _service_of(change) not in updater_first:
-                self.updates.follow(change, out)
+        if self.updates.updates:
+            for change in message.changes:
+                if _service_of(change) not in updater_first:
+                    self.updates.follow(change, out)
         return None
 
     def _take_up(self, changes: tuple[Change, ...], out: Outbox) -> None:

@@ -97,7 +97,9 @@ class ReplicatedOrchestrator(EventLoop):
             return
         tasks = [task for task in self.store.tasks_on_node(node.id) if task.desired_state <= task_state.RUNNING]
         # If the replacements may compete for resources, the order decides which one wins. SwarmKit's order is by ID.
-        for task in by_id(tasks) if any(_needs_room(task) for task in tasks) else tasks:
+        if any(_needs_room(task) for task in tasks):
+            tasks = by_id(tasks)
+        for task in tasks:
             if is_replicated(self.store.services.get(task.service_id)):
                 self._to_restart.setdefault(task.id, change.cause)
 

@@ -310,13 +310,13 @@ class Updater:
     def _update_slot(self, slot: Slot, out: Outbox) -> Work:
         """Reuse an up-to-date task in the slot if there is one, and otherwise create a new task."""
         clean = [task for task in by_id(slot) if not self._is_dirty(task)]
-        running = [task for task in clean if task.desired_state is task_state.RUNNING][:1]
-        waiting = [task for task in clean if task.desired_state < task_state.RUNNING][-1:]
+        running = [task for task in clean if task.desired_state is task_state.RUNNING]
+        waiting = [task for task in clean if task.desired_state < task_state.RUNNING]
         try:
-            for existing in (running or waiting)[:1]:
-                yield from self._use_existing(slot, existing, out)
-                return
-            yield from self._replace(slot, out)
+            if running or waiting:
+                yield from self._use_existing(slot, running[0] if running else waiting[-1], out)
+            else:
+                yield from self._replace(slot, out)
         except LeadershipLost:
             raise
         except ApiError:

@@ -17,7 +17,8 @@ def left_alone(storage: Storage, id: int) -> Writes:
     recovered = storage.recovered
     commit = recovered.hard_state.commit_index
     kept = [entry for entry in recovered.entries if entry.index <= commit]
-    last = kept[-1].index if kept else recovered.snapshot.index if recovered.snapshot is not None else 0
+    snapshot_index = recovered.snapshot.index if recovered.snapshot is not None else 0
+    last = kept[-1].index if kept else snapshot_index
     term = recovered.hard_state.current_term
     removals = [
         Entry(term, last + i, EntryType.CONF_CHANGE, ConfChange(ConfChangeType.REMOVE_NODE, other), 64)

@@ -89,7 +89,7 @@ class RaftNode(ReadyLoop):
         hosts = [change.context.host for change in changes if isinstance(change.context, Member)]
         joint_contexts = [entry.data.context for entry in recovered.entries if type(entry.data) is ConfChangeV2]
         hosts += [members[id].host for members in joint_contexts if isinstance(members, dict) and id in members]
-        return self.group.host(id) or self.group.removed.get(id) or "".join(hosts[-1:])
+        return self.group.host(id) or self.group.removed.get(id) or (hosts[-1] if hosts else "")
 
     def _tell_damage(self, recovered: Recovered, out: Outbox) -> None:
         for index in recovered.broken:

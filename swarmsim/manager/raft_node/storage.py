@@ -138,8 +138,8 @@ class Storage:
         starts = [seq for seq, record in kept.items() if type(record) is Record and record.kind is Kind.SEGMENT]
         self.segments = [Segment(seq, kept[seq].data) for seq in starts]
         self._bytes = sum(_size(kept[seq]) for seq in kept if seq >= max(starts, default=0))
-        snapshot = recovered.snapshot
-        self._last_index = recovered.entries[-1].index if recovered.entries else snapshot.index if snapshot else 0
+        snapshot_index = recovered.snapshot.index if recovered.snapshot else 0
+        self._last_index = recovered.entries[-1].index if recovered.entries else snapshot_index
         self._state = recovered.hard_state
 
     # -- writing --

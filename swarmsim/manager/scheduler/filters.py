@@ -139,7 +139,9 @@ _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 def platforms(task: Task, store: MemoryStore) -> Hashable:
     placement = task.spec.placement
-    return tuple(map(_normal, placement.platforms)) or None if placement is not None else None
+    if placement is None or not placement.platforms:
+        return None
+    return tuple(map(_normal, placement.platforms))
 
 
 def _normal(platform: Platform) -> tuple[str, str]:

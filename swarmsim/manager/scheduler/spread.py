@@ -221,7 +221,10 @@ class Spread:
                 counts[verdict] += 1
                 continue
             counts = no_counts()
-            (heapreplace if is_full else heappush)(heap, -rank)
+            if is_full:
+                heapreplace(heap, -rank)
+            else:
+                heappush(heap, -rank)
         return counts
 
     # -- branches --
@@ -240,7 +243,7 @@ class Spread:
                 if current > desired or (current == desired and remainder <= 0):
                     continue
                 tried_any = True
-                quota = desired - current + (remainder > 0)
+                quota = desired - current + (1 if remainder > 0 else 0)
                 accepted = self._on_branch(child, quota)
                 placed += accepted
                 if accepted < quota:
@@ -287,10 +290,13 @@ class Spread:
             if placed == n:
                 break
             advance = current + 1 >= count or nodes[current + 1].rank < node.rank
-            following = self._next_passing(nodes, current + advance, skips)
+            following = self._next_passing(nodes, current + 1 if advance else current, skips)
             if following is None:
                 break
-            reason = IN_TURN if following >= count else STAYS if following == current else SPREAD
+            if following >= count:
+                reason = IN_TURN
+            else:
+                reason = STAYS if following == current else SPREAD
             current = following
         return placed
 

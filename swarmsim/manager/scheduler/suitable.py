@@ -87,7 +87,7 @@ class Branch:
         self.value = value
         self.name: str = ""
         if parent is not None:
-            self.name = f"{parent.name}, " * bool(parent.name) + f"{label}={value}"
+            self.name = f"{parent.name}, {label}={value}" if parent.name else f"{label}={value}"
         self.children: dict[str, Branch] = {}
         self.places: list[int] = []  # the sorted places of all nodes in the subtree
 
