@@ -1,34 +1,35 @@
-"""The one reading of a run: what was so when, derived from its trace. Checks, figures and the report all ask it.
+"""Derives the state of nodes, services and tasks over time from a run's trace, for checks, plots and the report.
 
-    history = History(trace)                     # or `result.history`: built once, when first asked for
-    history.nodes.by_name["m1"].role.at(at)      # a StepFunction for everything that changes over time
+    history = History(trace)                     # or `result.history`, which is built on first use
+    history.nodes.by_name["m1"].role.at(at)      # every value that changes over time is a StepFunction
     history.services.by_name["web"].serving.now
     history.nodes.leader.at(at)
     history.downtime["web"].outages
 
-    nodes           on or off, part in the Raft group, term, state in the store, links; who leads
-    services        wanted, listed by the store, running, serving; updates, tasks by state
-    members         members of the Raft group that are gone and still count
-    tasks           a task's life in the store, and where its container runs
-    stages          which stage made each write: API, orchestrator, allocator, scheduler, dispatcher
-    pipeline        each task's way through the stages
-    elections       which candidacies began with an election timeout
-    reachability    who can reach whom on which port, as a networkx graph; who is cut off by a partition
-    entries         faults and steps: when, and whom they hit
-    short           when fewer tasks of a service served than it had before; `starts` finds interrupted starts
-    downtime        how long each service was down or degraded: the figures that every report shows
-    crash_loops     when a service's containers kept exiting with an error
-    leaderless      when no leader could commit a write
-    missing         why a service lacked replicas at a given time
-    images          versions of images that have the same name
-    data            volumes and paths that stayed behind when a task moved; `writers` finds two tasks on one
-    requests        clients, and how their requests fared; `traffic` has what decides about that
-    logs            what each server's Raft log held
-    tasks_by_node   what the tasks of each node are doing
-    step_function   a value over time
+Read `step_function` first, then `History` below. Most of its attributes are computed by one module:
 
-The checks *raft safety*, *task transitions* and *convergence* judge a run by readings of their own, so that a mistake
-here cannot hide one there.
+    nodes           each host's power, Raft role, term, state in the store and link faults; the current leader
+    services        each service's desired, listed, running and serving replicas, its updates and its tasks
+    members         the Raft configuration, including members that are gone but still count for the quorum
+    tasks           every stored version of each task, and the node on which its container runs
+    stages          the stage that made each write: API, orchestrator, allocator, scheduler or dispatcher
+    pipeline        each task's path through those stages
+    elections       the candidacies that were started by an election timeout
+    reachability    which hosts can reach each other on each port, and which are cut off by a partition
+    entries         the start, end and target nodes of each fault and step
+    shortfalls      the periods in which a service had lost replicas; `starts` finds interrupted starts
+    downtime        the time that each service was down or degraded, as every report shows it
+    crash_loops     the periods in which a service's containers kept exiting with an error
+    leaderless      the periods in which no leader could commit a write
+    missing         the reasons why a service lacked replicas at a given time
+    images          different versions of an image that have the same name
+    local_data      volumes and paths left behind when a task moved; `writers` finds concurrent writers
+    requests        clients and the results of their requests, computed from the state in `traffic`
+    logs            the contents of each server's Raft log
+    tasks_by_node   the number of starting, running and stopping tasks on each node
+
+The checks *raft safety*, *task transitions* and *convergence* read the trace independently, so that a bug in this
+package cannot hide a violation from them.
 """
 
 from __future__ import annotations
@@ -58,18 +59,18 @@ from .step_function import StepFunction
 from .tasks import Tasks
 from .tasks_by_node import NodeTasks, tasks_by_node
 
-#: A chain of causes ends at what an entry of the timeline did.
+#: The start and end of timeline entries. A chain of causes is not followed beyond these events.
 _ENTRIES = (FaultStarted, FaultEnded, StepSent)
 
 
 class History:
-    """All that the trace tells so far; `hear` takes one more event, for who follows a run as it goes."""
+    """The history of the events in a trace. To follow a live run, pass each new event to `on_event`."""
 
     def __init__(self, trace: Trace) -> None:
         self.trace = trace
         self.end: Micros = 0  # the time of the last event
         self.ready: SwarmReady | HostsReady | None = None
-        self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # how often the dispatcher wants to hear agents
+        self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
         self.nodes = Nodes()
         self.services = Services()
         self.tasks = Tasks(self.services)
@@ -102,7 +103,6 @@ class History:
 
     @cached_property
     def only_raft(self) -> bool:
-        """Is it a Raft-only cluster?"""
         return self.trace.is_raft_alone()
 
     @cached_property
@@ -111,7 +111,7 @@ class History:
 
     @cached_property
     def actions(self) -> dict[int, Action]:
-        """The stage behind each event that has one, and what it changed, by seq."""
+        """The stage that caused each event and the change that it made, by the event's seq."""
         return read_actions(self.trace)
 
     @cached_property
@@ -120,7 +120,7 @@ class History:
 
     @cached_property
     def election_timeouts(self) -> dict[int, Timeout]:
-        """By the seq of the candidacy that each one started."""
+        """The expired election timeouts, by the seq of the candidacy that each one started."""
         return read_timeouts(self.trace)
 
     @cached_property
@@ -133,12 +133,12 @@ class History:
 
     @cached_property
     def outages(self) -> dict[str, list[Outage]]:
-        """When each service had lost serving tasks, as the first baseline files measured it. See `downtime`."""
+        """Each service's outages as the first baseline files measured them. Reports use `downtime` instead."""
         return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
 
     @cached_property
     def downtime(self) -> dict[str, Downtime]:
-        """For each service, how long it was down and how long it was degraded."""
+        """The time that each service was down or degraded, by service name."""
         return read_downtime(self, self.end)
 
     @cached_property
@@ -152,54 +152,54 @@ class History:
 
     @cached_property
     def unreachable(self) -> dict[str, StepFunction[int]]:
-        """For each service, how many of its serving tasks are on nodes that a partition has cut off."""
+        """The number of serving tasks on nodes that a partition has cut off, by service name."""
         return read_unreachable(self)
 
     @cached_property
     def why_not_measured(self) -> str:
-        """Why the absence of an outage proves nothing in this run; "" if it does."""
+        """The reason why the absence of an outage proves nothing in this run, or "" if there is none."""
         for entry in self.entries.not_fired:
             return f"`{entry}` did not fire"
-        accepted = {one.cause for one in self.trace.of(StepAnswered) if not one.event.error}
-        for one in self.trace.of(StepSent):
-            e: StepSent = one.event
-            if e.verb in ("create", "deploy") and one.seq not in accepted and e.target not in self.services.by_name:
+        accepted = {answer.cause for answer in self.trace.of(StepAnswered) if not answer.event.error}
+        for step in self.trace.of(StepSent):
+            e: StepSent = step.event
+            if e.verb in ("create", "deploy") and step.seq not in accepted and e.target not in self.services.by_name:
                 return f"`{e.verb} {e.target}` did not succeed"
         return ""
 
     @cached_property
     def data(self) -> Data:
-        """Where tasks keep what only one node has, and what stayed on a node when its task moved."""
+        """The location of the tasks' node-local data, and the data that was left behind when a task moved."""
         return read_data(self.trace)
 
     @cached_property
     def images(self) -> Images:
-        """Which services got another version of an image under the same name, and which version each task runs."""
+        """The changes of digest under an unchanged image name, and the digest that each task's tag resolved to."""
         return read_images(self.trace, self.roots)
 
     @cached_property
     def clients(self) -> list[Client]:
-        """Who sent requests, and how they fared."""
+        """The simulated clients, with the results of their requests."""
         return clients(self.trace, self.end, self.nodes.leader)
 
     @property
     def worst_outage(self) -> tuple[str, Outage] | None:
-        """The service and the time in which it missed most: how long, times the share of its tasks that was missing."""
-        found = [(name, outage) for name, downtime in self.downtime.items() for outage in downtime.outages]
-        return max(found, key=lambda one: one[1].length * (1 - one[1].lowest / one[1].wanted), default=None)
+        """The service name and outage with the highest product of duration and fraction of replicas missing."""
+        candidates = [(name, outage) for name, downtime in self.downtime.items() for outage in downtime.outages]
+        return max(candidates, key=lambda pair: pair[1].length * (1 - pair[1].lowest / pair[1].wanted), default=None)
 
     @property
     def longest_outage(self) -> float | None:
-        """The longest time that a service was short, in seconds; None where none was."""
-        return max((one.longest / 1e6 for one in self.downtime.values() if one.outages), default=None)
+        """The length of the longest outage of any service in seconds, or None if there was no outage."""
+        return max((downtime.longest / 1e6 for downtime in self.downtime.values() if downtime.outages), default=None)
 
     @cached_property
     def roots(self) -> list[int]:
-        """For each seq that of what it came of in the end: an entry's beginning or end, or the first of its chain."""
+        """The seq of each event's root cause: the start or end of a timeline entry, or an event without a cause."""
         roots = [0]
         for recorded in self.trace.events:
-            first = type(recorded.event) in _ENTRIES or not recorded.cause
-            roots.append(recorded.seq if first else roots[recorded.cause])
+            is_root = type(recorded.event) in _ENTRIES or not recorded.cause
+            roots.append(recorded.seq if is_root else roots[recorded.cause])
         return roots
 
     def root(self, seq: int) -> Recorded:
@@ -207,7 +207,7 @@ class History:
 
 
 def read(source: Trace | History) -> History:
-    """The history of a trace; a history is given back as it is."""
+    """Return the history of a trace. A `History` is returned unchanged."""
     return source if isinstance(source, History) else History(source)
 
 

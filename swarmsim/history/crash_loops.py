@@ -1,13 +1,13 @@
 """Finds the periods in which a service's containers keep exiting with an error (docs/measures.md#crash-loops).
 
-Each crash is a short outage of its own, so the measure "recovery" alone makes such a service look restored. A crash
-loop joins these outages and the times between them. It has one of three sources:
+Each crash is a separate short outage, so the measure "recovery" alone makes such a service look restored. A crash loop
+joins these outages and the times between them. It has one of three causes:
 
-- A version of the service exits with an error by itself (`x-sim: {run, exit}`). All its containers will do the same.
+- A version of the service is configured to exit with an error (`x-sim: {run, exit}`), so all its containers do.
 - Containers on a full node kill each other: each replacement makes the kernel kill another container.
 - The containers exit, or fail their requests, because a service that they need is in a crash loop.
 
-Containers that a fault of the timeline kills are no crash loop, however often that happens.
+Containers that a timeline fault kills never form a crash loop, however often that happens.
 """
 
 from __future__ import annotations
@@ -30,13 +30,13 @@ Version = tuple[str, str]
 
 
 class TimedContainer(NamedTuple):
-    """A container that is running at the end of the run, and will exit by itself."""
+    """A container that is running at the end of the run, but will exit when its `run` time is over."""
 
     service: str
     node: str
     started: Micros
     exits_by: Micros  # the latest time at which its `run` time can be over
-    has_precedent: bool  # another container of its version has exited by itself, so its exit code is known
+    has_precedent: bool  # another container of its version has already exited, so its exit code is known
     will_crash: bool  # that exit code was not 0
 
 
@@ -47,9 +47,9 @@ class CrashLoops:
         self._history = history
         self._exited: set[Version] = set()
         self._first_crash: dict[Version, Micros] = {}
-        self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> needed service -> when it was missed
+        self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> dependency -> times it was missing
         self._loops: dict[str, list[Period]] = {}
-        #: By service: the instants at which containers crashed, and the times in which doomed containers served.
+        #: By service: the instants at which containers crashed, and the periods in which doomed containers served.
         self._doomed: dict[str, list[Period]] = {}
         for recorded in history.trace.of(ContainerExited):
             if recorded.event.why == "exited":
@@ -94,13 +94,13 @@ class CrashLoops:
         return containers
 
     def _version(self, task: str) -> Version:
-        known = self._history.tasks.by_id.get(task)
-        return ("", "") if known is None else (known.last.service, known.last.template)
+        task_history = self._history.tasks.by_id.get(task)
+        return ("", "") if task_history is None else (task_history.last.service, task_history.last.template)
 
     def _read_exit(self, recorded: Recorded) -> None:
         exited: ContainerExited = recorded.event
         cause = self._history.trace[recorded.cause].event if recorded.cause else None
-        if isinstance(cause, ContainerFailing):  # it missed a service that it needs
+        if isinstance(cause, ContainerFailing):  # it exited because a service that it needs was unavailable
             return
         version = self._version(exited.task)
         self._exited.add(version)

@@ -1,7 +1,7 @@
-"""Data that stayed on a node when its task moved to another.
+"""Finds the data that was left behind on a node when its task moved to another node.
 
-A local volume, or a path of the host, is on one node only. Where the same slot runs next, the engine makes an empty
-volume, or finds another folder under that path. Tasks of a global service do not move.
+A local volume or a host path exists on one node only. When the slot's next task runs elsewhere, the engine creates an
+empty volume, or mounts a different directory at the same path. Tasks of a global service do not move.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from ..trace.recorder import Recorded, Trace
 
 
 class LeftBehind(NamedTuple):
-    """`name` starts on `node`; what it wrote to `sources` is on `old`."""
+    """A task named `name` that started on `node`, while its predecessor's data in `sources` is on `old_node`."""
 
     recorded: Recorded
     name: str
@@ -23,21 +23,21 @@ class LeftBehind(NamedTuple):
 
 
 class Data(NamedTuple):
-    """Each time that a task started without what its predecessor had written; and where the data is now."""
+    """The data that tasks left behind during a run, and the current location of all node-local data."""
 
     left: list[LeftBehind]
     places: dict[tuple[str, str], str]  # (task's name, source) -> the node that has it
 
 
 def read_data(trace: Trace) -> Data:
-    places: dict[tuple[str, str], str] = {}
-    found = []
+    locations: dict[tuple[str, str], str] = {}
+    left_behind = []
     for recorded in trace.of(DataMounted):
         e: DataMounted = recorded.event
-        old = {source: places.get((e.name, source), e.node) for source in e.sources}
-        for node in dict.fromkeys(old.values()):
+        previous_nodes = {source: locations.get((e.name, source), e.node) for source in e.sources}
+        for node in dict.fromkeys(previous_nodes.values()):
             if node != e.node:
-                sources = tuple(source for source, place in old.items() if place == node)
-                found.append(LeftBehind(recorded, e.name, e.node, node, sources))
-        places.update(((e.name, source), e.node) for source in e.sources)
-    return Data(found, places)
+                sources = tuple(source for source, place in previous_nodes.items() if place == node)
+                left_behind.append(LeftBehind(recorded, e.name, e.node, node, sources))
+        locations.update(((e.name, source), e.node) for source in e.sources)
+    return Data(left_behind, locations)

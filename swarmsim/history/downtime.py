@@ -1,6 +1,8 @@
-"""How long each service was down or degraded: the one measure that `run`, `survive` and sweeps report.
+"""Measures how long each service was down or degraded. `run`, `survive` and sweeps all report this measure.
 
-docs/measures.md defines the terms. `services` says when a task serves, and `starts` when a start was interrupted.
+A service is *down* while no replica is available, and *degraded* while only some are (docs/measures.md). A task is
+*available* while it serves traffic (see `services`) and its node is not cut off by a partition. `starts` finds the
+interrupted starts, which also begin an outage.
 """
 
 from __future__ import annotations
@@ -22,13 +24,14 @@ from .step_function import StepFunction, together
 if TYPE_CHECKING:
     from . import History
 
-#: A service that is back for less than this, between two outages, was not back.
+#: Outages that are less than this far apart are merged.
 MIN_BACK: Micros = 1_000_000
-#: What the managers need to replace a task, on top of the restart delay, the pull and the start.
+#: The time that the managers need to replace a task, in addition to the restart delay, the pull and the start.
 RESTART_MARGIN: Micros = 1_000_000
-#: Replicas that stop or start within this time of each other do so at once: the service is not degraded in between.
+#: Replicas that stop or start within this time count as simultaneous, so the service is not degraded in between.
 AT_ONCE: Micros = 50_000
 
+#: For each node, the periods in which it was cut off: (start seq, start time, end seq, end time).
 Isolated = dict[str, list[tuple[int, Micros, int, Micros]]]
 
 
@@ -74,17 +77,17 @@ class Downtime(NamedTuple):
 
     @property
     def recovered(self) -> bool:
-        """Were all replicas back when the run ended?"""
+        """True if all replicas were available when the run ended."""
         return not self.outages or self.outages[-1].is_over
 
     @property
     def ends_down(self) -> bool:
-        """Did nothing serve when the run ended?"""
+        """True if no replica was available when the run ended."""
         return not self.recovered and bool(self.down_periods) and self.down_periods[-1].until == self.outages[-1].until
 
 
 class Correction(NamedTuple):
-    """From `at` on, `change` more tasks are available than serve. `seq`: the event that caused it."""
+    """A change at `at` in the difference between available and serving tasks, caused by the event `seq`."""
 
     at: Micros
     seq: int
@@ -92,35 +95,35 @@ class Correction(NamedTuple):
 
 
 def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
-    """The downtime of every service, by name, as if the run ended at `end`."""
-    isolated, started = _isolated(history), _started(history)
+    """Return the downtime of every service by name, as if the run had ended at `end`."""
+    isolated, startup_end = _isolated(history), _started(history)
 
     @cache
     def interrupted() -> dict[str, list[Micros]]:
-        """It takes a pass over all tasks, which most runs do not need."""
-        return interruptions(history, {node: [one[1::2] for one in periods] for node, periods in isolated.items()})
+        """Compute the interruptions lazily, because that takes a pass over all tasks and most runs do not need it."""
+        return interruptions(history, {node: [p[1::2] for p in periods] for node, periods in isolated.items()})
 
-    found = {}
+    downtimes = {}
     for name, service, levels in _available(history, isolated, end):
-        outages = _outages(levels, lambda: interrupted().get(name, ()), started, end)  # noqa: B023
-        found[name] = _downtime(service, levels, list(outages), end)
-    return found
+        outages = _outages(levels, lambda: interrupted().get(name, ()), startup_end, end)  # noqa: B023
+        downtimes[name] = _downtime(service, levels, list(outages), end)
+    return downtimes
 
 
 def previous_recovery(history: History) -> dict[str, Micros]:
-    """Recovery times as baseline files had them before interrupted starts were counted."""
-    started, found = _started(history), {}
+    """Return recovery times as older baseline files measured them, before interrupted starts were counted."""
+    startup_end, recovery_times = _started(history), {}
     for name, service, levels in _available(history, _isolated(history), history.end):
-        outages = [one for one in outages_of_levels(levels, history.end) if not one.is_over or one.until > started]
-        found[name] = _downtime(service, levels, outages, history.end).longest
-    return found
+        outages = [o for o in outages_of_levels(levels, history.end) if not o.is_over or o.until > startup_end]
+        recovery_times[name] = _downtime(service, levels, outages, history.end).longest
+    return recovery_times
 
 
 def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
-    """For every service, how many of its serving tasks are on nodes that are cut off."""
+    """Return, for every service, the number of serving tasks on nodes that are cut off."""
     counts = {name: StepFunction(0) for name in history.services.by_name}
-    for name, one in sorted(_partitioned(history, _isolated(history)), key=lambda pair: pair[1].at):
-        counts[name].put(one.at, counts[name].now - one.change)
+    for name, correction in sorted(_partitioned(history, _isolated(history)), key=lambda pair: pair[1].at):
+        counts[name].put(correction.at, counts[name].now - correction.change)
     return counts
 
 
@@ -150,9 +153,9 @@ def _available(history: History, isolated: Isolated, end: Micros) -> Iterator[tu
 
 
 def _outages(
-    levels: Sequence[Level], interrupted: Callable[[], Sequence[Micros]], started: Micros, end: Micros
+    levels: Sequence[Level], interrupted: Callable[[], Sequence[Micros]], startup_end: Micros, end: Micros
 ) -> Iterator[Outage]:
-    """At most one for each time below the desired number: from the first loss until all replicas are available."""
+    """Yield at most one outage per under-replicated period, from the first loss until all replicas are available."""
     for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].wanted):
         if not is_below:
             continue
@@ -160,22 +163,22 @@ def _outages(
         if below[-1] + 1 == len(levels):
             yield outages_of_levels(levels, end)[-1]
             return
-        began, back = levels[below[0]].at, levels[below[-1] + 1]
-        if back.at <= started:
+        began, recovery = levels[below[0]].at, levels[below[-1] + 1]
+        if recovery.at <= startup_end:
             continue
-        since = next((levels[i].at for i in below if i and levels[i].serving < levels[i - 1].serving), back.at)
+        since = next((levels[i].at for i in below if i and levels[i].serving < levels[i - 1].serving), recovery.at)
         if since > began:
             times = interrupted()
             first = bisect_left(times, began)
             since = min(since, *times[first : first + 1], FOREVER)
-        if since < back.at:
+        if since < recovery.at:
             worst = min((levels[i] for i in below if levels[i + 1].at > since), key=lambda level: level.serving)
-            yield Outage(since, back.at, back.seq, worst.serving, worst.wanted)
+            yield Outage(since, recovery.at, recovery.seq, worst.serving, worst.wanted)
 
 
-def _downtime(service: Service, levels: Sequence[Level], found: Sequence[Outage], end: Micros) -> Downtime:
+def _downtime(service: Service, levels: Sequence[Level], outages: Sequence[Outage], end: Micros) -> Downtime:
     exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_BACK
-    found = joined(found, end if exits_soon else FOREVER)
+    outages = joined(outages, end if exits_soon else FOREVER)
     empty = [
         Period(level.at, following.at)
         for level, following in pairwise([*levels, Level(end, 0, 0, 0)])
@@ -183,7 +186,7 @@ def _downtime(service: Service, levels: Sequence[Level], found: Sequence[Outage]
     ]
     down: list[Period] = []
     degraded: list[Period] = []
-    for outage in found:
+    for outage in outages:
         periods = _down_during(outage, empty)
         if exits_soon and periods and end - periods[-1].until < MIN_BACK:
             periods[-1] = Period(periods[-1].since, end)
@@ -191,13 +194,13 @@ def _downtime(service: Service, levels: Sequence[Level], found: Sequence[Outage]
         edges = [outage.since, *(at for period in periods for at in period), outage.until]
         between = (Period(a, b) for a, b in zip(edges[::2], edges[1::2], strict=True))
         degraded += [period for period in between if not periods or period.length >= AT_ONCE]
-    return Downtime(tuple(found), tuple(down), tuple(degraded))
+    return Downtime(tuple(outages), tuple(down), tuple(degraded))
 
 
-def joined(found: Sequence[Outage], end: Micros) -> list[Outage]:
-    """Merge outages that are less than a second apart; one that ends within the last second of the run is not over."""
+def joined(outages: Sequence[Outage], end: Micros) -> list[Outage]:
+    """Merge outages that are less than a second apart. One that ends less than a second before `end` stays open."""
     merged: list[Outage] = []
-    for outage in found:
+    for outage in outages:
         if merged and outage.since - merged[-1].until < MIN_BACK:
             before = merged.pop()
             outage = outage._replace(since=before.since, lowest=min(before.lowest, outage.lowest))
@@ -208,7 +211,7 @@ def joined(found: Sequence[Outage], end: Micros) -> list[Outage]:
 
 
 def _down_during(outage: Outage, empty: Sequence[Period]) -> list[Period]:
-    """`empty`: all periods in which nothing served, in order."""
+    """Return the parts of the outage in which the service was down. `empty` lists all periods without replicas."""
     periods: list[Period] = []
     for i in range(bisect_right(empty, outage.since, key=lambda period: period.until), len(empty)):
         since, until = max(empty[i].since, outage.since), min(empty[i].until, outage.until)
@@ -221,7 +224,7 @@ def _down_during(outage: Outage, empty: Sequence[Period]) -> list[Period]:
 
 
 def _started(history: History) -> Micros:
-    """The end of the first start: when all services were complete or the first entry began, otherwise 0."""
+    """Return when the initial startup ended: when all services were complete or the first entry began, or else 0."""
     first = history.entries.acts[0].at if history.entries.acts else None
     steady = history.entries.steady_at
     if steady is None or (first is not None and first <= steady):
@@ -229,12 +232,12 @@ def _started(history: History) -> Micros:
     complete = steady
     for service in history.services.by_name.values():
         spans = together(steady, first or history.end, service.serving, service.wanted)
-        complete = max(complete, next((at for at, _, (serving, wanted) in spans if serving >= wanted), steady))
+        complete = max(complete, next((at for at, _, (serving, desired) in spans if serving >= desired), steady))
     return complete
 
 
 def _levels(service: Service, corrections: Sequence[Correction]) -> Sequence[Level]:
-    """The service's levels with the number of available tasks in the place of `serving`."""
+    """Return the service's levels with the number of available tasks in place of `serving`."""
     if not corrections:
         return service.levels
     changes: list[Level | Correction] = [*service.levels, *corrections]
@@ -249,28 +252,28 @@ def _levels(service: Service, corrections: Sequence[Correction]) -> Sequence[Lev
 
 
 def _partitioned(history: History, isolated: Isolated) -> Iterator[tuple[str, Correction]]:
-    """Tasks that serve on a node which no node outside its minority can reach."""
+    """Yield (service, correction) to subtract the tasks that serve on a node while it is cut off."""
     for node, periods in isolated.items():
-        for task, serves in history.services.served.items():
-            for one in serves if serves[0].node == node else ():
-                for began, since, ended, until in periods:
-                    a, b = max(since, one.since), min(until, FOREVER if one.until is None else one.until)
-                    if a < b and task not in history.services.by_name[one.service].former:
-                        yield one.service, Correction(a, began, -1)
+        for task, serving_periods in history.services.served.items():
+            for served in serving_periods if serving_periods[0].node == node else ():
+                for start_seq, since, end_seq, until in periods:
+                    a, b = max(since, served.since), min(until, FOREVER if served.until is None else served.until)
+                    if a < b and task not in history.services.by_name[served.service].former:
+                        yield served.service, Correction(a, start_seq, -1)
                         if b < FOREVER:
-                            yield one.service, Correction(b, ended or began, 1)
+                            yield served.service, Correction(b, end_seq or start_seq, 1)
 
 
 def _isolated(history: History) -> Isolated:
-    """For each node, the partitions that separated it from most nodes: (seq, time) of the beginning and of the end."""
-    one_port = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
+    """Return, for each node, the periods in which partitions separated it from most nodes."""
+    single_port_entries = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
     active: dict[str, FaultStarted] = {}
     smaller_sides: dict[str, Sequence[str]] = {}  # of the active partitions that divide all nodes in two
     cut_off: dict[str, None] = {}
-    found: Isolated = {}
+    periods: Isolated = {}
     for recorded in history.trace.of(FaultStarted, FaultEnded):
         e = recorded.event
-        if type(e) is FaultStarted and e.is_partition and e.entry not in one_port:
+        if type(e) is FaultStarted and e.is_partition and e.entry not in single_port_entries:
             active[e.entry] = e
             if {*e.nodes, *e.peers}.issuperset(_hosts(history, recorded.at)):
                 smaller_sides[e.entry] = min(e.nodes, e.peers, key=len)
@@ -284,10 +287,10 @@ def _isolated(history: History) -> Isolated:
             others = [node for node in _hosts(history, recorded.at) if node not in cut_off]
             cut_off |= dict.fromkeys(_outside_largest_group(others, partial))
         for node in (node for node in before if node not in cut_off):
-            found[node][-1] = (*found[node][-1][:2], recorded.seq, recorded.at)
+            periods[node][-1] = (*periods[node][-1][:2], recorded.seq, recorded.at)
         for node in (node for node in cut_off if node not in before):
-            found.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
-    return found
+            periods.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
+    return periods
 
 
 def _hosts(history: History, at: Micros) -> list[str]:
@@ -297,44 +300,44 @@ def _hosts(history: History, at: Micros) -> list[str]:
 def _outside_largest_group(nodes: Sequence[str], partitions: Sequence[FaultStarted]) -> list[str]:
     """Return the nodes that the partitions together separate from the largest connected group.
 
-    Of equal groups, the one with the fewest nodes that the entries name counts as the largest.
+    Among groups of equal size, the one with the fewest nodes named in the faults counts as the largest.
     """
     import networkx  # few runs get here, and the import takes longer than most runs
 
     sides = [({*fault.nodes}, {*fault.peers}) for fault in partitions]
     # Nodes that are on the same side of every partition share one vertex, so the graph stays small in a large cluster.
-    alike: dict[tuple[int, ...], list[str]] = {}
+    by_sides: dict[tuple[int, ...], list[str]] = {}
     for node in nodes:
-        alike.setdefault(tuple((node in named) - (node in peers) for named, peers in sides), []).append(node)
+        by_sides.setdefault(tuple((node in named) - (node in peers) for named, peers in sides), []).append(node)
     graph: networkx.Graph[tuple[int, ...]] = networkx.Graph()
-    graph.add_nodes_from(alike)
+    graph.add_nodes_from(by_sides)
     graph.add_edges_from(
-        (a, b) for a, b in combinations(alike, 2) if all(x * y >= 0 for x, y in zip(a, b, strict=True))
+        (a, b) for a, b in combinations(by_sides, 2) if all(x * y >= 0 for x, y in zip(a, b, strict=True))
     )
-    groups = [{node for vertex in part for node in alike[vertex]} for part in networkx.connected_components(graph)]
+    groups = [{node for vertex in part for node in by_sides[vertex]} for part in networkx.connected_components(graph)]
     named_by_any = {node for named, _ in sides for node in named}
     largest = max(groups, key=lambda group: (len(group), -len(group & named_by_any)), default=set())
     return [node for node in nodes if node not in largest]
 
 
 def _finished(history: History, end: Micros) -> Iterator[tuple[str, Correction]]:
-    """Slots between a container that exited by itself with code 0 and the next one."""
-    if not any(one.event.ends_alone for service in history.services.by_name.values() for one in service.events):
+    """Yield (service, correction) to keep a slot available between a clean exit (code 0) and its next container."""
+    if not any(write.event.ends_alone for service in history.services.by_name.values() for write in service.events):
         return
-    resting: dict[str, tuple[str, Correction, Micros]] = {}  # task name -> service, the exit, when the next is due
+    idle_slots: dict[str, tuple[str, Correction, Micros]] = {}  # task name -> (service, exit, successor's deadline)
     for recorded in history.trace.of(ContainerStarted, ContainerExited):
         e = recorded.event
-        if type(e) is ContainerStarted and e.name in resting:
-            service, _, due = resting.pop(e.name)
-            serves = history.services.served.get(e.task)
-            until = due if due < recorded.at else serves[0].since if serves else recorded.at
+        if type(e) is ContainerStarted and e.name in idle_slots:
+            service, _, due = idle_slots.pop(e.name)
+            serving_periods = history.services.served.get(e.task)
+            until = due if due < recorded.at else serving_periods[0].since if serving_periods else recorded.at
             yield service, Correction(until, recorded.seq, -1)
-        elif type(e) is ContainerExited and e.why == "exited" and not e.code and e.name not in resting:
+        elif type(e) is ContainerExited and e.why == "exited" and not e.code and e.name not in idle_slots:
             spec = history.services.by_name[e.service].spec_at(recorded.seq)
             if spec is not None and spec.ends_alone:
                 wait = spec.restart_delay + spec.start_time + RESTART_MARGIN if spec.condition == "any" else FOREVER
-                resting[e.name] = e.service, Correction(recorded.at, recorded.seq, 1), recorded.at + wait
-                yield resting[e.name][:2]
-    for service, exited, due in resting.values():
+                idle_slots[e.name] = e.service, Correction(recorded.at, recorded.seq, 1), recorded.at + wait
+                yield idle_slots[e.name][:2]
+    for service, exited, due in idle_slots.values():
         if due < end:
             yield service, Correction(due, exited.seq, -1)

@@ -1,8 +1,8 @@
-"""Which candidacies began with an election timeout, and what the server was waiting for.
+"""Finds the candidacies that were started by an election timeout, and what each server was waiting for.
 
-The trace links a candidacy directly to the event that silenced the leader. A server knows nothing of that event: it
-only notices that heartbeats stay away. Candidacies that a `campaign` step, a leadership transfer or a won pre-vote
-started are not timeouts. If the trace leaves it open, no timeout is reported.
+The trace links a candidacy directly to the event that silenced the leader. A server does not see that event, only the
+absence of heartbeats. Candidacies started by a `campaign` step, a leadership transfer or a successful pre-vote are not
+timeouts. If the trace is ambiguous, no timeout is reported.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from ..trace import events as ev
 from ..trace.recorder import Recorded, Trace
 from .members import read_membership
 
-#: Causes of a candidacy that only a timer can lead from.
+#: Events that can only cause a candidacy through an expired timer.
 _WAITED_SINCE = (
     ev.HostCrashed,
     ev.MessageDropped,
@@ -37,15 +37,15 @@ class Timeout(NamedTuple):
 
     node: str
     leader: str = ""  # the leader that the server followed, if it knew one
-    silent: Micros = 0  # a lower bound for the time without a heartbeat; 0: unknown
+    silent: Micros = 0  # a lower bound for the time without a heartbeat, or 0 if unknown
     failed_term: int = 0  # the term of the server's own election that produced no leader
 
 
 def read_timeouts(trace: Trace) -> dict[int, Timeout]:
-    """The timeouts, by the seq of the candidacy that each one started."""
-    found: dict[int, Timeout] = {}
+    """Return the timeouts, by the seq of the candidacy that each one started."""
+    timeouts: dict[int, Timeout] = {}
     previous: dict[str, Any] = {}  # server -> the event that gave it its role
-    asked: set[str] = set()  # servers that a `campaign` step has asked; a slow disk can delay their candidacy
+    campaigning: set[str] = set()  # targets of a `campaign` step; a slow disk can delay their candidacy
     membership = read_membership(trace)
     for recorded in trace.of(ev.SwarmReady, ev.StepSent, *_ROLES):
         e = recorded.event
@@ -53,7 +53,7 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
             previous = {name: ev.BecameFollower(name, 0, e.leader) for name in e.managers if name != e.leader}
             continue
         if type(e) is ev.StepSent:
-            asked.update(e.nodes if e.verb == "campaign" else ())
+            campaigning.update(e.nodes if e.verb == "campaign" else ())
             continue
         before = previous.get(e.node)
         if recorded.at:
@@ -62,12 +62,12 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
             continue
         cause = trace[recorded.cause]
         won_pre_vote = type(before) is ev.BecamePreCandidate
-        alone = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
+        is_only_member = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
         waited = isinstance(cause.event, _WAITED_SINCE) and cause.at < recorded.at
-        if waited and not (won_pre_vote or alone or e.node in asked):
-            found[recorded.seq] = _timeout(recorded, cause, before)
-        asked.discard(e.node)
-    return found
+        if waited and not (won_pre_vote or is_only_member or e.node in campaigning):
+            timeouts[recorded.seq] = _timeout(recorded, cause, before)
+        campaigning.discard(e.node)
+    return timeouts
 
 
 def _timeout(candidacy: Recorded, cause: Recorded, before: Any) -> Timeout:

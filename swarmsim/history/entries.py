@@ -1,4 +1,4 @@
-"""What was done to the cluster: the timeline's faults and steps, when each began and ended, and whom it hit."""
+"""Tracks the timeline's entries (faults and steps): when each started and ended, and which nodes it affected."""
 
 from __future__ import annotations
 
@@ -22,26 +22,27 @@ from ..trace.recorder import Recorded
 
 @dataclass
 class Act:
-    """Something that was done to the cluster. `over_at`: when a fault ended, or a step was answered; None: not yet.
+    """A fault or step that was applied to the cluster.
 
-    `event`: a crash in a notebook has no entry, and is told by the host alone.
+    A crash caused directly from a notebook has no timeline entry, so its `event` is the `HostCrashed`.
     """
 
     at: Micros
     event: FaultStarted | StepSent | HostCrashed
+    #: When the fault ended or the step was answered; None until then.
     over_at: Micros | None = None
     error: str = ""  # of a step that was refused
     seq: int = 0  # of the event
 
 
 class Entries:
-    """Entries by their label. What is created at 0 s is no entry, and has none."""
+    """The timeline's entries, by label. Objects created at 0 s are not entries, and have no label."""
 
     def __init__(self) -> None:
         self.began: dict[str, Micros] = {}
-        self.ended: dict[str, Micros] = {}  # a fault that is over, a step that was answered
-        self.hit: dict[str, tuple[str, ...]] = {}  # the nodes that it hit
-        self.not_fired: dict[str, str] = {}  # why it could not begin
+        self.ended: dict[str, Micros] = {}  # when a fault ended or a step was answered
+        self.hit: dict[str, tuple[str, ...]] = {}  # the affected nodes
+        self.not_fired: dict[str, str] = {}  # the reason why an entry could not start
         self.acts: list[Act] = []  # in order
         self._open: dict[str | int, Act] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
@@ -62,7 +63,7 @@ class Entries:
             self.steady_at = recorded.at
 
     def _client(self, recorded: Recorded) -> None:
-        """It disturbs nothing."""
+        """Record a client's entry. A client does not disturb the cluster, so it is not added to `actions`."""
         e: ClientStarted = recorded.event
         self.began[e.entry] = recorded.at
         self.hit[e.entry] = e.nodes
@@ -75,8 +76,10 @@ class Entries:
     def _begin(self, recorded: Recorded) -> None:
         e: FaultStarted | StepSent = recorded.event
         if e.entry:
-            act = self._open[recorded.seq if type(e) is StepSent else e.entry] = Act(recorded.at, e, seq=recorded.seq)
-            self.acts.append(act)
+            action = self._open[recorded.seq if type(e) is StepSent else e.entry] = Act(
+                recorded.at, e, seq=recorded.seq
+            )
+            self.acts.append(action)
             self.began.setdefault(e.entry, recorded.at)
             self.hit[e.entry] = e.nodes
 
@@ -94,30 +97,30 @@ class Entries:
 
     def _crashed(self, recorded: Recorded) -> None:
         if not recorded.cause:
-            act = self._open[recorded.event.node] = Act(recorded.at, recorded.event, seq=recorded.seq)
-            self.acts.append(act)
+            action = self._open[recorded.event.node] = Act(recorded.at, recorded.event, seq=recorded.seq)
+            self.acts.append(action)
 
     def _host_started(self, recorded: Recorded) -> None:
         self._close(recorded.event.node, recorded.at)
 
     def _close(self, key: str | int, at: Micros, error: str = "") -> None:
-        act = self._open.pop(key, None)
-        if act is not None:
-            act.over_at, act.error = at, error
+        action = self._open.pop(key, None)
+        if action is not None:
+            action.over_at, action.error = at, error
 
 
-#: So many targets are named one by one.
+#: A longer list of targets is abbreviated.
 MOST = 12
 
 
 def aimed(target: str) -> str:
-    """The targets of a command as people say them: `w1, w2 and 198 more`."""
+    """Return a command's targets, with a long list abbreviated as in `w1, w2 and 198 more`."""
     names = target.split(", ")
     return target if len(names) <= MOST else f"{', '.join(names[:2])} and {len(names) - 2} more"
 
 
 def asked(e: StepSent) -> str:
-    """The command in a few words: `scale web to 6`, `drain w1`, `create web: 12 × nginx:1.27`."""
+    """Return a short description of a command: `scale web to 6`, `drain w1`, `create web: 12 × nginx:1.27`."""
     target = aimed(e.target)
     if e.verb == "create" and e.detail in ("network", "secret", "config"):
         return f"create {e.detail} {target}"

@@ -1,7 +1,7 @@
-"""Which node objects are members of the Raft group, according to the latest change that any manager has applied.
+"""Tracks the node ids of the Raft group's members, according to the latest change that a manager has applied.
 
-The trace names members by their hosts, and a host that has joined again is a new node with a new id. So a member is
-the node that its host was when the member was added.
+The trace names members by host, but a host that joins again becomes a new node with a new id. A member is therefore
+identified by the node id that its host had when the member was added.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from .members import Change, LatestMembership
 
 
 class Group:
-    """`id in group` says whether that node is a member."""
+    """The node ids of the current Raft members. Test for one with `in`."""
 
     def __init__(self) -> None:
         self._members: list[tuple[str, str]] = []  # (host, node id), oldest first
         self._latest = LatestMembership()
-        self._ids: dict[str, str] = {}  # host -> its present node id, where that is not the host's name
-        self._leaving: dict[str, bool] = {}  # node id -> is it demoted or removed?
+        self._ids: dict[str, str] = {}  # host -> its current node id, if that differs from the host's name
+        self._leaving: dict[str, bool] = {}  # node id -> whether it is demoted or removed
 
     def __contains__(self, id: str) -> bool:
         return any(member == id for _, member in self._members)

@@ -1,4 +1,4 @@
-"""Versions of one image: who got another one under the same name, and who runs which at the end."""
+"""Tracks versions of an image that share a name: which services got a new digest, and which digest each task runs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ..trace.recorder import Trace
 
 
 class Renewed(NamedTuple):
-    """A service got another digest for an image of the same name. `before` or `after` is "" where there is none."""
+    """A change of a service's image digest under the same image name. `before` or `after` is "" for no digest."""
 
     service: str
     image: str
@@ -18,18 +18,18 @@ class Renewed(NamedTuple):
 
 
 class Images(NamedTuple):
-    renewed: dict[int, list[Renewed]]  # by the root of what changed it
-    followed: dict[str, TagFollowed]  # task -> what its image's tag meant, where no digest said it
+    renewed: dict[int, list[Renewed]]  # by the seq of the change's root cause
+    followed: dict[str, TagFollowed]  # task -> what its tag resolved to, if its spec had no digest
 
 
 def read_images(trace: Trace, roots: list[int]) -> Images:
-    renewed: dict[int, list[Renewed]] = {}
+    digest_changes: dict[int, list[Renewed]] = {}
     images: dict[str, tuple[str, str]] = {}
     for recorded in trace.of(ServiceChanged):
         e: ServiceChanged = recorded.event
         name, _, digest = e.image.partition("@")
-        known = images.get(e.service)
+        previous = images.get(e.service)
         images[e.service] = (name, digest)
-        if known is not None and known[0] == name and known[1] != digest:
-            renewed.setdefault(roots[recorded.seq], []).append(Renewed(e.service, name, known[1], digest))
-    return Images(renewed, {r.event.task: r.event for r in trace.of(TagFollowed)})
+        if previous is not None and previous[0] == name and previous[1] != digest:
+            digest_changes.setdefault(roots[recorded.seq], []).append(Renewed(e.service, name, previous[1], digest))
+    return Images(digest_changes, {r.event.task: r.event for r in trace.of(TagFollowed)})

@@ -1,8 +1,8 @@
 """Finds the periods in which no leader can commit a write (docs/measures.md#periods-without-a-leader).
 
-A leader that is cut off, or that has lost most of its followers, still believes that it leads until it steps down 10 to
-20 s later. `Nodes.leader` follows that belief. This module also asks whether a majority can answer the leader.
-Slow disks, delays and partial packet loss only make commits take longer, so they are not counted.
+A leader that is cut off, or that has lost most of its followers, keeps its role until it steps down 10 to 20 s later.
+`Nodes.leader` follows that role, whereas this module also checks whether a majority can answer the leader. Slow disks,
+delays and partial packet loss only make commits take longer, so they are not counted.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def periods_without_leader(history: History) -> list[Period]:
     """Return the periods in order. One that lasts to the end of the run has `until` set to `FOREVER`."""
     quorum = _Quorum(history)
-    # Hosts that have yet to form a swarm do not lack a leader.
+    # The time before the hosts form a swarm does not count.
     start = history.nodes.elected[0] if isinstance(history.ready, HostsReady) and history.nodes.elected else 0
     periods: list[Period] = []
     since: Micros | None = None
@@ -36,7 +36,7 @@ def periods_without_leader(history: History) -> list[Period]:
 
 
 class _Quorum:
-    """Decides for any time of a run whether a majority of the managers can acknowledge the leader's entries."""
+    """A test, for any time in a run, of whether a majority of the managers can acknowledge the leader's entries."""
 
     def __init__(self, history: History) -> None:
         self._nodes = history.nodes
@@ -81,25 +81,25 @@ def _covers(periods: list[Period], at: Micros) -> bool:
 
 
 def _stalls(history: History) -> dict[str, list[Period]]:
-    """Return, by node, when its engine is frozen or its disk takes no writes."""
+    """Return, by node, the periods in which its engine is frozen or its disk accepts no writes."""
     stalls: dict[str, list[Period]] = {}
-    for act in history.entries.acts:
-        fault = act.event
+    for action in history.entries.acts:
+        fault = action.event
         if not isinstance(fault, FaultStarted):
             continue
         # The state of a disk is only in `detail`, whose text is part of the trace format.
         if fault.kind == "freeze" or (fault.kind == "disk" and fault.detail in ("stalled", "full")):
             for name in fault.nodes:
-                until = FOREVER if act.over_at is None else act.over_at
-                if fault.kind == "freeze":  # it ends with the process
-                    spans = history.nodes.by_name[name].on.spans(act.at, until)
+                until = FOREVER if action.over_at is None else action.over_at
+                if fault.kind == "freeze":  # a freeze ends when the frozen process dies
+                    spans = history.nodes.by_name[name].on.spans(action.at, until)
                     until = next((since for since, _, is_on in spans if not is_on), until)
-                stalls.setdefault(name, []).append(Period(act.at, until))
+                stalls.setdefault(name, []).append(Period(action.at, until))
     return stalls
 
 
 def _backoffs(history: History) -> dict[tuple[str, str], list[Period]]:
-    """Return when a manager's connection to a peer waits for its next attempt. A restarted manager has a new one."""
+    """Return, by (manager, peer), the periods in which their connection backs off. A restart ends the backoff."""
     backoffs: dict[tuple[str, str], list[Period]] = {}
     for recorded in history.trace.of(ConnectionDelayed):
         delay: ConnectionDelayed = recorded.event

@@ -1,4 +1,4 @@
-"""Raft logs over time: when each entry was durable on a server, when applied, when gone, overwritten or committed."""
+"""Tracks each server's Raft log over time: when each entry was written, applied, committed, overwritten or removed."""
 
 from __future__ import annotations
 
@@ -23,25 +23,27 @@ CLASH, LOST = "clash", "lost"
 
 
 class Life(NamedTuple):
-    """The entries `first` to `last` of one term, from durable to gone. `applied` None: never; term 0: not told."""
+    """The period in which a server's disk held the entries `first` to `last` of one term."""
 
     first: int
     last: int
+    #: 0 if the trace does not give it.
     term: int
     start: Micros
     until: Micros
+    #: None if they were never applied.
     applied: Micros | None
     snapshot: bool = False
 
     @property
     def parts(self) -> tuple[tuple[bool, Micros, Micros], ...]:
-        """(is it applied?, from, until)."""
+        """The periods before and after the entries were applied, each as (is applied, since, until)."""
         applied = self.until if self.applied is None else self.applied
         return (False, self.start, applied), (True, applied, self.until)
 
 
 class Mark(NamedTuple):
-    """Something wrong at an index of a server's log: a CLASH with what another has applied there, or the LOST entry."""
+    """An anomaly in a server's log: a CLASH with the entry that another server applied, or a LOST applied entry."""
 
     server: str
     at: Micros
@@ -50,7 +52,7 @@ class Mark(NamedTuple):
 
 
 class Overwritten(NamedTuple):
-    """A log that ended at `before` has entries of these terms from `first` on, and ends with them."""
+    """A write that replaced a log's entries from `first` to its last index `before` with entries of `terms`."""
 
     recorded: Recorded
     node: str
@@ -60,7 +62,7 @@ class Overwritten(NamedTuple):
 
 
 class Committed(NamedTuple):
-    """The first server to apply an entry is the one that commits it."""
+    """The commit of an entry. The first server to apply an entry is the one that committed it."""
 
     recorded: Recorded
     node: str
@@ -70,7 +72,7 @@ class Committed(NamedTuple):
 
 @dataclass(slots=True)
 class LogEntry:
-    """One that is durable now."""
+    """An entry that is currently on a server's disk."""
 
     term: int
     start: Micros
@@ -79,12 +81,13 @@ class LogEntry:
 
 @dataclass
 class Log:
-    """A server's log: `entries[i]` is that of index `base + 1 + i`; `snapshot` replaces all up to `base`."""
+    """One server's log. `entries[i]` has the index `base + 1 + i`, and `snapshot` replaces all entries up to `base`."""
 
     base: int = 0
     entries: list[LogEntry] = field(default_factory=list)
     snapshot: LogEntry | None = None
-    ahead: dict[int, int] = field(default_factory=dict)  # index -> term of what was applied before it was durable
+    ahead: dict[int, int] = field(default_factory=dict)  # index -> term, if applied before being durable
+    #: The entries that have been removed.
     lives: list[Life] = field(default_factory=list)
 
     @property
@@ -95,35 +98,35 @@ class Log:
         return self.entries[index - self.base - 1] if self.base < index <= self.last else None
 
     def put(self, at: Micros, index: int, term: int) -> None:
-        """Index and term make an entry: one that is written a second time lives on."""
-        there = self.at(index)
-        if there is not None and there.term == term:
+        """Write an entry. Rewriting an entry with the same index and term leaves it unchanged."""
+        existing = self.at(index)
+        if existing is not None and existing.term == term:
             return
         self.cut(at, index - 1)
         if not self.last and self.snapshot is None:
             self.base = index - 1
-        alike = self.entries and self.entries[-1].term == term  # terms never go down in a log
+        is_same_term = self.entries and self.entries[-1].term == term  # terms never go down in a log
         while self.last < index - 1:
-            self.entries.append(LogEntry(term if alike else 0, at))
+            self.entries.append(LogEntry(term if is_same_term else 0, at))
         self.add(at, index, (term,))
 
     def add(self, at: Micros, first: int, terms: Sequence[int]) -> None:
-        """Entries right behind the last one."""
-        ahead = self.ahead
+        """Append entries directly after the last one."""
+        applied_early = self.ahead
         self.entries += [
-            LogEntry(term, at, at if ahead and ahead.get(index) == term else None)
+            LogEntry(term, at, at if applied_early and applied_early.get(index) == term else None)
             for index, term in enumerate(terms, first)
         ]
 
     def cut(self, at: Micros, last: int) -> None:
-        """All beyond `last` ends."""
+        """Remove all entries after the index `last`."""
         while self.entries and self.last > last:
             index, entry = self.last, self.entries.pop()
             self._ends(at, index, index, entry)
         if self.base > last:
             if self.snapshot is not None:
                 self._ends(at, 1, self.base, self.snapshot)
-                self.snapshot = LogEntry(0, at, at) if last > 0 else None  # an older one
+                self.snapshot = LogEntry(0, at, at) if last > 0 else None  # an older snapshot
             self.base = last
 
     def install(self, at: Micros, index: int, term: int) -> None:
@@ -132,21 +135,21 @@ class Log:
 
     def _ends(self, at: Micros, first: int, last: int, entry: LogEntry) -> None:
         if at > entry.start:
-            whole = self.snapshot is entry
-            self.lives.append(Life(first, last, entry.term, entry.start, at, entry.applied, whole))
+            is_snapshot = self.snapshot is entry
+            self.lives.append(Life(first, last, entry.term, entry.start, at, entry.applied, is_snapshot))
 
 
 class Logs:
-    """What each server's log held until `end`, and what should not have been."""
+    """The contents of every server's log until `end`, and the anomalies in them."""
 
     def __init__(self, trace: Trace, end: Micros) -> None:
         self.logs: dict[str, Log] = {}
         self.marks: list[Mark] = []
         self.overwritten: list[Overwritten] = []
-        self.committed: list[Committed] = []  # without changes of the members
-        self.lowest: int | None = None  # of all that was written in the run
-        self._committed: dict[int, int] = {}  # index -> the term of what was first applied there
-        self._furthest = 0  # that anybody has applied
+        self.committed: list[Committed] = []  # excluding membership changes
+        self.lowest: int | None = None  # the lowest index written during the run
+        self._committed: dict[int, int] = {}  # index -> the term of the first entry applied there
+        self._furthest = 0  # the highest index that any server has applied
         self._changes = {r.event.index for r in trace.of(MembershipChanged)}
         self._ends = sorted({(r.event.last_index, r.event.last_term) for r in trace.of(RaftRestarted) if not r.at})
         handlers = {
@@ -163,7 +166,7 @@ class Logs:
             log.cut(end, -1)
 
     def _restarted(self, recorded: Recorded, log: Log) -> None:
-        """What a disk holds; more than was told if it was on its way in the moment of the crash."""
+        """Match the log to the disk, which may have entries that were still being written when the server crashed."""
         e: RaftRestarted = recorded.event
         log.ahead.clear()
         self._loses(recorded, log, e.last_index)
@@ -175,13 +178,13 @@ class Logs:
             log.put(recorded.at, e.last_index, e.last_term)
 
     def _handed_over(self, e: RaftRestarted, log: Log) -> None:
-        """The members' logs at 0 s are the beginnings of one."""
-        known = self._ends
+        """Reconstruct a member's log at 0 s. All logs of the pre-formed cluster are prefixes of the same log."""
+        ends = self._ends
         for index in range(1, e.last_index + 1):
-            at = bisect_left(known, index, key=itemgetter(0))
-            above = known[at][1]
-            same = known[at][0] == index or (at and known[at - 1][1] == above)
-            log.entries.append(LogEntry(above if same else 0, 0, 0 if index <= e.commit else None))
+            at = bisect_left(ends, index, key=itemgetter(0))
+            next_known_term = ends[at][1]
+            is_term_known = ends[at][0] == index or (at and ends[at - 1][1] == next_known_term)
+            log.entries.append(LogEntry(next_known_term if is_term_known else 0, 0, 0 if index <= e.commit else None))
         if e.last_term and e.commit >= e.last_index:
             self._committed.setdefault(e.last_index, e.last_term)
 
@@ -230,7 +233,7 @@ class Logs:
             log.cut(recorded.at, 0)
 
     def _loses(self, recorded: Recorded, log: Log, last: int, new: Mapping[int, int] | None = None) -> None:
-        """Marks the first index beyond `last` that some server has applied, and that is not written anew as it was."""
+        """Record the loss of the first entry after `last` that some server has applied and `new` does not restore."""
         index = self._first_lost(log, last, new or {})
         if index is not None:
             self.marks.append(Mark(recorded.event.node, recorded.at, index, LOST))

@@ -1,7 +1,7 @@
-"""The members of the Raft group, and those that are gone but still count because they left by force or lost a disk.
+"""Tracks the members of the Raft group, including those that are gone but still count for the quorum.
 
-A manager that leaves with `--force` tells nobody. Its old self stays a member, and counts for the quorum, until it is
-demoted or removed, also where its host has joined anew.
+A manager that leaves with `--force`, or loses its disk, does not notify the others. Its old identity stays a member
+until it is demoted or removed, even if its host has joined again.
 """
 
 from __future__ import annotations
@@ -33,14 +33,14 @@ Change = SwarmReady | MembershipChanged | NewClusterForced
 
 
 class LatestMembership:
-    """`now` is the latest configuration that any server has applied."""
+    """A tracker of the latest configuration that any server has applied, which is available as `now`."""
 
     def __init__(self) -> None:
         self.now = Membership()
-        self._index = 0  # of the log entry that made it
+        self._index = 0  # of the log entry that holds this configuration
 
     def apply(self, e: Change) -> tuple[list[str], list[str]]:
-        """Returns the members that were removed and those that were added. A new cluster replaces all of them."""
+        """Apply a change, and return the removed and the added members. A new cluster replaces all members."""
         before = self.now.members
         if not isinstance(e, MembershipChanged):
             self._index = 0  # the new cluster may start from a shorter log
@@ -54,16 +54,16 @@ class LatestMembership:
 
 
 def read_membership(trace: Trace) -> StepFunction[Membership]:
-    """The latest configuration over time."""
-    found, latest = StepFunction(Membership()), LatestMembership()
+    """Return the latest applied configuration over time."""
+    membership, latest = StepFunction(Membership()), LatestMembership()
     for recorded in trace.of(*CHANGES):
         latest.apply(recorded.event)
-        found.put(recorded.at, latest.now)
-    return found
+        membership.put(recorded.at, latest.now)
+    return membership
 
 
 class Members:
-    """Hears of members that come and go; `said` tells of those that are gone and still count."""
+    """A tracker of the members that are gone but still count for the quorum. `describe` reports them."""
 
     def __init__(self) -> None:
         self._latest = LatestMembership()
@@ -91,7 +91,7 @@ class Members:
             self._left(recorded)
 
     def said(self) -> str:
-        """`m3 is gone and still counts: 2 of 3 managers must be up`; "" where none is."""
+        """Return a text such as `m3 is gone and still counts: 2 of 3 managers must be up`, or "" if none is gone."""
         names = self._latest.now.members
         gone = [
             f"the old {name}" if name in self._there else name
@@ -106,7 +106,7 @@ class Members:
 
 
 def gone_members(trace: Trace, seq: int) -> str:
-    """What `Members` says after the event of that number."""
+    """Describe the members that are gone but still count for the quorum, as of the event `seq`."""
     members = Members()
     for recorded in trace.of(*members.handlers):
         if recorded.seq > seq:

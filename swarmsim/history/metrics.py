@@ -1,4 +1,4 @@
-"""The numbers by which runs are compared, in `swarmsim sweep` and `swarmsim diff` (docs/sweeps.md#measures)."""
+"""Defines the metrics by which `swarmsim sweep` and `swarmsim diff` compare runs (docs/sweeps.md#measures)."""
 
 from __future__ import annotations
 
@@ -14,14 +14,16 @@ from .traffic import SERVED
 
 
 class Reading(NamedTuple):
-    """A value of one run, NaN if it was not measured. `open_ended`: the time was still growing when the run ended."""
+    """The value of a metric in one run."""
 
+    #: NaN if it was not measured.
     value: float
+    #: Whether the measured time was still growing when the run ended.
     open_ended: bool = False
 
 
 class Metric(NamedTuple):
-    """`read` gets the history and the names of the services that count."""
+    """A quantity to measure. `read` takes the history and the names of the services to include."""
 
     title: str
     unit: str
@@ -29,13 +31,13 @@ class Metric(NamedTuple):
 
 
 def _outage(read: Callable[[Downtime], tuple[Micros, bool]]) -> Callable[[History, Sequence[str]], Reading]:
-    """The highest value among the services."""
+    """Return a metric function that gives the highest value of `read` among the services."""
 
     def reading(history: History, services: Sequence[str]) -> Reading:
-        times = [history.downtime[name] for name in services]
-        if history.why_not_measured and not any(one.outages for one in times):
+        downtimes = [history.downtime[name] for name in services]
+        if history.why_not_measured and not any(downtime.outages for downtime in downtimes):
             return Reading(nan)
-        values, open_ended = zip((0, False), *map(read, times), strict=True)
+        values, open_ended = zip((0, False), *map(read, downtimes), strict=True)
         return Reading(max(values) / 1e6, any(open_ended))
 
     return reading
@@ -53,12 +55,12 @@ def _lost(history: History, services: Sequence[str]) -> Reading:
 
 
 def _starts(history: History, services: Sequence[str]) -> Reading:
-    wanted = set(services)
-    return Reading(sum(recorded.event.service in wanted for recorded in history.trace.of(ContainerStarted)))
+    names = set(services)
+    return Reading(sum(recorded.event.service in names for recorded in history.trace.of(ContainerStarted)))
 
 
 def _false_downs(history: History, services: Sequence[str]) -> Reading:
-    """A node counts if it was running during the whole silence for which it was marked DOWN."""
+    """Count the times that a node was marked DOWN although it was running throughout the heartbeat timeout."""
     count = 0
     for node in history.nodes.by_name.values():
         changes = zip(node.state.times, node.state.times[1:], node.state.values[1:], strict=False)
@@ -69,11 +71,13 @@ def _false_downs(history: History, services: Sequence[str]) -> Reading:
 
 
 METRICS = {
-    "down": Metric("total time down", "s", _outage(lambda one: (one.total_down, one.ends_down))),
+    "down": Metric("total time down", "s", _outage(lambda downtime: (downtime.total_down, downtime.ends_down))),
     "degraded": Metric(
-        "total time degraded", "s", _outage(lambda one: (one.total_degraded, not (one.recovered or one.ends_down)))
+        "total time degraded",
+        "s",
+        _outage(lambda d: (d.total_degraded, not (d.recovered or d.ends_down))),
     ),
-    "recovery": Metric("longest recovery time", "s", _outage(lambda one: (one.longest, not one.recovered))),
+    "recovery": Metric("longest recovery time", "s", _outage(lambda d: (d.longest, not d.recovered))),
     "leaderless": Metric("total time without a leader", "s", _leaderless),
     "lost": Metric("requests lost", "", _lost),
     "starts": Metric("container starts", "", _starts),
@@ -82,7 +86,7 @@ METRICS = {
 
 
 def has_recovered(history: History, services: Sequence[str]) -> bool:
-    """Did the run end with a leader, and with all replicas of these services?"""
+    """Return whether the run ended with a leader and with all replicas of these services."""
     return bool(history.nodes.leader.now) and all(history.downtime[name].recovered for name in services)
 
 

@@ -17,7 +17,7 @@ from . import History
 from .downtime import availability_at, cut_off_nodes
 from .services import Service, is_wanted
 
-#: Events that name a task and tell something about its state.
+#: Events that name a task and describe its state.
 _OF_TASKS = (
     ev.TaskChanged,
     ev.TaskNotAllocated,
@@ -30,10 +30,10 @@ _OF_TASKS = (
     ev.ContainerRecovered,
     ev.ContainerExited,
 )
-#: Faults that hold up the start of a task on their nodes.
+#: Faults that block the start of a task on their nodes.
 _HOLDING_FAULTS = {"freeze": "on a node that is frozen", "registry": "on a node with a registry fault"}
 
-#: The most reasons that a description of one line names.
+#: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
 
 #: The latest event of each kind for one task.
@@ -72,15 +72,15 @@ def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
         reason, event = _reason(history, latest, cut_off, at)
         key = reason, task.error.replace(task.task, ""), history.roots[event.seq]
         groups.setdefault(key, Missing(reason, event, [])).names.append(task.name)
-    found = list(groups.values())
+    missing = list(groups.values())
     if len(tasks) < desired - available:
         requests = (r for r in reversed(service.events) if r.at <= at and r.event.replicas == desired)
-        found.append(Missing("no task exists", next(requests, service.events[0]), []))
-    return Shortfall(available, desired, found)
+        missing.append(Missing("no task exists", next(requests, service.events[0]), []))
+    return Shortfall(available, desired, missing)
 
 
 def describe_missing(history: History, name: str, at: Micros) -> str:
-    """Say in one line what the missing replicas wait for, such as `2 pending: no suitable node`, or return ""."""
+    """Return a one-line summary of why replicas are missing, such as `2 pending: no suitable node`, or ""."""
     missing = shortfall(history, name, at)
     if missing is None:
         return ""
@@ -98,7 +98,7 @@ def describe_missing(history: History, name: str, at: Micros) -> str:
 
 
 def _detail(history: History, event: object, at: Micros) -> str:
-    """Return what the event adds to the reason why a replica is missing."""
+    """Return the details that the event adds to the reason why a replica is missing."""
     if isinstance(event, ev.TaskNotPlaced | ev.TaskNotAllocated):
         return event.explanation
     if isinstance(event, ev.RestartScheduled):
@@ -120,10 +120,10 @@ def _slot_order(latest: Latest) -> tuple[int, str]:
 
 
 def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded], at: Micros) -> list[Latest]:
-    """The newest task of each slot that has no available task.
+    """Return the latest events of the newest task in each slot that has no available task.
 
-    Slots that may not count as missing come last: a container that has done its work counts as available for a while,
-    and a slot whose task was shut down may have been given up.
+    Slots that may not count as missing come last: a container that has exited with code 0 counts as available for a
+    while, and a slot whose task was shut down may no longer be needed.
     """
     created = max(r.seq for r in service.events if r.at <= at and r.event.action == "CREATE")
     tasks: dict[str, Latest] = {}
@@ -157,7 +157,7 @@ def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded
 
 
 def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: Micros) -> tuple[str, Recorded]:
-    """Why a slot's newest task is not available, and the event that shows it."""
+    """Return the reason why a slot's newest task is not available, and the event that shows it."""
     task: ev.TaskChanged = latest[ev.TaskChanged].event
     last = max(latest.values(), key=lambda recorded: recorded.seq)
     if ev.RestartRefused in latest:
@@ -179,10 +179,10 @@ def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: 
         return "shutting down", latest[ev.TaskChanged]
     if ev.ContainerStarted in latest:
         return _not_serving(latest, last, at)
-    for act in history.entries.acts:
-        if isinstance(act.event, ev.FaultStarted) and act.event.kind in _HOLDING_FAULTS:
-            if task.node in act.event.nodes and act.at <= at and (act.over_at is None or at < act.over_at):
-                return _HOLDING_FAULTS[act.event.kind], history.trace[act.seq]
+    for action in history.entries.acts:
+        if isinstance(action.event, ev.FaultStarted) and action.event.kind in _HOLDING_FAULTS:
+            if task.node in action.event.nodes and action.at <= at and (action.over_at is None or at < action.over_at):
+                return _HOLDING_FAULTS[action.event.kind], history.trace[action.seq]
     if task.desired is TaskState.READY:
         for restart in history.trace.of(ev.RestartScheduled):
             if restart.event.replacement == task.task and at < restart.at + restart.event.delay:
@@ -192,7 +192,7 @@ def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: 
 
 
 def _not_serving(latest: Latest, last: Recorded, at: Micros) -> tuple[str, Recorded]:
-    """The same for a task whose container runs."""
+    """Return the reason why a task with a running container is not serving, and the event that shows it."""
     failing, recovered = latest.get(ev.ContainerFailing), latest.get(ev.ContainerRecovered)
     if failing is not None and (recovered is None or recovered.seq < failing.seq):
         return "running but failing", failing

@@ -1,7 +1,7 @@
-"""Nodes over time: on or off, their part in the Raft group, how the managers see them; and who leads.
+"""Tracks each node over time: whether it is on, its Raft role and its state in the store. Also tracks the leader.
 
-A server belongs to the Raft group as far as it knows itself: from the moment a leader speaks to it, until it has
-applied a configuration without itself, or its manager has ended.
+Raft membership is tracked from each server's own point of view. A server is a member from its first message from a
+leader until it applies a configuration that excludes it, or until its manager stops.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ Handler = Callable[[Recorded], None]
 
 
 class Role(StrEnum):
-    """What a server is in the Raft group. NONE: it is no member, or no manager runs there."""
+    """A server's role in the Raft group. NONE means that the host is not a member or runs no manager."""
 
     LEADER = "leader"
     CANDIDATE = "candidate"
@@ -51,7 +51,7 @@ class Role(StrEnum):
 
 
 class Node:
-    """One host. `since`: when it was first heard of; those that the cluster begins with are there from 0 s on."""
+    """The history of one host. `since` is its first appearance in the trace, which is 0 for the initial hosts."""
 
     def __init__(self, name: str, since: Micros = 0) -> None:
         self.name = name
@@ -59,32 +59,32 @@ class Node:
         self.on: StepFunction[bool] = StepFunction(True)
         self.member: StepFunction[bool] = StepFunction(False)  # of the Raft group
         self.role: StepFunction[Role] = StepFunction(Role.NONE)
-        self.term: StepFunction[int] = StepFunction(0)  # 0: not told yet
-        self.state: StepFunction[NodeState | None] = StepFunction(None)  # in the store; None: not in the swarm
+        self.term: StepFunction[int] = StepFunction(0)  # 0 until an event reports it
+        self.state: StepFunction[NodeState | None] = StepFunction(None)  # None while not in the store
         self.availability: StepFunction[Availability] = StepFunction(Availability.ACTIVE)
-        self.disturbed: StepFunction[int] = StepFunction(0)  # faults in force on its links
+        self.disturbed: StepFunction[int] = StepFunction(0)  # the number of active faults on its links
         self.running: StepFunction[int] = StepFunction(0)  # containers
-        self.event: NodeChanged | None = None  # the latest one; None: not in the store
-        self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs, and knows of no member
-        self.was_away = False  # was it off, DOWN or drained at some time?
+        self.event: NodeChanged | None = None  # the latest write; None while not in the store
+        self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs but knows no members
+        self.was_away = False  # whether it was ever off, DOWN or drained
 
     @property
     def is_manager(self) -> bool:
-        """By the store, or (in a Raft-only cluster) because it takes part."""
+        """True if the store lists the node as a manager or, without a node object, if it was ever a Raft member."""
         return self.event.role is NodeRole.MANAGER if self.event is not None else any(self.member.values)
 
 
 class Nodes:
-    """All nodes by name, in the cluster's order, newcomers last."""
+    """The history of all nodes by name, in the cluster's order, followed by nodes that joined later."""
 
     def __init__(self) -> None:
         self.by_name: dict[str, Node] = {}
-        self.former: dict[str, NodeChanged] = {}  # by id: what hosts were before they joined anew
-        self.leader: StepFunction[str] = StepFunction("")  # who is up and leads in the highest term; "": nobody
-        self.group = Group()  # the members of the Raft group, as its leader has them
-        self.elected: list[Micros] = []  # when somebody became leader
+        self.former: dict[str, NodeChanged] = {}  # by id: the old node objects of hosts that joined again
+        self.leader: StepFunction[str] = StepFunction("")  # the running leader with the highest term, or ""
+        self.group = Group()  # the node ids of the Raft members
+        self.elected: list[Micros] = []  # the times at which a server became leader
         self._leading: dict[str, Node] = {}
-        self._ids: dict[str, str] = {}  # host -> the id of the node that it is, or was last
+        self._ids: dict[str, str] = {}  # host -> the id of its current or most recent node
         self._link_faults: dict[str, tuple[Node, ...]] = {}  # entry -> the nodes whose links it disturbs
         self.handlers: dict[type, Handler] = {
             SwarmReady: self._ready,
@@ -114,7 +114,7 @@ class Nodes:
         return [node for node in self.by_name.values() if node.is_manager]
 
     def get(self, name: str, at: Micros = 0) -> Node:
-        """The node of that name; one that was not heard of before is there `at` that moment."""
+        """Return the node with this name. An unknown node is added, with `at` as the time of its first appearance."""
         node = self.by_name.get(name)
         if node is None:
             node = self.by_name[name] = Node(name, at)
@@ -142,12 +142,12 @@ class Nodes:
         self._take(node, Role.NONE, recorded.at)
 
     def _started(self, recorded: Recorded) -> None:
-        """Its manager, if it has one, tells of itself in the same moment (`RaftRestarted`)."""
+        """Mark the host as on. A manager's role is set by the `RaftRestarted` event in the same microsecond."""
         self.get(recorded.event.node, recorded.at).on.put(recorded.at, True)
 
     # -- the Raft group --
     def _take(self, node: Node, role: Role, at: Micros) -> None:
-        """The role counts from `at` on; who leads may be another then. A follower that is no member has no role."""
+        """Set the node's role from `at` on, and update `leader`. A follower that is not a member has no role."""
         if role is Role.FOLLOWER and not node.member.now:
             role = Role.NONE
         node.role.put(at, role)
@@ -158,7 +158,7 @@ class Nodes:
         self.leader.put(at, max(self._leading, key=lambda name: self._leading[name].term.now, default=""))
 
     def _took(self, role: Role) -> Handler:
-        def heard(recorded: Recorded) -> None:
+        def handle(recorded: Recorded) -> None:
             e, node = recorded.event, self.get(recorded.event.node, recorded.at)
             node.term.put(recorded.at, e.term)
             if role is not Role.FOLLOWER:
@@ -167,7 +167,7 @@ class Nodes:
             if role is Role.LEADER:
                 self.elected.append(recorded.at)
 
-        return heard
+        return handle
 
     def _followed(self, recorded: Recorded) -> None:
         e: BecameFollower = recorded.event
@@ -181,19 +181,19 @@ class Nodes:
         self.get(recorded.event.node, recorded.at).term.put(recorded.at, recorded.event.term)
 
     def _restarted(self, recorded: Recorded) -> None:
-        """At 0 s the members come, in their roles, from the disks that they were handed over with."""
+        """Restore a server's term and membership. At 0 s the roles of the pre-formed cluster are already set."""
         e: RaftRestarted = recorded.event
         if recorded.at:
             node = self.get(e.node, recorded.at)
-            node.member.put(recorded.at, e.last_index > 0)  # with an empty log it waits to be let in
+            node.member.put(recorded.at, e.last_index > 0)  # with an empty log, it is still waiting to be added
             node.has_empty_log.put(recorded.at, not e.last_index)
             node.term.put(recorded.at, e.term)
             self._take(node, Role.FOLLOWER, recorded.at)
-        elif e.node in self.by_name:  # a spare server is none of them
+        elif e.node in self.by_name:  # a spare server is not one of the initial nodes
             self.by_name[e.node].term.put(0, e.term)
 
     def _members_changed(self, recorded: Recorded) -> None:
-        """What a server applies says whether it belongs to the group itself."""
+        """Update a server's own membership from the configuration that it has applied."""
         e: MembershipChanged = recorded.event
         self.group.changed(e)
         node = self.get(e.node, recorded.at)
@@ -203,7 +203,7 @@ class Nodes:
             self._take(node, Role.FOLLOWER, recorded.at)
 
     def _ended(self, recorded: Recorded) -> None:
-        """The manager has ended, or the engine has left the swarm."""
+        """Remove the node's Raft role, because its manager has stopped or its engine has left the swarm."""
         self._end(self.get(recorded.event.node, recorded.at), recorded.at)
 
     def _forced(self, recorded: Recorded) -> None:
@@ -216,7 +216,7 @@ class Nodes:
         node.member.put(at, False)
         self._take(node, Role.NONE, at)
 
-    # -- as the managers see it --
+    # -- node objects in the store --
     def _changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
         self.group.node_changed(e)
@@ -225,7 +225,7 @@ class Nodes:
         node = self.get(e.node, recorded.at)
         if self._ids.get(e.node, e.id) != e.id:
             if e.state is not NodeState.READY and node.event is not None:
-                self._forget_or_keep(e)  # what that host was before it left, or lost its disk, and joined anew
+                self._forget_or_keep(e)  # the host's old node, from before it left or lost its disk
                 return
             if node.event is not None:
                 self.former[node.event.id] = node.event
@@ -249,17 +249,17 @@ class Nodes:
             self.former[e.id] = e
 
     def _rename(self, e: NodeChanged) -> None:
-        """A newcomer is known by its id until it tells its host's name."""
-        early = self.by_name.get(e.id)
-        if early is not None and early.event is not None and early.event.id == e.id:
+        """Remove the record that a new node had under its id until it reported its host name."""
+        placeholder = self.by_name.get(e.id)
+        if placeholder is not None and placeholder.event is not None and placeholder.event.id == e.id:
             del self.by_name[e.id]
 
     # -- links and containers --
     def _fault_started(self, recorded: Recorded) -> None:
         e: FaultStarted = recorded.event
         if e.disturbs_links and not e.at_once:
-            hit = self._link_faults[e.entry] = tuple(self.get(name, recorded.at) for name in e.nodes)
-            for node in hit:
+            affected = self._link_faults[e.entry] = tuple(self.get(name, recorded.at) for name in e.nodes)
+            for node in affected:
                 node.disturbed.put(recorded.at, node.disturbed.now + 1)
 
     def _fault_ended(self, recorded: Recorded) -> None:
@@ -267,9 +267,9 @@ class Nodes:
             node.disturbed.put(recorded.at, node.disturbed.now - 1)
 
     def _container(self, change: int) -> Handler:
-        def heard(recorded: Recorded) -> None:
+        def handle(recorded: Recorded) -> None:
             running = self.get(recorded.event.node, recorded.at).running
             running.put(recorded.at, running.now + change)
             assert running.now >= 0, f"{recorded.event.node} runs {running.now} containers at {recorded.at}"
 
-        return heard
+        return handle

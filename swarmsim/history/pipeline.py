@@ -1,4 +1,4 @@
-"""Each task's way through the stages: the events from the API's write of its service to the end of its container."""
+"""Traces each task through the stages of the control plane, from the write of its service to its container's exit."""
 
 from __future__ import annotations
 
@@ -25,10 +25,11 @@ _OF_TASKS = (
 
 
 class Pipeline:
-    """`steps`: for each task id, the seqs of its events in order.
+    """The events on each task's path through the API, orchestrator, allocator, scheduler, dispatcher and agent.
 
-    `via`: for some events, the seq of the step that lies between the event and its recorded cause. The trace gives an
-    agent's action the store's write as its cause; the dispatcher's message that carried the write is found here.
+    `steps` maps each task id to the seqs of its events, in order. `via` maps an event's seq to the step between that
+    event and its recorded cause, if there is one. For example, the recorded cause of an agent's action is a write to
+    the store, and `via` adds the dispatcher's message that carried the write.
     """
 
     def __init__(self, trace: Trace, actions: Mapping[int, Action]) -> None:
@@ -85,14 +86,17 @@ class Pipeline:
                 steps.append(sent.seq)
 
     def _first_message(self, node: str, write: int) -> Recorded | None:
-        """The first message to the node that includes the write. A message's cause is the latest write in it."""
+        """Return the first message to the node that includes the write. A message's cause is the latest write in it."""
         sent = self._sent.get(node, [])
         later = (sent[i] for i in range(bisect_left(sent, write, key=_SEQ), len(sent)))
-        return next((one for one in later if one.event.complete or one.cause >= write), None)
+        return next((message for message in later if message.event.complete or message.cause >= write), None)
 
-    def _delivered(self, node: str, write: int, acted: int) -> Recorded | None:
-        """The message on which the agent acted. If it opened a new session in between, earlier messages were lost."""
+    def _delivered(self, node: str, write: int, action_seq: int) -> Recorded | None:
+        """Return the message that the agent acted on.
+
+        If it opened a new session since the write, earlier ones were lost.
+        """
         complete = self._complete.get(node, [])
-        last = bisect_left(complete, acted, key=_SEQ) - 1
+        last = bisect_left(complete, action_seq, key=_SEQ) - 1
         sent = complete[last] if last >= 0 and complete[last].seq > write else self._first_message(node, write)
-        return sent if sent is not None and sent.seq < acted else None
+        return sent if sent is not None and sent.seq < action_seq else None

@@ -1,8 +1,8 @@
-"""What a reverse proxy such as Traefik believes about the tasks of a service (docs/requests.md#behind-a-reverse-proxy).
+"""Models the list of tasks that a reverse proxy such as Traefik keeps (docs/requests.md#behind-a-reverse-proxy).
 
-Each container of the proxy asks the managers for the tasks that are RUNNING and meant to be: when it starts, and then
-periodically. Between two refreshes it sends to the tasks on its list, whatever has become of them. A refresh that gets
-no answer leaves the list as it is.
+Each container of the proxy asks the managers for the tasks whose observed and desired states are RUNNING: first when it
+starts, and then periodically. Between two refreshes it sends requests to the tasks on its list, even if they have
+stopped. If a refresh gets no answer, the list stays unchanged.
 """
 
 from __future__ import annotations
@@ -19,38 +19,40 @@ from .traffic import TableStep, Traffic
 
 
 class TaskLists:
-    """Of one proxy and one service. `leader`: who leads when."""
+    """The task lists that the containers of one proxy keep for one service."""
 
     def __init__(self, trace: Trace, traffic: Traffic, leader: StepFunction[str], event: ProxyListsTasks) -> None:
         self.traffic = traffic
+        # The leader's name over time.
         self.leader = leader
         self.refresh = event.refresh
         self.since = next(recorded.at for recorded in trace.of(ProxyListsTasks) if recorded.event == event)
-        self._changes: list[tuple[Micros, str, bool]] = []  # a task enters or leaves the managers' answer
+        self._changes: list[tuple[Micros, str, bool]] = []  # (time, task, whether the managers list it from then on)
         listed: set[str] = set()
         for recorded in trace.of(TaskChanged):
             e: TaskChanged = recorded.event
-            runs = e.service == event.service and e.action != "REMOVE" and e.now is e.desired is TaskState.RUNNING
-            if runs != (e.task in listed):
+            is_running = e.service == event.service and e.action != "REMOVE" and e.now is e.desired is TaskState.RUNNING
+            if is_running != (e.task in listed):
                 listed ^= {e.task}
-                self._changes.append((recorded.at, e.task, runs))
+                self._changes.append((recorded.at, e.task, is_running))
 
     def table(self, task: str) -> list[TableStep]:
-        """How the list of the proxy's container changed. Only the first refresh after a change can differ.
+        """Return the changes to the list that the proxy's task `task` keeps.
 
-        The list is taken to be current when the client starts, so that the first deployment loses no requests.
+        Only the first refresh after a change can give a new result, so the others are skipped. The list is assumed to
+        be current when the client starts, so that the first deployment loses no requests.
         """
         container = self.traffic.containers[task]
-        moments = {container.started, *self.leader.times, *self.traffic.link_changes(), *(c[0] for c in self._changes)}
-        rounds = {max(-(-(at - container.started) // self.refresh), 0) for at in moments}
+        times = {container.started, *self.leader.times, *self.traffic.link_changes(), *(c[0] for c in self._changes)}
+        rounds = {max(-(-(at - container.started) // self.refresh), 0) for at in times}
         periodic = (container.started + n * self.refresh for n in rounds)
         refreshes = sorted({max(self.since, container.started), *periodic})
         answered = [at for at in refreshes if at < container.ended and self._is_answered(container.node, at)]
-        done = [bisect_right(self._changes, at, key=lambda change: change[0]) for at in answered]
+        changes_seen = [bisect_right(self._changes, at, key=lambda change: change[0]) for at in answered]
         return [
-            TableStep(at, "learn" if runs else "drop", listed)
-            for at, (first, last) in zip(answered, pairwise([0, *done]), strict=True)
-            for _, listed, runs in self._changes[first:last]
+            TableStep(at, "learn" if is_running else "drop", listed_task)
+            for at, (first, last) in zip(answered, pairwise([0, *changes_seen]), strict=True)
+            for _, listed_task, is_running in self._changes[first:last]
         ]
 
     def _is_answered(self, node: str, at: Micros) -> bool:

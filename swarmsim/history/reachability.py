@@ -1,4 +1,4 @@
-"""Who can reach whom on which port, at any time of a run: a directed networkx graph, and the partitions in it.
+"""Computes which hosts can reach each other on a port at any time, as a directed networkx graph.
 
 An edge from `a` to `b` means that `a` can reach the port on `b`. The rules are those of `sim.network`:
 
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     import networkx
 
 CONTROL, GOSSIP = "2377", "7946"
-#: The ports that a partition can name, and what uses each. `7946` stands for both of its protocols.
+#: The ports that a partition can name, and their uses. `7946` covers both TCP and UDP.
 PORTS = {
     CONTROL: "Raft and heartbeats",
     GOSSIP: "gossip",
@@ -72,9 +72,10 @@ class Split(NamedTuple):
 
 
 class Reachability:
-    """`blocks`: the active partitions over time."""
+    """The connectivity between hosts over time."""
 
     def __init__(self, trace: Trace, nodes: Nodes) -> None:
+        # The active partitions over time.
         self.blocks = _read_blocks(trace)
         self.membership: StepFunction[Membership] = read_membership(trace)
         self._nodes = nodes
@@ -91,10 +92,11 @@ class Reachability:
         return self._nodes.by_name[name].on.at(at)
 
     def is_blocked(self, src: str, dst: str, at: Micros, port: str = CONTROL) -> bool:
-        """Does a partition keep `src` from reaching the port on `dst`? This does not ask whether the hosts are on."""
-        replies = port in (*_TCP, GOSSIP) and not self._only_raft
+        """Return whether a partition keeps `src` from reaching the port on `dst`, whether or not the hosts are on."""
+        needs_replies = port in (*_TCP, GOSSIP) and not self._only_raft
         return any(
-            (block.covers(port) and block.drops(src, dst)) or (replies and not block.port and block.drops(dst, src))
+            (block.covers(port) and block.drops(src, dst))
+            or (needs_replies and not block.port and block.drops(dst, src))
             for block in self.blocks.at(at)
         )
 
@@ -102,7 +104,7 @@ class Reachability:
         return [name for name, node in self._nodes.by_name.items() if node.since <= at]
 
     def graph(self, at: Micros, port: int | str = CONTROL, hosts: Iterable[str] | None = None) -> networkx.DiGraph[str]:
-        """The graph of all hosts, or of the given ones. A host that is off has no edges.
+        """Return the graph of all hosts, or of the given ones. A host that is off has no edges.
 
         Each graph node has the attributes `up`, and `role`: leader, candidate, follower, or "" for all other hosts.
         """
@@ -120,24 +122,24 @@ class Reachability:
         return graph
 
     def groups(self, hosts: Iterable[str], at: Micros) -> list[list[str]]:
-        """The hosts, grouped so that every active partition treats the members of a group alike."""
+        """Group the hosts so that the members of a group are on the same side of every active partition."""
         blocks = self.blocks.at(at)
-        found: dict[tuple[tuple[bool, bool], ...], list[str]] = {}
+        groups: dict[tuple[tuple[bool, bool], ...], list[str]] = {}
         for name in hosts:
-            found.setdefault(tuple((name in block.nodes, name in block.peers) for block in blocks), []).append(name)
-        return list(found.values())
+            groups.setdefault(tuple((name in block.nodes, name in block.peers) for block in blocks), []).append(name)
+        return list(groups.values())
 
     def changes(self) -> list[Micros]:
-        """The times at which `splits` can change."""
+        """Return the times at which the result of `splits` can change."""
         times = set(self.membership.times)
         for node in self._nodes.by_name.values():
             times.update(node.on.times, node.member.times, (node.since,))
         return sorted({at for at in times if self.blocks.at(at)} | set(self.blocks.times))
 
     def splits(self, at: Micros) -> list[Split]:
-        """One for each port that an active partition names. A partition of all ports counts as the control port."""
-        named = {block.port or CONTROL for block in self.blocks.at(at)}
-        return [self.split(at, port) for port in PORTS if port in named]
+        """Return a split for each port that an active partition names. A full partition counts as the control port."""
+        ports = {block.port or CONTROL for block in self.blocks.at(at)}
+        return [self.split(at, port) for port in PORTS if port in ports]
 
     def split(self, at: Micros, port: str = CONTROL) -> Split:
         up = [name for name in self.hosts(at) if self.is_up(name, at, port)]
@@ -146,9 +148,10 @@ class Reachability:
         return self._around_largest_group(up, at, port)
 
     def _around_quorum(self, up: Sequence[str], at: Micros) -> Split:
-        """Managers connect to each other in both directions. A worker only needs to reach one of them.
+        """Find the hosts that are cut off from the quorum.
 
-        One worker stands for its whole group, so that the cost does not grow with the square of the cluster's size.
+        Managers must connect in both directions, while a worker only needs to reach one manager. One worker represents
+        its whole group, so that the cost does not grow with the square of the cluster's size.
         """
         membership = self.membership.at(at)
         members = {*membership.members, *membership.outgoing}
@@ -165,7 +168,10 @@ class Reachability:
         return Split(CONTROL, cut_off, tuple(quorum), electable, _missing(raft, quorum), _one_way(graph, managers))
 
     def _around_largest_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
-        """Two hosts stand for each group: the second one shows whether the group's members reach each other."""
+        """Find the hosts that are cut off from the largest connected group.
+
+        Two hosts represent each group. The second one shows whether the group's members can reach each other.
+        """
         import networkx
 
         groups = self.groups(up, at)
@@ -177,9 +183,9 @@ class Reachability:
         ]
         parts.sort(key=len)
         largest = set(parts[-1] if parts else ())
-        firsts = [group[0] for group in groups]
-        missing = _missing(links, [name for name in firsts if name in largest])
-        return Split(port, tuple(name for name in up if name not in largest), (), (), missing, _one_way(graph, firsts))
+        heads = [group[0] for group in groups]
+        missing = _missing(links, [name for name in heads if name in largest])
+        return Split(port, tuple(name for name in up if name not in largest), (), (), missing, _one_way(graph, heads))
 
 
 def checked_port(port: int | str) -> str:
@@ -197,8 +203,8 @@ def _one_way(graph: networkx.DiGraph[str], names: Sequence[str]) -> tuple[tuple[
 
 
 def _read_blocks(trace: Trace) -> StepFunction[tuple[Block, ...]]:
-    """The trace has a fault's direction only in `detail`, whose text is part of the trace format."""
-    found: StepFunction[tuple[Block, ...]] = StepFunction(())
+    """Return the active partitions over time. Their direction is only in `detail`, a stable part of the format."""
+    blocks: StepFunction[tuple[Block, ...]] = StepFunction(())
     active: dict[int, Block] = {}  # by the seq of FaultStarted, which is the cause of the fault's other events
     for recorded in trace.of(ev.FaultStarted, ev.PortBlocked, ev.FaultEnded):
         e = recorded.event
@@ -209,5 +215,5 @@ def _read_blocks(trace: Trace) -> StepFunction[tuple[Block, ...]]:
         elif e.is_partition:
             inward, outward = not e.detail.endswith("out only"), not e.detail.endswith("in only")
             active[recorded.seq] = Block(recorded.seq, frozenset(e.nodes), frozenset(e.peers), inward, outward)
-        found.put(recorded.at, tuple(active.values()))
-    return found
+        blocks.put(recorded.at, tuple(active.values()))
+    return blocks

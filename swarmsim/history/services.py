@@ -1,9 +1,9 @@
-"""Services over time: what is wanted of them, what the store says, and how many of their tasks serve.
+"""Tracks each service over time: its desired replicas, its state in the store, and its number of serving tasks.
 
-A task serves while Docker sends it traffic: once its container runs and, with a health check, is healthy; until its own
-node takes it out of the load balancers, which is 2 s before the container is told to stop, or until it ends by itself.
-It does not serve while its container is failing: because it hangs, or because a service that it needs is not serving.
-Nor does it serve before its program accepts connections (`x-sim: {listen}`), with or without a health check.
+A task *serves* while Docker sends it traffic. That starts when its container runs and has passed its health check, if
+any. It ends when the container exits or when its own node removes it from the load balancers, 2 s before an orderly
+stop. A task does not serve while its container is failing, because it hangs or a service that it needs is not serving.
+It also does not serve before its program accepts connections (`x-sim: {listen}`).
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ Handler = Callable[[Recorded], None]
 
 
 class Level(NamedTuple):
-    """From `at` on so many tasks serve, and so many shall. `seq`: of the event that made it so."""
+    """The numbers of serving and desired replicas from `at` on. `seq` identifies the event that changed them."""
 
     at: Micros
     seq: int
@@ -44,7 +44,7 @@ class Level(NamedTuple):
 
 
 class Pending(NamedTuple):
-    """A task that was wanted and had no node, from `start` until `end` (None: to the end), with its error."""
+    """A period in which a task that should run had no node, with its error. `end` is None if it has not ended."""
 
     start: Micros
     end: Micros | None
@@ -52,7 +52,7 @@ class Pending(NamedTuple):
 
 
 class Served(NamedTuple):
-    """A time in which one task served. `until` None: to the end."""
+    """A period in which one task served. `until` is None if it has not ended."""
 
     service: str
     node: str
@@ -61,27 +61,27 @@ class Served(NamedTuple):
 
 
 class Service:
-    """One service by its name. If it is removed and created again, what is left of the one before is not its own."""
+    """The history of one service name. If the service is recreated, the tasks of its predecessor are not counted."""
 
     def __init__(self, name: str) -> None:
         self.name = name
         self.event: ServiceChanged | None = None  # the latest one
         self.events: list[Recorded] = []
-        self.stored: StepFunction[bool] = StepFunction(False)  # is it in the store, and so on docker's list?
+        self.stored: StepFunction[bool] = StepFunction(False)  # whether it is in the store, and thus listed by docker
         self.levels: list[Level] = []
         self.running: StepFunction[int] = StepFunction(0)  # containers
         self.serving: StepFunction[int] = StepFunction(0)  # tasks that get traffic
         self.wanted: StepFunction[int] = StepFunction(0)
-        self.listed: StepFunction[int] = StepFunction(0)  # RUNNING by the store: what `docker service ls` counts
-        self.started: list[Micros] = []  # when containers began to run
+        self.listed: StepFunction[int] = StepFunction(0)  # RUNNING in the store, as `docker service ls` counts
+        self.started: list[Micros] = []  # the start times of its containers
         self.update: StepFunction[UpdateState | None] = StepFunction(None)
         self.tasks_in: dict[TaskState, StepFunction[int]] = {}  # tasks in the store, by observed state
-        self.completed: StepFunction[int] = StepFunction(0)  # of a job: tasks of its present iteration
+        self.completed: StepFunction[int] = StepFunction(0)  # completed tasks of a job's current iteration
         self.tasks: set[str] = set()  # by id
-        self.former: set[str] = set()  # tasks of services that had its name before
-        self._slots: dict[str, int] = {}  # of a global service: task's name -> how many of that name are wanted
+        self.former: set[str] = set()  # tasks of removed services with the same name
+        self._slots: dict[str, int] = {}  # for a global service: task name -> number of tasks that should run
         self._pending: list[Pending] = []
-        self._waiting: dict[str, tuple[Micros, str]] = {}  # task -> since when it has no node, and its error
+        self._waiting: dict[str, tuple[Micros, str]] = {}  # task without a node -> (since, error)
 
     @property
     def mode(self) -> str:
@@ -96,34 +96,37 @@ class Service:
         return self.mode.endswith("job")
 
     def at(self, time: Micros) -> Level:
-        """The level after the whole microsecond."""
+        """Return the level at the end of the microsecond `time`."""
         i = bisect_right(self.levels, time, key=lambda level: level.at)
         return self.levels[i - 1] if i else Level(0, 0, 0, 0)
 
     def spec_at(self, seq: int) -> ServiceChanged | None:
-        """What the store held of the service at that event."""
+        """Return the stored version of the service as of the event `seq`."""
         i = bisect_right(self.events, seq, key=lambda recorded: recorded.seq)
         return self.events[i - 1].event if i else None
 
     def updating(self, seq: int) -> bool:
-        """Was an update of it, or a rollback, under way at that event?"""
+        """Return whether an update or rollback was in progress as of the event `seq`."""
         spec = self.spec_at(seq)
         return spec is not None and spec.update in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
     def pending(self, error: str = "") -> StepFunction[int]:
-        """Tasks that are wanted and have no node; with `error`, those whose status says so."""
+        """Return the number of tasks over time that should run, have no node, and have `error` in their status."""
         changes: dict[Micros, int] = {}
-        for start, end, said in (*self._pending, *(Pending(since, None, e) for since, e in self._waiting.values())):
-            if error in said:
+        for start, end, text in (
+            *self._pending,
+            *(Pending(since, None, e) for since, e in self._waiting.values()),
+        ):
+            if error in text:
                 changes[start] = changes.get(start, 0) + 1
                 if end is not None:
                     changes[end] = changes.get(end, 0) - 1
-        found = StepFunction(0)
+        count = StepFunction(0)
         for at in sorted(changes):
-            found.put(at, found.now + changes[at])
-        return found
+            count.put(at, count.now + changes[at])
+        return count
 
-    # -- what happens --
+    # -- event handlers --
     def changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         if e.action == "CREATE" and self.removed:
@@ -161,7 +164,7 @@ class Service:
         self._level(recorded)
 
     def task_changed(self, recorded: Recorded, before: TaskChanged | None) -> None:
-        """`before`: what the store held of the task until now."""
+        """Update the counts after a write to a task. `before` is the task's previous version in the store."""
         e: TaskChanged = recorded.event
         if e.task in self.former:
             return
@@ -198,46 +201,46 @@ class Service:
 
     def _wait(self, at: Micros, e: TaskChanged) -> None:
         pending = e.now < task_state.ASSIGNED and is_wanted(e)
-        known = self._waiting.get(e.task)
-        if known is not None and (not pending or known[1] != e.error):
+        waiting = self._waiting.get(e.task)
+        if waiting is not None and (not pending or waiting[1] != e.error):
             del self._waiting[e.task]
-            self._pending.append(Pending(known[0], at, known[1]))
-            known = None
-        if pending and known is None:
+            self._pending.append(Pending(waiting[0], at, waiting[1]))
+            waiting = None
+        if pending and waiting is None:
             self._waiting[e.task] = (at, e.error)
 
     def _level(self, recorded: Recorded) -> None:
-        """Keep the level, if this event changed it. A job wants no number of containers at any one time.
+        """Append a level if this event changed the serving or desired count. A job has a desired count of 0.
 
-        A global service that has had tasks wants at least one: it is down, not complete, when its last node is gone.
+        A global service that has had tasks needs at least one, so that it counts as down when its last node is gone.
         """
-        wanted = 0
+        desired = 0
         if self.event is not None and not self.removed and not self.is_job:
-            wanted = (len(self._slots) or int(bool(self.tasks))) if self.mode == "global" else self.event.replicas
-        level = Level(recorded.at, recorded.seq, self.serving.now, wanted)
+            desired = (len(self._slots) or int(bool(self.tasks))) if self.mode == "global" else self.event.replicas
+        level = Level(recorded.at, recorded.seq, self.serving.now, desired)
         if not self.levels or self.levels[-1][2:] != level[2:]:
             self.levels.append(level)
-            self.wanted.put(recorded.at, wanted)
+            self.wanted.put(recorded.at, desired)
 
 
 def is_wanted(e: TaskChanged | None) -> bool:
-    """Is the task in the store, and shall it go on?"""
+    """Return whether the task is in the store with a desired state before SHUTDOWN."""
     return e is not None and e.action != "REMOVE" and e.desired < task_state.SHUTDOWN
 
 
 class Services:
-    """All services by name, in the order of their creation."""
+    """The history of all services by name, in order of creation."""
 
     def __init__(self) -> None:
         self.by_name: dict[str, Service] = {}
         self.served: dict[str, list[Served]] = {}  # by task
-        self._unproven: dict[str, None] = {}  # tasks whose health check has not decided yet
-        self._shut_down: set[str] = set()  # tasks that shall stop, whether or not their container has started
+        self._unproven: dict[str, None] = {}  # tasks whose health check has no result yet
+        self._shut_down: set[str] = set()  # tasks that should stop, whether or not their container has started
         self._running: dict[str, ContainerStarted] = {}  # by task
         self._routed: set[str] = set()  # tasks that get traffic
-        self._failing: set[str] = set()  # tasks that get traffic in vain, or would
-        self._booting: dict[str, Micros] = {}  # tasks that accept no connections yet -> how long that takes
-        self._listens: list[tuple[Micros, int, Recorded]] = []  # a heap: when, and the start of the container
+        self._failing: set[str] = set()  # tasks whose containers fail any request that they get
+        self._booting: dict[str, Micros] = {}  # task that accepts no connections yet -> its boot time
+        self._listens: list[tuple[Micros, int, Recorded]] = []  # a heap of (listen time, seq, start event)
         self.handlers: dict[type, Handler] = {
             ServiceChanged: self._changed,
             ContainerBoots: self._boots,
@@ -261,7 +264,7 @@ class Services:
         self.get(recorded.event.service).changed(recorded)
 
     def advance(self, to: Micros) -> None:
-        """Let programs begin to listen when it is time. No event marks that, so their start counts as the cause."""
+        """Mark the programs that finish booting by `to` as listening. Their start event is used as the cause."""
         while self._listens and self._listens[0][0] <= to:
             at, _, started = heappop(self._listens)
             if self._booting.pop(started.event.task, None) is not None:
@@ -307,35 +310,35 @@ class Services:
             self._update(recorded)
 
     def _task(self, recorded: Recorded) -> None:
-        """A task that shall stop before it was healthy is not put into the load balancers, if its node knows that."""
+        """Remember tasks that should stop. Their nodes do not add them to the load balancers once they are healthy."""
         e: TaskChanged = recorded.event
         if e.desired >= task_state.SHUTDOWN:
             self._shut_down.add(e.task)
 
     def _learned(self, recorded: Recorded) -> None:
-        """A node that is cut off from the managers announces a task that they have already shut down."""
+        """Route a task that its own node announces. A partitioned node does so even if the task was shut down."""
         e: EndpointLearned = recorded.event
         if e.task not in self._routed and e.task in self._running and self._running[e.task].node == e.node:
             self._routed.add(e.task)
             self._update(recorded)
 
     def _dropped(self, recorded: Recorded) -> None:
-        """Other nodes' load balancers follow within moments, by gossip."""
+        """Stop routing a task when its own node drops it. The other nodes follow shortly afterwards, by gossip."""
         e: EndpointDropped = recorded.event
         if e.task in self._routed and self._running[e.task].node == e.node:
             self._routed.discard(e.task)
             self._update(recorded)
 
     def _update(self, recorded: Recorded) -> None:
-        """Record that the event's task has begun or ceased to serve, if it has."""
+        """Record that the event's task has started or stopped serving, if it has."""
         task = recorded.event.task
-        serves = task in self._routed and task not in self._failing and task not in self._booting
-        times = self.served.get(task)
-        if times and times[-1].until is None:
-            if not serves:
-                times[-1] = times[-1]._replace(until=recorded.at)
-                self.get(times[-1].service).serves(recorded, -1)
-        elif serves:
+        is_serving = task in self._routed and task not in self._failing and task not in self._booting
+        periods = self.served.get(task)
+        if periods and periods[-1].until is None:
+            if not is_serving:
+                periods[-1] = periods[-1]._replace(until=recorded.at)
+                self.get(periods[-1].service).serves(recorded, -1)
+        elif is_serving:
             started = self._running[task]
             self.served.setdefault(task, []).append(Served(started.service, started.node, recorded.at, None))
             self.get(started.service).serves(recorded, 1)

@@ -1,9 +1,9 @@
-"""When a service was short of serving tasks. `downtime` builds the outages that users see on this.
+"""Finds the periods in which a service was under-replicated. `downtime` derives the reported outages from them.
 
-A service is short while fewer of its tasks serve than it owes; `services` says when a task serves. It owes as many as
-are wanted; but while it is being created or scaled up, no more than it has had already, for nothing has been lost then.
-What it never reaches by the end of the run counts after all, from the moment at which that many were wanted. A job owes
-nothing at any one time.
+A service is under-replicated while fewer tasks serve (receive traffic) than are required. Normally the desired number
+is required. While a service is being created or scaled up, only the number that it has already reached is required,
+because nothing has been lost. Replicas that are still missing at the end of the run count as missing from the time they
+were first desired. A job never requires any running tasks.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from .services import Level, Service
 
 
 class Outage(NamedTuple):
-    """A time in which a service was short. `seq`: of the event that ended it; 0: it lasts to the end of the run.
-
-    `lowest` of `wanted` served when it was worst: of a service that was created or scaled up, once its start was over.
-    """
+    """A period in which a service was under-replicated."""
 
     since: Micros
     until: Micros
+    #: Of the event that ended the period; 0 if it lasts to the end of the run.
     seq: int
+    #: The lowest number of serving tasks, not counting the ramp-up after a create or scale.
     lowest: int
+    #: The desired number at the time of `lowest`.
     wanted: int
 
     @property
@@ -38,45 +38,45 @@ class Outage(NamedTuple):
 
 
 def outages(service: Service, end: Micros) -> list[Outage]:
-    """All times in which it was short, in order, in a run that ended at `end`."""
+    """Return the service's outages in order, for a run that ended at `end`."""
     return [] if service.is_job else outages_of_levels(service.levels, end)
 
 
 def outages_of_levels(levels: Sequence[Level], end: Micros) -> list[Outage]:
-    """The same for any series of levels."""
+    """Return the outages in a series of replica counts, in order."""
     levels = [level for level in whole_microseconds(levels) if level.at < end]
     if not levels:
         return []
-    found: list[Outage] = []
+    periods: list[Outage] = []
     since: Micros | None = None
-    for level, debt in owed(levels):
-        if level.serving < debt:
+    for level, required in owed(levels):
+        if level.serving < required:
             since = level.at if since is None else since
         elif since is not None:
-            found.append(_outage(levels, since, level.at, level.seq))
+            periods.append(_outage(levels, since, level.at, level.seq))
             since = None
     if levels[-1].serving < levels[-1].wanted:
-        since = _wanting_since(levels)  # what it never had counts as well, and the outages since then with it
-        found = [one for one in found if one.until <= since]
-        found.append(_outage(levels, since, end, 0))
-    return found
+        since = _wanting_since(levels)  # include replicas that never started, and absorb later outages
+        periods = [period for period in periods if period.until <= since]
+        periods.append(_outage(levels, since, end, 0))
+    return periods
 
 
 def owed(levels: Sequence[Level]) -> Iterator[tuple[Level, int]]:
-    """Each level with what the service owes then: what it has had already, at most what is wanted."""
-    had = 0
+    """Yield each level with its required replicas: the most that have served so far, capped at the desired number."""
+    required = 0
     for level in levels:
-        had = min(level.wanted, max(had, level.serving))
-        yield level, had
+        required = min(level.wanted, max(required, level.serving))
+        yield level, required
 
 
 def whole_microseconds(levels: Sequence[Level]) -> list[Level]:
-    """The last word of each microsecond."""
+    """Keep only the last level of each microsecond."""
     return [a for i, a in enumerate(levels) if i + 1 == len(levels) or levels[i + 1].at != a.at]
 
 
 def _wanting_since(levels: Sequence[Level]) -> Micros:
-    """Since when, without a break until the end, fewer have served than are wanted."""
+    """Return the start of the final, unbroken period in which fewer tasks served than were desired."""
     since = levels[0].at
     for before, level in pairwise(levels):
         if before.serving >= before.wanted:
@@ -85,7 +85,7 @@ def _wanting_since(levels: Sequence[Level]) -> Micros:
 
 
 def _outage(levels: Sequence[Level], since: Micros, until: Micros, seq: int) -> Outage:
-    """With the worst level in that time. Tasks that come up one by one are no outage: the last of them counts."""
+    """Build an outage with the worst level of the period. Of an initial ramp-up, only the last level is considered."""
     before = next((level.serving for level in reversed(levels) if level.at < since), 0)
     within = [level for level in levels if since <= level.at < until]
     start = 0

@@ -1,4 +1,4 @@
-"""Which stage did what: API, orchestrator, allocator, scheduler, dispatcher, and the agent that follows them.
+"""Attributes each event to the stage that caused it: API, orchestrator, allocator, scheduler, dispatcher or agent.
 
 The trace names the component that wrote a task. For services, nodes and other objects the writer is derived from the
 fields that changed, because each field has one owner in SwarmKit. A write that changes no recorded field and has no
@@ -33,7 +33,7 @@ class Stage(StrEnum):
 
 
 class Change(IntEnum):
-    """What a write changed."""
+    """The kind of change that a write to the store made."""
 
     CREATED = auto()
     DELETED = auto()
@@ -50,7 +50,7 @@ class Change(IntEnum):
 
 
 class Action(NamedTuple):
-    """`change` is None for events that are not writes to the store."""
+    """The stage that caused an event, and its change. `change` is None if the event is not a write to the store."""
 
     stage: Stage
     change: Change | None = None
@@ -90,14 +90,14 @@ _MANUAL_ROLLBACK = "manually requested rollback"
 
 
 def read_actions(trace: Trace) -> dict[int, Action]:
-    """The action behind each event that a stage caused, by seq."""
+    """Return the action behind each event that a stage caused, by seq."""
     reader = ActionReader(trace)
     reader.read(trace)
     return reader.found
 
 
 class ActionReader:
-    """Does what `read_actions` does, for a trace that is still growing."""
+    """An incremental version of `read_actions`, for a trace that is still growing."""
 
     def __init__(self, trace: Trace) -> None:
         self.found: dict[int, Action] = {}
@@ -106,17 +106,17 @@ class ActionReader:
         self._latest: dict[str, Any] = {}
 
     def read(self, events: Iterable[Recorded]) -> None:
-        """The next events of the trace."""
-        found, desired, latest = self.found, self._desired, self._latest
+        """Add the actions of the trace's next events to `actions`."""
+        actions, desired, latest = self.found, self._desired, self._latest
         for recorded in events:
             e = recorded.event
             if type(e) is ev.TaskChanged:
-                found[recorded.seq] = Action(_WRITERS[e.component], _task_change(e, desired.get(e.task)))
+                actions[recorded.seq] = Action(_WRITERS[e.component], _task_change(e, desired.get(e.task)))
                 desired[e.task] = e.desired
             elif type(e) in _FIXED:
-                found[recorded.seq] = _FIXED[type(e)]
+                actions[recorded.seq] = _FIXED[type(e)]
             elif type(e) in _OBJECTS:
-                found[recorded.seq] = _object_action(self._trace, recorded, latest.get(e.id))
+                actions[recorded.seq] = _object_action(self._trace, recorded, latest.get(e.id))
                 latest[e.id] = e
 
 

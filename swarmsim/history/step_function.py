@@ -1,4 +1,4 @@
-"""A value over time: what was so at a moment, and from when until when."""
+"""Represents a value that changes at discrete points in simulated time."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ T = TypeVar("T")
 
 
 class StepFunction(Generic[T]):
-    """A value from 0 s on. It changes at most once in a microsecond: the last change in it counts."""
+    """A piecewise constant value from 0 s on. Of several changes in one microsecond, only the last is kept."""
 
     __slots__ = ("times", "values")
 
@@ -21,7 +21,7 @@ class StepFunction(Generic[T]):
         self.values: list[T] = [start]
 
     def put(self, at: Micros, value: T) -> None:
-        """The value is this from `at` on."""
+        """Set the value from `at` on."""
         values = self.values
         if self.times[-1] == at:
             values[-1] = value
@@ -36,11 +36,11 @@ class StepFunction(Generic[T]):
         return self.values[-1]
 
     def at(self, time: Micros) -> T:
-        """The value after the whole microsecond `time`."""
+        """Return the value at the end of the microsecond `time`."""
         return self.values[max(0, bisect_right(self.times, time) - 1)]
 
     def spans(self, start: Micros, end: Micros) -> Iterator[tuple[Micros, Micros, T]]:
-        """(from, until, value) of every stretch in [start, end): clipped, in order."""
+        """Yield (since, until, value) for each period of constant value, in order and clipped to [start, end)."""
         i = max(0, bisect_right(self.times, start) - 1)
         while i < len(self.times) and start < end:
             until = min(self.times[i + 1] if i + 1 < len(self.times) else end, end)
@@ -53,12 +53,12 @@ class StepFunction(Generic[T]):
 def together(
     start: Micros, end: Micros, *functions: StepFunction[Any]
 ) -> Iterator[tuple[Micros, Micros, tuple[Any, ...]]]:
-    """(from, until, the value of each) of every stretch in [start, end) in which none of them changes."""
+    """Yield (since, until, values) for each period in [start, end) in which none of the functions changes."""
     times = sorted({start, *(at for f in functions for at in f.times if start < at < end)})
-    places = [0] * len(functions)
+    indexes = [0] * len(functions)
     for at, until in zip(times, [*times[1:], end], strict=True):
         for i, f in enumerate(functions):
-            while places[i] + 1 < len(f.times) and f.times[places[i] + 1] <= at:
-                places[i] += 1
+            while indexes[i] + 1 < len(f.times) and f.times[indexes[i] + 1] <= at:
+                indexes[i] += 1
         if at < until:
-            yield at, until, tuple(f.values[place] for f, place in zip(functions, places, strict=True))
+            yield at, until, tuple(f.values[index] for f, index in zip(functions, indexes, strict=True))

@@ -1,4 +1,4 @@
-"""Tasks: all that the store has held of each, and on which node its container really runs."""
+"""Tracks every stored version of each task, and the node on which its container actually runs."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ from .step_function import StepFunction
 
 
 class Task:
-    """All that the store has held of one task, oldest first; `container`: the node on which it really runs, or ""."""
+    """The history of one task."""
 
     __slots__ = ("container", "events")
 
     def __init__(self) -> None:
+        # Its `TaskChanged` events, oldest first.
         self.events: list[Recorded] = []
         self.container: StepFunction[str] = StepFunction("")
 
@@ -32,7 +33,7 @@ class Task:
 
     @property
     def since(self) -> Micros:
-        """When its status was last written: `docker service ps` counts from there."""
+        """The time at which its status last changed. `docker service ps` counts from this time."""
         at, status = self.events[0].at, None
         for recorded in self.events:
             e: TaskChanged = recorded.event
@@ -41,20 +42,20 @@ class Task:
         return at
 
     def at(self, time: Micros) -> TaskChanged | None:
-        """What the store held at that time, if it held it."""
+        """Return the task's version in the store at `time`, or None if it was not in the store."""
         i = bisect_right(self.events, time, key=lambda recorded: recorded.at)
-        found: TaskChanged | None = self.events[i - 1].event if i else None
-        return None if found is None or found.action == "REMOVE" else found
+        version: TaskChanged | None = self.events[i - 1].event if i else None
+        return None if version is None or version.action == "REMOVE" else version
 
 
 class Tasks:
-    """All tasks by id. `services` is told of each change, with what the store held before."""
+    """The history of all tasks by id. Each change is also passed to `services`, with the task's previous version."""
 
     def __init__(self, services: Services) -> None:
         self.by_id: dict[str, Task] = {}
-        self.containers: dict[str, str] = {}  # task -> node, of those that run after the last event
-        self.unallocated: dict[str, str] = {}  # task -> why it stayed NEW, as told last
-        self.restarts: dict[str, RestartScheduled] = {}  # by the task that replaces another
+        self.containers: dict[str, str] = {}  # task -> node, for the containers that are running now
+        self.unallocated: dict[str, str] = {}  # task -> the latest reason why it stayed NEW
+        self.restarts: dict[str, RestartScheduled] = {}  # by the id of the replacement task
         self._services = services
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             TaskChanged: self._changed,

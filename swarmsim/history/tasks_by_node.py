@@ -1,7 +1,7 @@
-"""What the tasks of each node are doing over time, the store's word and the world's told apart.
+"""Counts the tasks on each node over time by activity, comparing their state in the store with their containers.
 
-A task counts as running while its container really runs and, with a health check, has become healthy; where the store
-still says RUNNING and the container is gone, it is a `STALE` one. What has ended counts no more.
+A task counts as running while its container runs and has passed its health check, if it has one. A task that is RUNNING
+in the store but has no container is `STALE`. Tasks that have ended are not counted.
 """
 
 from __future__ import annotations
@@ -17,37 +17,35 @@ from .step_function import StepFunction
 
 
 class Doing(IntEnum):
-    """What a task is doing."""
-
     RUNNING = 0
-    STALE = 1  # it runs by the store alone
-    STOPPING = 2  # it runs and is no longer wanted
+    STALE = 1  # RUNNING in the store, but its container is gone
+    STOPPING = 2  # its container runs, but the task should stop
     STARTING = 3
-    WAITING = 4  # no node has it yet
+    WAITING = 4  # not yet assigned to a node
 
 
-Counts = tuple[int, ...]  # one for each of Doing
+Counts = tuple[int, ...]  # indexed by `TaskActivity`
 NONE: Counts = (0,) * len(Doing)
-NOWHERE = ""  # the place of tasks that have no node
+NOWHERE = ""  # the key for tasks that have no node
 
 
 class NodeTasks:
-    """The tasks of one node: how many do what, and when some ended by themselves."""
+    """The number of tasks on one node by activity, and the times at which tasks failed or completed."""
 
     def __init__(self) -> None:
         self.counts: StepFunction[Counts] = StepFunction(NONE)
         self.failed: list[Micros] = []
         self.completed: list[Micros] = []
 
-    def add(self, at: Micros, doing: Doing, change: int) -> None:
+    def add(self, at: Micros, activity: Doing, change: int) -> None:
         counts = list(self.counts.now)
-        counts[doing] += change
-        assert counts[doing] >= 0, f"{counts[doing]} tasks are {doing.name} at {at}"
+        counts[activity] += change
+        assert counts[activity] >= 0, f"{counts[activity]} tasks are {activity.name} at {at}"
         self.counts.put(at, tuple(counts))
 
 
 def tasks_by_node(trace: Trace) -> dict[str, NodeTasks]:
-    """For each node that ever had a task; those without a node under `NOWHERE`."""
+    """Return the task counts of each node that ever had a task. Unassigned tasks are under the key `NO_NODE`."""
     reader = _Reader()
     for recorded in trace.of(TaskChanged, ContainerHealthChanged, ContainerStarted, ContainerExited):
         if type(recorded.event) is TaskChanged:
@@ -65,13 +63,13 @@ class _Reader:
         self._tasks: dict[str, TaskChanged] = {}
         self._containers: dict[str, str] = {}  # task -> the node on which its container runs
         self._unproven: dict[str, None] = {}  # tasks whose health check has not succeeded yet
-        self._places: dict[str, tuple[str, Doing]] = {}  # task -> where it counts, and as what
+        self._places: dict[str, tuple[str, Doing]] = {}  # task -> the node and activity it is counted under
 
     def _node(self, name: str) -> NodeTasks:
-        known = self.nodes.get(name)
-        if known is None:
-            known = self.nodes[name] = NodeTasks()
-        return known
+        node_tasks = self.nodes.get(name)
+        if node_tasks is None:
+            node_tasks = self.nodes[name] = NodeTasks()
+        return node_tasks
 
     def task(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
@@ -115,18 +113,18 @@ class _Reader:
 
 
 def place(task: TaskChanged | None, container: str | None, unproven: bool = False) -> tuple[str, Doing] | None:
-    """The node, and what the task is doing there; None: it has ended, and nothing of it runs.
+    """Return the task's node and activity, or None if it has ended and has no container.
 
-    `task`: what the store holds; `container`: the node on which its container runs; `unproven`: it has a health check
-    that has not succeeded yet.
+    `task` is its latest version in the store, and `container` is the node on which its container runs.
+    `awaiting_health` is true if it has a health check that has not succeeded yet.
     """
-    wanted = is_wanted(task)
+    should_continue = is_wanted(task)
     if container is not None:
-        return container, Doing.STOPPING if not wanted else Doing.STARTING if unproven else Doing.RUNNING
+        return container, Doing.STOPPING if not should_continue else Doing.STARTING if unproven else Doing.RUNNING
     if task is None or task.action == "REMOVE":
         return None
     if task.now is task_state.RUNNING:
         return task.node, Doing.STALE
-    if not wanted or task.now > task_state.RUNNING:
+    if not should_continue or task.now > task_state.RUNNING:
         return None
     return (NOWHERE, Doing.WAITING) if task.now < task_state.ASSIGNED else (task.node, Doing.STARTING)

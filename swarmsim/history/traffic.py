@@ -1,4 +1,4 @@
-"""What decides how a request fares: load balancers' tables, containers, hosts and links, as the trace tells of them."""
+"""Reads the state that determines a request's result from the trace: load balancers, containers, hosts and links."""
 
 from __future__ import annotations
 
@@ -30,18 +30,18 @@ from ..trace.recorder import Recorded, Trace
 
 NEVER: Micros = 1 << 62
 SIGKILLED = 137
-#: What data between containers of two nodes goes to, by whether their network is encrypted.
+#: The port or protocol of traffic between containers on different nodes, by whether their network is encrypted.
 CARRIERS = {False: "4789", True: "esp"}
 
 
 class Fate(StrEnum):
-    """What a client sees."""
+    """The result of a request, as the client sees it."""
 
     SERVED = "served"
-    REFUSED = "refused"  # nobody listens there
+    REFUSED = "refused"  # nothing listens on the port
     CUT = "cut"  # the connection was reset before the answer came
     TIMED_OUT = "timed out"  # nothing came back
-    FAILED = "failed"  # the container took it and could not serve it
+    FAILED = "failed"  # the container accepted the request but could not serve it
 
 
 SERVED, REFUSED, CUT, TIMED_OUT, FAILED = Fate
@@ -49,19 +49,20 @@ SERVED, REFUSED, CUT, TIMED_OUT, FAILED = Fate
 
 @dataclass
 class Container:
-    """Of one task. `listens`: from when on its program accepts connections."""
+    """The lifetime of one task's container."""
 
     node: str
     started: Micros
+    #: When its program starts to accept connections.
     listens: Micros
     ended: Micros = NEVER
-    failing: list[Micros] = field(default_factory=list)  # when it began to fail, when it recovered, and so on
-    killed: bool = False  # it was told to stop, and killed at the end of its grace period
+    failing: list[Micros] = field(default_factory=list)  # alternating times of failure and recovery
+    killed: bool = False  # killed at the end of its stop grace period
 
 
 @dataclass
 class Ways:
-    """The ways between two sides, from `since` until `until`."""
+    """The links between `nodes` and `peers`, from `since` until `until`."""
 
     since: Micros
     until: Micros = NEVER
@@ -74,20 +75,21 @@ class Ways:
 
 @dataclass
 class Closed(Ways):
-    """A host that is off, or ways that are closed."""
+    """A period in which links are blocked, or in which a host is off."""
 
-    port: str = ""  # closed are only the ways to this port
+    port: str = ""  # if set, only traffic to this port is blocked
 
 
 @dataclass
 class Tapped(Ways):
-    """Somebody reads all that takes these ways. `seq`: of the event that says so."""
+    """A period in which an eavesdropper reads all traffic on the links."""
 
+    #: Of the event that started the fault.
     seq: int = 0
 
 
 class TableStep(NamedTuple):
-    """A node's load balancer learns of a task, drops it, or is cleared."""
+    """A change to a node's load balancer table: it learns a task, drops a task, or is cleared."""
 
     at: Micros
     change: str
@@ -95,20 +97,20 @@ class TableStep(NamedTuple):
 
 
 class Traffic:
-    """Read from the trace once, for all clients."""
+    """The state of load balancers, containers, hosts and links over time. It is read once and shared by all clients."""
 
     def __init__(self, trace: Trace) -> None:
         self.containers: dict[str, Container] = {}  # by task
         self.tasks: dict[str, list[str]] = {}  # service -> its tasks whose containers ran
-        self._ingress = ""  # the network's id
-        self._networks: dict[str, dict[str, None]] = {}  # service -> those on which its tasks take traffic
-        self._tables: dict[str, list[Recorded]] = {}  # node -> what changed its load balancer
+        self._ingress = ""  # the ingress network's id
+        self._networks: dict[str, dict[str, None]] = {}  # service -> networks on which its tasks take traffic
+        self._tables: dict[str, list[Recorded]] = {}  # node -> the events that changed its load balancer
         self._off: dict[str, list[Closed]] = {}  # hosts without power
         self._stopped: dict[str, list[Closed]] = {}  # hosts whose engine was shut down
-        self._cuts: dict[str, list[Closed]] = {}  # links, by entry
+        self._cuts: dict[str, list[Closed]] = {}  # blocked links, by timeline entry
         self._taps: dict[str, list[Tapped]] = {}  # by entry
         self._boots: dict[str, Micros] = {}
-        self._failing: dict[str, list[Micros]] = {}  # by task; it may begin just before the container starts
+        self._failing: dict[str, list[Micros]] = {}  # by task; may begin just before the container starts
         handlers: dict[type, Callable[[Recorded], None]] = {
             ObjectChanged: self._object,
             EndpointLearned: self._endpoint,
@@ -128,7 +130,7 @@ class Traffic:
         for recorded in trace.of(*handlers):
             handlers[type(recorded.event)](recorded)
 
-    # -- what happened --
+    # -- event handlers --
     def _object(self, recorded: Recorded) -> None:
         e: ObjectChanged = recorded.event
         if e.kind == "network" and e.name == "ingress":
@@ -162,7 +164,7 @@ class Traffic:
         container.ended, container.killed = recorded.at, e.why == "stopped" and e.code == SIGKILLED
 
     def _crashed(self, recorded: Recorded) -> None:
-        """What an engine that was killed has told the kernel stays in force until the next one starts."""
+        """Record that a host went down. If only the engine was killed, its kernel rules stay until it restarts."""
         e: HostCrashed = recorded.event
         if e.how == "power":
             self._off.setdefault(e.node, []).append(Closed(recorded.at))
@@ -176,7 +178,7 @@ class Traffic:
             closed.until = min(closed.until, recorded.at)
 
     def _fault(self, recorded: Recorded) -> None:
-        """An answer needs both directions, so it does not matter which of them is closed."""
+        """Record a partition or a tap. A request needs both directions, so a partition's direction is ignored."""
         e: FaultStarted = recorded.event
         if e.is_partition:
             closed = Closed(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
@@ -190,106 +192,114 @@ class Traffic:
 
     def _fault_ended(self, recorded: Recorded) -> None:
         entry = recorded.event.entry
-        for ways in (*self._cuts.get(entry, ())[-1:], *self._taps.get(entry, ())[-1:]):
-            ways.until = recorded.at
+        for period in (*self._cuts.get(entry, ())[-1:], *self._taps.get(entry, ())[-1:]):
+            period.until = recorded.at
 
-    # -- what a node knows --
+    # -- load balancer tables --
     def table(self, node: str, client: ClientStarted) -> list[TableStep]:
-        """How what the node knows of the service changed."""
+        """Return the changes to the node's table of tasks for the client's service."""
         if client.host_mode:
             return self._on_host(node, client.service)
-        network, found = self._network(client), []
+        network, steps = self._network(client), []
         for at, e in ((recorded.at, recorded.event) for recorded in self._tables.get(node, ())):
             if type(e) is not EndpointLearned and type(e) is not EndpointDropped:
-                found.append(TableStep(at, "clear"))
+                steps.append(TableStep(at, "clear"))
             elif e.network == network and service_of(e.name) == client.service:
-                found.append(TableStep(at, "learn" if type(e) is EndpointLearned else "drop", e.task))
-        return found
+                steps.append(TableStep(at, "learn" if type(e) is EndpointLearned else "drop", e.task))
+        return steps
 
     def _on_host(self, node: str, service: str) -> list[TableStep]:
-        """A port in host mode leads to the container on that node, and to no other."""
-        found = []
+        """Return the table for a port in host mode, which leads only to the container on the same node."""
+        steps = []
         for task in self.tasks.get(service, ()):
             container = self.containers[task]
             if container.node == node:
-                found += [TableStep(container.started, "learn", task), TableStep(container.ended, "drop", task)]
-        return sorted(found)
+                steps += [TableStep(container.started, "learn", task), TableStep(container.ended, "drop", task)]
+        return sorted(steps)
 
     def _network(self, client: ClientStarted) -> str:
-        """A published port is on the ingress network, a service's name on one that both services have."""
+        """Return the network that requests use: ingress for a published port, or else one that both services use."""
         if not client.source:
             return self._ingress
-        there = self._networks.get(client.service, {})
-        return next((n for n in self._networks.get(client.source, {}) if n in there and n != self._ingress), "")
+        shared = self._networks.get(client.service, {})
+        return next((n for n in self._networks.get(client.source, {}) if n in shared and n != self._ingress), "")
 
-    # -- how a request fares --
+    # -- results of requests --
     def is_off(self, node: str, at: Micros) -> bool:
         return any(closed.since <= at < closed.until for closed in self._off.get(node, ()))
 
     def has_failed(self, node: str, at: Micros) -> bool:
-        """Is the node off, shut down or partitioned by itself, so that a load balancer in front would skip it?"""
-        alone = (one for found in self._cuts.values() for one in found if not one.port and one.nodes == {node})
+        """Return whether the node is off, shut down or isolated, so that an external load balancer would skip it."""
+        isolations = (cut for cuts in self._cuts.values() for cut in cuts if not cut.port and cut.nodes == {node})
         periods = (
             *self._off.get(node, ()),
             *self._stopped.get(node, ()),
-            *(one for one in alone if len(one.peers) > 1),
+            *(cut for cut in isolations if len(cut.peers) > 1),
         )
         return any(closed.since <= at < closed.until for closed in periods)
 
     def fate(self, node: str, task: str, sent: Micros, client: ClientStarted) -> Fate:
-        """Of a request that the node passed on to that task: what comes first, the answer or something else."""
-        container, answered = self.containers[task], sent + client.takes
-        silent = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
-        if silent <= sent:
+        """Return the result of a request that `node` forwarded to `task`. A failure counts if it comes first."""
+        container, answered_at = self.containers[task], sent + client.takes
+        unreachable_at = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
+        if unreachable_at <= sent:
             return TIMED_OUT
         if not container.listens <= sent < container.ended:
             return REFUSED
-        if answered < min(silent, container.ended):
+        if answered_at < min(unreachable_at, container.ended):
             return FAILED if bisect_right(container.failing, sent) % 2 else SERVED
-        return CUT if container.ended < silent else TIMED_OUT
+        return CUT if container.ended < unreachable_at else TIMED_OUT
 
     def taps(self, node: str, task: str, sent: Micros, client: ClientStarted) -> list[Tapped]:
-        """Who reads something of that request or its answer, on their way between two nodes.
+        """Return the taps that see part of the request or its answer between two nodes.
 
-        Nothing is said to a program that nobody reaches, or that does not listen.
+        No data is sent to a program that is unreachable or not listening.
         """
         container = self.containers[task]
-        found = [one for taps in self._taps.values() for one in taps if one.between(node, container.node)]
-        if not found or node == container.node or not container.listens <= sent < container.ended:
+        matching = [tap for taps in self._taps.values() for tap in taps if tap.between(node, container.node)]
+        if not matching or node == container.node or not container.listens <= sent < container.ended:
             return []
-        silent = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
-        over = min(sent + client.takes, container.ended, silent)
-        return [one for one in found if max(sent, one.since) < one.until and one.since <= over] if sent < silent else []
+        unreachable_at = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
+        end = min(sent + client.takes, container.ended, unreachable_at)
+        return (
+            [tap for tap in matching if max(sent, tap.since) < tap.until and tap.since <= end]
+            if sent < unreachable_at
+            else []
+        )
 
-    def _silent_from(self, a: str, b: str, sent: Micros, carrier: str) -> Micros:
-        """When one of the two is off, or the way between them closed, next; or since when it is."""
-        closed = [one for name in {a: 0, b: 0} for one in self._off.get(name, ())]
+    def _silent_from(self, a: str, b: str, sent: Micros, port: str) -> Micros:
+        """Return the start of the current or next period in which either host is off or their link is blocked."""
+        closed = [period for name in {a: 0, b: 0} for period in self._off.get(name, ())]
         if a != b:
-            cuts = (one for found in self._cuts.values() for one in found if one.port in ("", carrier))
-            closed += [one for one in cuts if one.between(a, b)]
-        return min((one.since for one in closed if sent < one.until), default=NEVER)
+            cuts = (period for periods in self._cuts.values() for period in periods if period.port in ("", port))
+            closed += [period for period in cuts if period.between(a, b)]
+        return min((period.since for period in closed if sent < period.until), default=NEVER)
 
     def reaches_manager(self, node: str, manager: str, at: Micros) -> bool:
         return at < self._silent_from(node, manager, at, "2377")
 
     def link_changes(self) -> list[Micros]:
-        """When a host went off or came back, and when a partition began or ended."""
-        closed = (one for found in (*self._off.values(), *self._cuts.values()) for one in found)
-        return [at for one in closed for at in (one.since, one.until) if at != NEVER]
+        """Return the times at which a host went off or came back, or a partition began or ended."""
+        closed = (period for periods in (*self._off.values(), *self._cuts.values()) for period in periods)
+        return [at for period in closed for at in (period.since, period.until) if at != NEVER]
 
     def changes(self, client: ClientStarted) -> set[Micros]:
-        """All moments at which `fate` may become another for requests to the service.
+        """Return all times at which the result of `request_result` may change for requests to the client's service.
 
-        What happens hits the requests that are under way, too.
+        Each change also affects the requests in flight, so its time minus the duration of a request is included.
         """
         containers = [self.containers[task] for task in self.tasks.get(client.service, ())]
-        every: list[list[Closed] | list[Tapped]] = [*self._off.values(), *self._cuts.values(), *self._taps.values()]
-        ways = [one for found in every for one in found]
+        tables: list[list[Closed] | list[Tapped]] = [
+            *self._off.values(),
+            *self._cuts.values(),
+            *self._taps.values(),
+        ]
+        all_periods = [period for periods in tables for period in periods]
         times = [at for container in containers for at in (container.listens, container.ended, *container.failing)]
-        times += [at for one in ways for at in (one.since, one.until)]
+        times += [at for period in all_periods for at in (period.since, period.until)]
         return {*times, *(at - client.takes for at in times)}
 
 
 def service_of(name: str) -> str:
-    """`web` of `web.3`: services have no dot in their names."""
+    """Return the service of a task name: `web` for `web.3`. Service names contain no dot."""
     return name.split(".", 1)[0]

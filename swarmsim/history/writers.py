@@ -1,8 +1,8 @@
-"""Two containers of one service that could write to the same volume at the same time, which can destroy a database.
+"""Finds containers of one service that could write to the same volume concurrently, which can corrupt a database.
 
 A local volume or a host path is the same storage only on the same node. A shared volume (NFS, a volume plugin) is the
-same everywhere; it counts only for a service that is meant to have one writer on it, because replicas that all mount
-it are written for that.
+same everywhere, but is checked only if the service should have a single writer on it. Replicas that all mount one
+shared volume are assumed to be designed for that.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 class TwoWriters(NamedTuple):
-    """From `since` until `until`, the containers of two tasks had `source` mounted for writing."""
+    """A period in which the containers of two tasks both had `source` mounted for writing."""
 
     service: str
     source: str
@@ -36,11 +36,11 @@ class TwoWriters(NamedTuple):
 
 
 def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoWriters]:
-    """All such overlaps, in order. `specs` has the shared volumes of the services; the trace has the local ones."""
+    """Return all overlaps in order. Shared volumes are read from `specs`, and local ones from the trace."""
     local: dict[str, tuple[str, ...]] = {}
     writing: dict[tuple[str, ...], dict[str, ContainerStarted]] = {}  # storage -> the running containers, by task
     storages: dict[str, list[tuple[str, ...]]] = {}
-    found: list[TwoWriters] = []
+    overlaps: list[TwoWriters] = []
     still_open: dict[str, list[int]] = {}  # task -> indexes of its overlaps
     for recorded in history.trace.of(DataMounted, ContainerStarted, ContainerExited):
         e = recorded.event
@@ -51,22 +51,22 @@ def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoW
             for storage in storages[e.task]:
                 others = writing.setdefault(storage, {})
                 if others:
-                    other = next((one for one in others.values() if one.name == e.name), next(iter(others.values())))
+                    other = next((w for w in others.values() if w.name == e.name), next(iter(others.values())))
                     for task in (other.task, e.task):
-                        still_open.setdefault(task, []).append(len(found))
+                        still_open.setdefault(task, []).append(len(overlaps))
                     pair = (other.name, e.name), (other.node, e.node)
-                    found.append(TwoWriters(e.service, storage[1], *pair, recorded.at, history.end, recorded.seq))
+                    overlaps.append(TwoWriters(e.service, storage[1], *pair, recorded.at, history.end, recorded.seq))
                 others[e.task] = e
         else:
             for storage in storages.pop(e.task, ()):
                 del writing[storage][e.task]
             for i in still_open.pop(e.task, ()):
-                found[i] = found[i]._replace(until=min(found[i].until, recorded.at))
-    return [one for one in found if one.length]
+                overlaps[i] = overlaps[i]._replace(until=min(overlaps[i].until, recorded.at))
+    return [overlap for overlap in overlaps if overlap.length]
 
 
 def _storages(e: ContainerStarted, local: tuple[str, ...], spec: ServiceSpec | None) -> Iterator[tuple[str, ...]]:
-    """What identifies each piece of storage that the container writes to: service, source, node and slot."""
+    """Yield a key (service, source, node, slot) for each volume or path that the container writes to."""
     for source in dict.fromkeys(local):
         if "{{.Task.ID}}" not in source.replace(" ", ""):
             yield e.service, source, e.node, e.name if "{{" in source else ""
