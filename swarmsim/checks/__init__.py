@@ -1,29 +1,30 @@
-"""Checks: was it right? One file for each, judged from the trace alone; PASS, FAIL or UNKNOWN, with what was seen.
+"""Judges a run from its trace alone. Each check and expectation gets a verdict: PASS, FAIL or UNKNOWN.
 
-    verdicts = judge(scenario, trace)             # all checks and all expectations of a scenario that was run
-    verdicts = verdicts_of(trace, expectations)   # the same for `Expectation`s made by hand
-    for v in verdicts: print(v.state, v.name, v.seen, v.line, v.details)
+    verdicts = judge(scenario, trace)             # all checks and expectations of a scenario's run
+    verdicts = verdicts_of(trace, expectations)   # the same without a scenario, for `Expectation` objects
 
-    watch = ConvergenceWatch()                    # as a run goes on
-    watch.feed(recorded); watch.converged; watch.problems()
-    bound = Bound()                               # likewise: `handlers`, then .total, .parts(), .quiet, .last
+    watch = ConvergenceWatch()                    # follows a live run
+    watch.on_event(recorded); watch.converged; watch.problems()
 
-A check is a *listener*: `handlers` maps a class of events to a method, so the trace is walked once for all of them and
-each event costs a dictionary look-up; `verdict(end)` says in the end what it came to. Expectations are evaluated over
-the run's `History`, where everything that they can be about is a value over time.
+A *check* is a built-in property that runs must have. It is a listener whose `handlers` map event classes to methods, so
+one pass over the trace serves all checks. After the last event, `verdict(end)` returns its result. An *expectation* is
+a property that a scenario adds. It is evaluated on the run's `History`.
 
-    verdict           the words: Verdict, State, Expectation, Entry
-    violation         what is wrong, as data; `slots` and `problems`: what *convergence* tracks and reports
-    raft_safety task_transitions timeline convergence   the checks that always run (docs/checks.md)
-    secrets_stay nothing_in_clear   those that run where there is a secret, or somebody who listens
-    applications      runs where a container fails its requests, runs out of memory, or crashes after an update
-    bound leadership  the bound of convergence, part by part; who leads, as *convergence* reads it
-    expectations binding    evaluating expectations; from a scenario's words to them
-    properties        the table of what an expectation can ask; `levels`, `counters` and `restored` judge its kinds
-    related           which timeline entries may end the period of an expectation
+Read `verdict` first, then `task_transitions`, which is a small check.
 
-`violates: CHECK` turns that check's FAIL into PASS. `convergence: 90s` and `convergence: waived` change that check's
-demand instead of adding a verdict of their own.
+    verdict, violation, outcome       the results, as plain data
+    raft_safety, task_transitions     checks that always run (docs/checks.md)
+    timeline, convergence             likewise
+    secrets_stay, nothing_in_clear    checks for runs with a secret, and with an eavesdropper
+    applications                      a check for runs in which a container fails, runs out of memory or crashes
+    slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
+    bound, limits                     the time allowed for convergence
+    binding, expectations             resolving a scenario's expectations, and evaluating them
+    properties                        the table of properties; `levels`, `counters` and `restored` judge them
+    related                           the timeline entries that may end an expectation's period
+
+`violates: CHECK` turns that check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure the
+convergence check instead of adding a verdict.
 """
 
 from __future__ import annotations
@@ -48,7 +49,7 @@ from .timeline import Timeline
 from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, Entry, Expectation, State, Verdict, listen
 from .violation import Violation, violation
 
-#: The checks that always run, in the order in which reports name them.
+#: All checks, in the order in which reports list them.
 CHECKS: tuple[type[Any], ...] = (
     Convergence,
     RaftSafety,
@@ -63,27 +64,27 @@ CHECKS: tuple[type[Any], ...] = (
 def judge(
     scenario: ScenarioLike, trace: Trace, history: History | None = None, limits: Limits = SWARMKIT
 ) -> list[Verdict]:
-    """Everything that a scenario's run must satisfy: its expectations in file order, then the checks."""
+    """Return the verdicts on a scenario's run: its expectations in file order, then the checks."""
     history = History(trace) if history is None else history
     binding = Binding(scenario, history)
-    found = _verdicts(binding.expectations(), binding.entries(), history, limits)
-    if getattr(scenario, "by_invariants", False):  # these judge the swarm, which is not to blame for an application
-        return [verdict for verdict in found if verdict.name != Applications.name]
-    return found
+    verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits)
+    if getattr(scenario, "by_invariants", False):  # an application's failure is not the swarm's fault
+        return [verdict for verdict in verdicts if verdict.name != Applications.name]
+    return verdicts
 
 
 def verdicts_of(trace: Trace, expectations: Sequence[Expectation] = (), entries: Sequence[Entry] = ()) -> list[Verdict]:
-    """The same, of expectations whose moments and names are resolved."""
+    """Return the verdicts on a trace, given expectations whose times and names are already resolved."""
     return _verdicts(expectations, entries, History(trace))
 
 
 def walk(trace: Iterable[Recorded], listeners: list[Any]) -> int:
-    """Tell all listeners of all events, in order; returns the time of the last event, the end of the run."""
-    hears = listen(listeners)
-    nobody: tuple[Callable[[Recorded], None], ...] = ()
+    """Pass every event to the listeners in order, and return the time of the last event."""
+    handlers = listen(listeners)
+    no_handlers: tuple[Callable[[Recorded], None], ...] = ()
     end = 0
     for recorded in trace:
-        for handler in hears.get(type(recorded.event), nobody):
+        for handler in handlers.get(type(recorded.event), no_handlers):
             handler(recorded)
         end = recorded.at
     return end
@@ -92,39 +93,47 @@ def walk(trace: Iterable[Recorded], listeners: list[Any]) -> int:
 def _verdicts(
     expectations: Sequence[Expectation], entries: Sequence[Entry], history: History, limits: Limits = SWARMKIT
 ) -> list[Verdict]:
-    needs = {Convergence: (None, limits), Timeline: (entries,), NothingInClear: (history,), Applications: (entries,)}
-    checks = [check(*needs.get(check, ())) for check in CHECKS]
+    arguments = {
+        Convergence: (None, limits),
+        Timeline: (entries,),
+        NothingInClear: (history,),
+        Applications: (entries,),
+    }
+    checks = [check(*arguments.get(check, ())) for check in CHECKS]
     convergence = next(check for check in checks if isinstance(check, Convergence))
     convergence.wanted = next((e for e in expectations if e.subject == "convergence"), None)
     end = walk(history.trace, checks)
     if convergence.wanted is not None and convergence.wanted.bound is not None:
         convergence.time_each_service(history)
-    found = [check.verdict(end) for check in checks]
-    by_name = dict(zip((check.name for check in checks), found, strict=True))
-    out = []
+    results = [check.verdict(end) for check in checks]
+    by_name = dict(zip((check.name for check in checks), results, strict=True))
+    verdicts = []
     for e in expectations:
         if e.subject == "violates":
             verdict = by_name[str(e.wanted)]
-            out.append(replace(_violates(e, verdict), violates=verdict.name))
-            found = [_excused(v) if v is verdict else v for v in found]
+            verdicts.append(replace(_violates(e, verdict), violates=verdict.name))
+            results = [_excused(v) if v is verdict else v for v in results]
         elif e.subject != "convergence":
-            out.append(evaluate(e, history, end))
-    return [*out, *(v for v, check in zip(found, checks, strict=True) if getattr(check, "concerned", True))]
+            verdicts.append(evaluate(e, history, end))
+    return [
+        *verdicts,
+        *(v for v, check in zip(results, checks, strict=True) if getattr(check, "concerned", True)),
+    ]
 
 
 def _violates(e: Expectation, verdict: Verdict) -> Verdict:
-    """A check that must FAIL, which then counts as PASS."""
+    """Judge a `violates` expectation, which passes if the named check failed."""
     if verdict.state is FAIL:
         return Verdict(e.text, PASS, verdict.seen, e.line)
     if verdict.state is PASS:
-        held = "it was not violated" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
-        found = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=held)
-        return Verdict(e.text, FAIL, held, e.line, violations=(found,))
+        message = "it was not violated" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
+        problem = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=message)
+        return Verdict(e.text, FAIL, message, e.line, violations=(problem,))
     return Verdict(e.text, UNKNOWN, verdict.seen, e.line)
 
 
 def _excused(verdict: Verdict) -> Verdict:
-    """What was seen first stands in the verdict of `violates`."""
+    """Turn an expected FAIL into PASS. Its first violation is reported by the `violates` verdict instead."""
     if verdict.state is not FAIL:
         return verdict
     more = "; further violations:" if verdict.broken and verdict.details else ""

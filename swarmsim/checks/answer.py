@@ -1,4 +1,4 @@
-"""The interface between `expectations.evaluate` and the kinds of property in `properties.PROPERTIES`."""
+"""Defines the interface between `expectations.evaluate` and the kinds of property in `properties.PROPERTIES`."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ class Answer(NamedTuple):
     """The result of judging one expectation."""
 
     state: State
-    #: What was seen, as the report prints it.
+    #: A description of what was observed, as the report prints it.
     seen: str
-    #: With FAIL: the time from which the failure was certain.
+    #: For FAIL: the time from which the failure was certain.
     failed_at: Micros = 0
-    #: With FAIL: tells different failures of one expectation apart when a scenario is minimized.
+    #: For FAIL: distinguishes different failures of one expectation when a scenario is minimized.
     variant: str = ""
-    #: With PASS: nothing happened that could have made the expectation fail.
+    #: For PASS: true if nothing happened that could have made the expectation fail.
     undisturbed: bool = False
 
 
 class Property(ABC):
-    """Something that an expectation can ask about its subject."""
+    """A property of a service, a node or the leader that an expectation can test."""
 
     #: A counter counts events in a period. It has no value at one time, so `within` and `when` do not apply to it.
     is_counter = False

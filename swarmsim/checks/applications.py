@@ -1,7 +1,7 @@
-"""*applications*: at the end of the run, the programs in the containers work (docs/checks.md#applications).
+"""The check *applications*: the programs in the containers work at the end of the run (docs/checks.md#applications).
 
-The swarm can be exactly as its spec says while a service is useless: a container hangs and nothing checks its health, a
-restart policy has run out while a database was away, or a new version crashes after its update was declared complete.
+A service can be unusable even though the swarm matches its spec. For example, a container without a health check hangs,
+a restart policy gives up while a database is down, or a new version crashes after its update has completed.
 """
 
 from __future__ import annotations
@@ -33,9 +33,9 @@ _PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 class FailingContainers:
-    """The containers that run and fail their requests. The runner waits for them, too.
+    """A listener that tracks the running containers that fail their requests. The runner also waits for these.
 
-    A container that the managers have given up, such as one behind a partition, does not count.
+    A container whose task the managers have shut down, such as one behind a partition, does not count.
     """
 
     def __init__(self) -> None:
@@ -63,7 +63,10 @@ class FailingContainers:
 
 
 class Release:
-    """A version whose containers exit by themselves, after one that kept running or deployed through the API."""
+    """A version of a service whose containers exit on their own, which may be a crash.
+
+    A version is tracked if it replaces one that kept running, or if the service was created through the Engine API.
+    """
 
     def __init__(self, event: ServiceChanged) -> None:
         self.event = event
@@ -80,9 +83,9 @@ class Release:
 
     @property
     def is_judged(self) -> bool:
-        """Not while an update is in progress, or is paused after an exit and so reports the crash itself.
+        """False while an update is in progress, or is paused after an exit and so already reports the crash.
 
-        Any later change of the service, even of its scale, erases the update's status. That excuses nothing.
+        Any later change to the service, even scaling it, erases the update's status. The release is then judged again.
         """
         e = self.event
         if e.mode == "replicated" and not e.replicas:
@@ -102,12 +105,12 @@ class Applications:
         self._deployed: set[str] = set()  # services that a client of the Engine API has created
         self._failing = FailingContainers()
         self._bound = Bound()
-        self._troubles: dict[str, Recorded] = {}  # by task: the event that says what went wrong
-        self._given_up: dict[str, Recorded] = {}  # by the name of a slot
-        self._replacing: dict[str, Recorded] = {}  # by a new task that has not started: its predecessor's trouble
+        self._troubles: dict[str, Recorded] = {}  # by task: the event that describes its failure
+        self._given_up: dict[str, Recorded] = {}  # slot name -> the refusal to restart its task
+        self._replacing: dict[str, Recorded] = {}  # unstarted replacement task -> its predecessor's failure
         self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
         self._troubled = False
-        self._steady: set[str] = set()  # services that were created to keep running
+        self._steady: set[str] = set()  # services that have had a version meant to keep running
         self._releases: dict[str, Release] = {}  # the current one, by service
         self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
         self._release_of: dict[str, Release] = {}  # by task
@@ -133,9 +136,10 @@ class Applications:
 
     @property
     def concerned(self) -> bool:
+        """True if this check applies to the run. Otherwise its verdict is left out."""
         return self._troubled or bool(self._crashing() or self._untried())
 
-    # -- what happens --
+    # -- event handlers --
     def _trouble(self, recorded: Recorded) -> None:
         self._troubled = True
         self._troubles[recorded.event.task] = recorded
@@ -147,7 +151,7 @@ class Applications:
     def _recovered(self, recorded: Recorded) -> None:
         e: ContainerRecovered = recorded.event
         self._troubles.pop(e.task, None)
-        # The managers may have given the task up meanwhile for another reason, such as a partition.
+        # The managers may have shut the task down in the meantime for another reason, such as a partition.
         if e.name in self._given_up and self._given_up[e.name].event.task == e.task:
             del self._given_up[e.name]
 
@@ -156,9 +160,9 @@ class Applications:
             self._given_up[recorded.event.name] = recorded
 
     def _replaced(self, recorded: Recorded) -> None:
-        trouble = self._troubles.get(recorded.event.task)
-        if trouble is not None and type(trouble.event) is not PullDenied:  # convergence reports rejected tasks
-            self._replacing[recorded.event.replacement] = trouble
+        failure = self._troubles.get(recorded.event.task)
+        if failure is not None and type(failure.event) is not PullDenied:  # convergence reports rejected tasks
+            self._replacing[recorded.event.replacement] = failure
 
     def _sent(self, recorded: Recorded) -> None:
         if recorded.event.verb == "create" and recorded.event.entry in self._requests:
@@ -206,23 +210,23 @@ class Applications:
 
     # -- the verdict --
     def _crashing(self) -> list[Release]:
-        return [one for one in self._releases.values() if one.is_judged and one.crashes]
+        return [release for release in self._releases.values() if release.is_judged and release.crashes]
 
     def _untried(self) -> list[Release]:
-        return [one for one in self._releases.values() if one.is_judged and one.started and not one.exits]
+        return [r for r in self._releases.values() if r.is_judged and r.started and not r.exits]
 
     def verdict(self, end: Micros) -> Verdict:
         certain = [*map(self._not_restarted, self._given_up.values()), *map(_crashes, self._crashing())]
         failing = [*map(_still_failing, self._failing.by_task.values()), *map(_restarting, self._replacing.values())]
-        found = [*certain, *failing]
-        if found:
-            first, *more = (one.message for one in found[:MAX_REASONS])
-            more += [f"and {len(found) - MAX_REASONS} more"] * (len(found) > MAX_REASONS)
+        problems = [*certain, *failing]
+        if problems:
+            first, *more = (problem.message for problem in problems[:MAX_REASONS])
+            more += [f"and {len(problems) - MAX_REASONS} more"] * (len(problems) > MAX_REASONS)
             if not certain and end < self._bound.last + self._bound.total:
                 early = f"the run ended before the convergence bound of {seconds(self._bound.total)}: {first}"
                 return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)
-            broken = (Broken(found[0].at or end, found[0].cause, self.name, first),)
-            return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(found))
+            broken = (Broken(problems[0].at or end, problems[0].cause, self.name, first),)
+            return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(problems))
         for release in self._untried():
             after = format_duration(release.event.run_time)
             text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
@@ -231,27 +235,27 @@ class Applications:
 
     def _not_restarted(self, recorded: Recorded) -> Violation:
         e: RestartRefused = recorded.event
-        trouble = self._troubles[e.task].event
+        failure = self._troubles[e.task].event
         template = "{name} {why}, and is not restarted: {reason}"
-        about = {"name": e.name, "why": _what_happened(trouble), "reason": e.reason}
+        facts = {"name": e.name, "why": _what_happened(failure), "reason": e.reason}
         return violation(
-            "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **about
+            "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **facts
         )
 
 
-def _what_happened(trouble: ContainerFailing | OutOfMemory | PullDenied) -> str:
-    if isinstance(trouble, PullDenied):
-        return f"could not pull its image ({trouble.why})"
-    if isinstance(trouble, OutOfMemory):
+def _what_happened(failure: ContainerFailing | OutOfMemory | PullDenied) -> str:
+    if isinstance(failure, PullDenied):
+        return f"could not pull its image ({failure.why})"
+    if isinstance(failure, OutOfMemory):
         return "ran out of memory"
-    return f"failed while {trouble.needs} was not serving" if trouble.needs else "hung"
+    return f"failed while {failure.needs} was not serving" if failure.needs else "hung"
 
 
 def _restarting(recorded: Recorded) -> Violation:
     e = recorded.event
-    about = {"name": e.name, "why": _what_happened(e)}
+    facts = {"name": e.name, "why": _what_happened(e)}
     template = "{name} {why}, and its replacement is not running yet"
-    return violation("container-restarting", template, service=e.service, at=recorded.at, cause=recorded.seq, **about)
+    return violation("container-restarting", template, service=e.service, at=recorded.at, cause=recorded.seq, **facts)
 
 
 def _still_failing(recorded: Recorded) -> Violation:
@@ -267,7 +271,7 @@ def _still_failing(recorded: Recorded) -> Violation:
 
 def _crashes(release: Release) -> Violation:
     e, first = release.event, release.crashes[0]
-    ran = first.at - release.started[first.event.task]
+    run_time = first.at - release.started[first.event.task]
     why = "its update_config tolerates failures"
     if e.update in _PAUSED:
         why = "its update was paused by another failure"
@@ -275,14 +279,14 @@ def _crashes(release: Release) -> Violation:
         why = "a rollback returned to this version"
     elif release.is_first:
         why = "there is no earlier version"
-    elif ran > e.monitor:
+    elif run_time > e.monitor:
         why = f"an update watches each task only for `monitor` ({format_duration(e.monitor)})"
     elif e.update is None:
         why = "the service was changed again, and no update is watching its tasks"
     times = "once" if len(release.crashes) == 1 else f"{len(release.crashes)} times"
     template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
-    about = {"times": times, "ran": seconds(ran), "why": why}
-    return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **about)
+    facts = {"times": times, "ran": seconds(run_time), "why": why}
+    return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **facts)
 
 
 __all__ = ["Applications", "FailingContainers"]

@@ -1,7 +1,8 @@
-"""From a scenario's words to what the evaluators take: moments become microseconds, selectors become names.
+"""Resolves a scenario's expectations against a run: anchors become microseconds, and selectors become node names.
 
-An entry began when its fault started or its step was sent. The scenario is known by its shape alone (`ScenarioLike`),
-because checks stand below the language.
+An anchor such as `crash` or `crash.end` names the start or end of a timeline entry. An entry starts when its fault
+starts or its step is sent. The scenario's types are described by protocols such as `ScenarioLike`, because this package
+must not import the `scenario` package.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ class MomentLike(Protocol):
 
 
 class ExpectedLike(Protocol):
-    """`scenario.schema.Expectation`."""
+    """The fields of `scenario.schema.Expectation`."""
 
     line: int
     text: str
@@ -51,7 +52,7 @@ class ExpectedLike(Protocol):
 
 
 class ScenarioLike(Protocol):
-    """`scenario.loader.Scenario`: what it expects, its entries, and which entry an anchor means."""
+    """The parts of `scenario.loader.Scenario` that checks need: its expectations, its timeline and its anchors."""
 
     @property
     def expect(self) -> Sequence[Any]: ...
@@ -62,7 +63,7 @@ class ScenarioLike(Protocol):
 
 
 class Binding:
-    """Finds names and moments in the history; `expectations` and `entries` are for after the run."""
+    """A resolver of a scenario's names and times. Call `expectations` and `entries` only after the run."""
 
     def __init__(self, scenario: ScenarioLike, history: History) -> None:
         self.scenario = scenario
@@ -74,82 +75,82 @@ class Binding:
         return [Entry(e.label, e.line, getattr(e.what, "refused", None) or "", e.verb == "api") for e in timeline]
 
     def expectations(self) -> list[Expectation]:
-        return [replace(self._bind(words), batches=self._batches(words)) for words in self.scenario.expect]
+        return [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
 
-    def _batches(self, words: ExpectedLike) -> tuple[tuple[str, Expectation], ...]:
-        """Bind the expectation once for each batch. A node that some batches hit is left out of the others."""
-        every = [(moment.entry, self._bind(words, moment)) for moment in words.batches]
-        if words.subject != "node":
-            return tuple(every)
-        hit_by_any = {name for label, _ in every for name in self.happened.hit.get(label, ())}
+    def _batches(self, source: ExpectedLike) -> tuple[tuple[str, Expectation], ...]:
+        """Bind the expectation once per batch. A node that only other batches affected is left out of a batch."""
+        bound = [(anchor.entry, self._bind(source, anchor)) for anchor in source.batches]
+        if source.subject != "node":
+            return tuple(bound)
+        all_affected = {name for label, _ in bound for name in self.happened.hit.get(label, ())}
         batches = []
-        for label, e in every:
-            skipped = hit_by_any.difference(self.happened.hit.get(label, ()))
+        for label, e in bound:
+            skipped = all_affected.difference(self.happened.hit.get(label, ()))
             names = tuple(name for name in e.names if name not in skipped)
             if names or e.missing:
                 batches.append((label, replace(e, names=names)))
         return tuple(batches)
 
-    def _bind(self, words: ExpectedLike, batch: MomentLike | None = None) -> Expectation:
-        """`batch` takes the place of `after`, also in a `.target` that names the same entry."""
+    def _bind(self, source: ExpectedLike, batch: MomentLike | None = None) -> Expectation:
+        """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
         missing: list[str] = []
-        renamed = {} if batch is None else {words.batches[0].entry: batch.entry}
-        names = self._names(words, missing, renamed)
-        after, from_, until = (self._moment(m, missing) for m in (batch or words.after, words.from_, words.until))
-        wanted: Counts | str | None = words.counts if words.counts is not None else words.state or words.check
+        renamed = {} if batch is None else {source.batches[0].entry: batch.entry}
+        names = self._names(source, missing, renamed)
+        after, from_, until = (self._moment(m, missing) for m in (batch or source.after, source.from_, source.until))
+        expected: Counts | str | None = source.counts if source.counts is not None else source.state or source.check
         return Expectation(
-            words.subject,
+            source.subject,
             names,
-            words.aspect,
-            wanted,
-            words.text,
-            words.line,
-            words.within,
+            source.aspect,
+            expected,
+            source.text,
+            source.line,
+            source.within,
             after,
             from_ or 0,
             until,
-            words.after is None and words.from_ is None and words.until is None,
-            words.error,
-            words.bound,
-            words.waived,
+            source.after is None and source.from_ is None and source.until is None,
+            source.error,
+            source.bound,
+            source.waived,
             missing[0] if missing else "",
-            state=words.state,
-            nothing_happens=words.nothing_happens,
-            must_last=words.must_last,
-            restored_within=words.restored_within,
+            state=source.state,
+            nothing_happens=source.nothing_happens,
+            must_last=source.must_last,
+            restored_within=source.restored_within,
         )
 
-    def condition(self, words: Any) -> Expectation:
-        """What a trigger waits for, with the names that can be found by now."""
-        return self._bind(words)
+    def condition(self, source: Any) -> Expectation:
+        """Bind a trigger's condition, using the names that can be resolved so far."""
+        return self._bind(source)
 
-    def _moment(self, moment: MomentLike | None, missing: list[str]) -> Micros | None:
-        if moment is None:
+    def _moment(self, point: MomentLike | None, missing: list[str]) -> Micros | None:
+        if point is None:
             return None
         at: Micros | None = 0
-        if moment.entry is not None:
-            label = self.scenario.moments.find(moment.entry).label
-            at = (self.happened.ended if moment.at_end else self.happened.began).get(label)
+        if point.entry is not None:
+            label = self.scenario.moments.find(point.entry).label
+            at = (self.happened.ended if point.at_end else self.happened.began).get(label)
             if at is None:
-                missing.append(self._never(label, moment))
-        elif moment.anchor is not None:
+                missing.append(self._never(label, point))
+        elif point.anchor is not None:
             at = self.happened.steady_at
             if at is None:
                 missing.append("`steady` was never reached")
-        return None if at is None else at + moment.low
+        return None if at is None else at + point.low
 
-    def _never(self, label: str, moment: MomentLike) -> str:
-        if moment.at_end and label not in self.happened.not_fired:
+    def _never(self, label: str, point: MomentLike) -> str:
+        if point.at_end and label not in self.happened.not_fired:
             return f"`{label}` did not end before the run did"
         return self._did_not_fire(label)
 
-    def _names(self, words: ExpectedLike, missing: list[str], renamed: Mapping[Any, Any]) -> tuple[str, ...]:
-        if words.target is None:
+    def _names(self, source: ExpectedLike, missing: list[str], renamed: Mapping[Any, Any]) -> tuple[str, ...]:
+        if source.target is None:
             return ()
-        if isinstance(words.target, str):
-            return (self._service(words.target) if words.subject == "service" else words.target,)
+        if isinstance(source.target, str):
+            return (self._service(source.target) if source.subject == "service" else source.target,)
         names: dict[str, None] = {}
-        for part in _flat(words.target):
+        for part in _flat(source.target):
             entry = getattr(part, "entry", None)
             if entry is None:
                 names.update(dict.fromkeys(part.names))
@@ -163,12 +164,12 @@ class Binding:
         return tuple(names)
 
     def _service(self, name: str) -> str:
-        """`web` stands for `shop_web`, if the user's command has created that."""
+        """Resolve a short name such as `web` to `shop_web`, if the user's command has created that service."""
         if getattr(self.scenario, "command", None) is None or name in self.scenario.services:  # type: ignore[attr-defined]
             return name
         names = self.history.services.by_name
-        found = [full for full in names if full.endswith(f"_{name}")]
-        return found[0] if len(found) == 1 and name not in names else name
+        matches = [full for full in names if full.endswith(f"_{name}")]
+        return matches[0] if len(matches) == 1 and name not in names else name
 
     def _did_not_fire(self, label: str) -> str:
         reason = self.happened.not_fired.get(label)

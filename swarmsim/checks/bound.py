@@ -1,7 +1,8 @@
-"""The bound of *convergence*, part by part, and the quiet time (docs/checks.md, docs/scenarios.md#time).
+"""Computes the convergence bound and the quiet time (docs/checks.md, docs/scenarios.md#time).
 
-The sum of the parts that the run's disturbances touched. A disturbance is an entry that begins or ends: a fault's
-beginning and end, a step's sending and answer.
+The *bound* is the time that the swarm may take to converge after the last disturbance. It is the sum of the parts that
+apply to the run, such as the time to detect a failed node. The *quiet time* is how long the swarm must then stay
+converged. A *disturbance* is the start or end of a fault, or the sending of a step or its answer.
 """
 
 from __future__ import annotations
@@ -40,28 +41,29 @@ REGISTRATION: Micros = 30 * SECOND
 MAX_STOPPING: Micros = 60 * SECOND
 ALWAYS: Micros = 10 * SECOND
 QUIET: Micros = 1 * SECOND
-#: ca/renewer.go: the pauses between a node's requests for another certificate double up to that.
+#: The backoff between a node's requests for a new certificate doubles up to this limit (ca/renewer.go).
 MAX_RENEWAL: Micros = 3_600 * SECOND
 
 
 class Bound:
-    """Hears disturbances and services. `parts()`: the bound so far; `quiet`: the quiet time; `last` disturbance."""
+    """A listener that computes the bound (`total`, `parts()`) and the quiet time (`quiet`) from the events so far."""
 
     def __init__(self, limits: Limits = SWARMKIT) -> None:
         self.limits = limits
         self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
-        self._own_grace: Micros = 0  # and the longest grace
-        self._restarted: set[str] = set()  # services
+        self._own_grace: Micros = 0  # the longest heartbeat timeout that a component has chosen
+        self._restarted: set[str] = set()  # services that had a task restarted
+        # The time of the last disturbance.
         self.last: Micros = 0
-        self.disturbed = False  # by an entry, not only by what is created at 0s
+        self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
         self.manager = self.node = self.stopping = self.fault = self.roles = False
-        self._longest: Micros = 0  # of the faults that ended
+        self._longest: Micros = 0  # the longest duration of a fault of nodes or links
         self._engine_start: Micros = 0  # the longest so far
-        self._reconnected: Micros = 0  # when the last connection between managers that backs off is tried again
+        self._reconnected: Micros = 0  # when the last backoff between two managers ends
         self.updated: dict[str, None] = {}
         self.services: dict[str, ServiceChanged] = {}
         self.nodes = 0
-        self._has_agents = False  # a Raft-only cluster has no node objects, and nobody to detect or register
+        self._has_agents = False  # a Raft-only cluster has no agents to detect or register
         self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
         self._reactions: dict[str, Micros] = {}  # by needed service ("": a hang): the longest time to exit or be killed
         self.heartbeat: Micros = 5 * SECOND
@@ -89,7 +91,7 @@ class Bound:
             **({HeartbeatExpired: self._expired} if limits.grace is not None else {}),
         }
 
-    # -- what happens --
+    # -- event handlers --
     def _ready(self, recorded: Recorded) -> None:
         e: SwarmReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
@@ -98,14 +100,14 @@ class Bound:
         self._has_agents = bool(e.workers)
 
     def _hosts_ready(self, recorded: Recorded) -> None:
-        """Any of them may become a manager."""
+        """Treat every host as a manager, because any of them may become one."""
         e: HostsReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
         self._managers, self.nodes = frozenset(e.hosts), len(e.hosts)
         self._has_agents = True
 
     def _cluster(self, recorded: Recorded) -> None:
-        """Nodes that have not heard of a shorter period yet keep to the longer one."""
+        """Keep the longest heartbeat period, because a node uses the old period until it receives the new one."""
         self.heartbeat = max(self.heartbeat, recorded.event.heartbeat_period)
 
     def _service(self, recorded: Recorded) -> None:
@@ -146,13 +148,13 @@ class Bound:
         self.fault = True
         self.stopping = self.stopping or e.stops
         if e.tasks:
-            return  # it hits containers, not nodes or links
+            return  # it affects containers, not nodes or links
         self._longest = max(self._longest, e.duration or 0)
         self.node = True
         self.manager = self.manager or not self._managers.isdisjoint((*e.nodes, *e.peers))
 
     def _host_crashed(self, recorded: Recorded) -> None:
-        """Containers that outlive their engine are stopped before it takes part again."""
+        """Allow time to stop containers that outlive their engine, which must happen before the node rejoins."""
         self.stopping = self.stopping or recorded.event.how != "power"
 
     def _engine_starting(self, recorded: Recorded) -> None:
@@ -164,22 +166,22 @@ class Bound:
     def _step_sent(self, recorded: Recorded) -> None:
         self._disturbance(recorded)
         e: StepSent = recorded.event
-        if e.entry:  # what is deployed at 0s stops nothing
+        if e.entry:  # the deployment at 0s stops no tasks
             self.stopping = self.stopping or e.stops
         if e.updates:
             self.updated[e.target] = None
 
     def _node_left(self, recorded: Recorded) -> None:
-        """As if it had gone off."""
+        """Treat a node that leaves like one that was turned off."""
         self.fault = self.node = True
         self.manager = self.manager or recorded.event.node in self._managers
 
     def _forced(self, recorded: Recorded) -> None:
-        """All nodes have to find the new leader."""
+        """Allow time for all nodes to find the new leader."""
         self.node = self.manager = True
 
     def _client_said(self, recorded: Recorded) -> None:
-        """A deploy updates the services that are there already."""
+        """Record the existing services that a stack deploy updates."""
         if recorded.event.kind == "service" and recorded.event.text.startswith("Updating"):
             self.updated[recorded.event.name] = None
 
@@ -190,73 +192,76 @@ class Bound:
 
     @property
     def quiet(self) -> Micros:
-        """How long convergence must be kept: after a fault one detection time and half a second, else a second."""
+        """The time for which convergence must last: the detection time plus 0.5 s after a fault, otherwise 1 s."""
         if not self.fault:
             return QUIET
         return self.detection + MARGIN
 
     def parts(self) -> list[tuple[str, Micros]]:
-        """(name, microseconds) of every part that counts, in the order in which docs/checks.md has them."""
+        """Return (name, microseconds) for every part that applies, in the order of docs/checks.md."""
         services = self.services.values()
-        out: list[tuple[str, Micros]] = []
+        parts: list[tuple[str, Micros]] = []
         if self._engine_start:
-            out.append(("engine start", self._engine_start))
+            parts.append(("engine start", self._engine_start))
         backoff = self._reconnected - self.last - self._engine_start
         if backoff > 0:
-            out.append(("reconnection", backoff))
+            parts.append(("reconnection", backoff))
         if self.manager:
-            out.append(("leader", 12 * self.election_tick * SECOND))
+            parts.append(("leader", 12 * self.election_tick * SECOND))
         if self.node and (self._has_agents or self.services):
-            out += [("detection", self.detection), ("registration", REGISTRATION)]
-        if self.roles and self._longest:  # who was cut off for long asks rarely
-            out.append(("role", min(2 * self._longest, MAX_RENEWAL)))
+            parts += [("detection", self.detection), ("registration", REGISTRATION)]
+        if self.roles and self._longest:  # a node that was cut off for long has a long backoff
+            parts.append(("role", min(2 * self._longest, MAX_RENEWAL)))
         if self.stopping:
             grace = max((s.stop_grace for s in services), default=0)
-            out.append(("stopping", _stopping(grace)))
+            parts.append(("stopping", _stopping(grace)))
         update = max((self._update(self.services[name]) for name in self.updated if name in self.services), default=0)
         if update:
-            out.append(("update", update))
+            parts.append(("update", update))
         jobs = max((_run(service) for service in services if service.mode.endswith("job")), default=0)
         if jobs:
-            out.append(("jobs", jobs))
+            parts.append(("jobs", jobs))
         if self._reactions:
-            out.append(("applications", self._applications()))
-        out.append(("restart delay", max([self._own_delay, *map(self._restart_delay, services)])))
-        out.append(("pull and start", max((s.start_time for s in services), default=0)))
-        return [*out, ("always", ALWAYS)]
+            parts.append(("applications", self._applications()))
+        parts.append(("restart delay", max([self._own_delay, *map(self._restart_delay, services)])))
+        parts.append(("pull and start", max((s.start_time for s in services), default=0)))
+        return [*parts, ("always", ALWAYS)]
 
     def _restart_delay(self, service: ServiceChanged) -> Micros:
-        """A long delay counts only once a task may be waiting for it, or a daily cleanup would prolong every run."""
+        """Return the service's restart delay. A long delay counts only once a task may be waiting for it.
+
+        Otherwise a service such as a daily cleanup would prolong every run.
+        """
         may_wait = service.service in self.updated or service.service in self._restarted
         return service.restart_delay if may_wait or service.restart_delay <= LONGEST_WAIT else 0
 
     def _applications(self) -> Micros:
-        """In the worst case the needed services form one chain, and each link is replaced once more."""
-        replace = max(
+        """Return the worst case, in which the dependencies form one chain and each service is replaced once more."""
+        replace_time = max(
             (_stopping(s.stop_grace) + s.restart_delay + s.start_time for s in self.services.values()), default=0
         )
-        return sum(self._boots.get(needed, 0) + within + replace for needed, within in self._reactions.items())
+        return sum(self._boots.get(needed, 0) + within + replace_time for needed, within in self._reactions.items())
 
     def _update(self, service: ServiceChanged) -> Micros:
-        """Batches × (delay + monitor + stopping and starting one task)."""
+        """Return batches × (delay + monitor + the time to stop and start one task)."""
         tasks = self.nodes if service.mode.startswith("global") else service.replicas
         batches = -(-tasks // service.parallelism) if service.parallelism else 1
-        one = _stopping(service.stop_grace) + service.start_time
+        per_task = _stopping(service.stop_grace) + service.start_time
         delay = LONGEST_WAIT if self.limits.own_update_delay else service.update_delay
-        return batches * (delay + service.monitor + one)
+        return batches * (delay + service.monitor + per_task)
 
     @property
     def total(self) -> Micros:
         return sum(us for _, us in self.parts())
 
     def said(self) -> str:
-        """`bound 64.7s = detection 16.5s + registration 30s + ...`."""
+        """Return a text such as `bound 64.7s = detection 16.5s + registration 30s + ...`."""
         parts = " + ".join(f"{name} {format_duration(us)}" for name, us in self.parts() if us)
         return f"bound {format_duration(self.total)} = {parts}"
 
 
 def _run(job: ServiceChanged) -> Micros:
-    """How long its containers run (x-sim `run`), one round after the other; 0 if they do not end by themselves."""
+    """Return how long a job's containers run (x-sim `run`), round after round, or 0 if they never exit."""
     if not job.run_time:
         return 0
     rounds = -(-job.completions // max(job.replicas, 1)) or 1
@@ -264,5 +269,5 @@ def _run(job: ServiceChanged) -> Micros:
 
 
 def _stopping(grace: Micros) -> Micros:
-    """A second until the agent heeds it, two until the load balancers do, and the grace period."""
+    """Return the time to stop a task: 1 s for the agent, 2 s for the load balancers, and the grace period."""
     return min(3 * SECOND + grace, MAX_STOPPING)

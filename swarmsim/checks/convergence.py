@@ -1,17 +1,18 @@
-"""*convergence*: within a bound after the last disturbance, and from then to the end, all is as it shall be.
+"""The check *convergence*: the swarm must match its spec within a bound after the last disturbance, and stay so.
 
-docs/checks.md: there is a leader, the managers are who they shall be (`roles`), and each service has in every slot (on
-every eligible node; for jobs, completed) exactly one task, up to date, on a READY node, its container really running,
-and no other container of it on READY nodes.
+A disturbance is the start or end of a timeline entry. The swarm has converged (docs/checks.md) when it has a leader,
+the nodes' roles agree (`roles`), and every slot of every service has exactly one task. That task must be up to date, on
+a READY node, and have a running container, and no other container of the slot may run on a READY node. A global service
+has one slot per eligible node, and a job's tasks must have completed.
 
-Nothing is demanded that SwarmKit leaves alone: what a global service has on a paused node stays as it is, outdated or
-excluded by the constraints (global.go `reconcileServicesOneNode`); a global job owes nothing to a node that came, or
-came back, after its service was last written, for its orchestrator hears of no nodes (jobs/orchestrator.go
-`handleEvent`). Where SwarmKit gives up what its user asked for, the reason says so.
+The check does not require anything that SwarmKit does not attempt. A global service's task on a paused node stays as it
+is, even if it is outdated or excluded by the constraints (global.go `reconcileServicesOneNode`). A global job need not
+run on a node that joined or came back after the service was last written, because its orchestrator ignores node events
+(jobs/orchestrator.go `handleEvent`). If SwarmKit gives up on a user's request, the message says so.
 
-`ConvergenceWatch` is told each event and answers at any time whether that holds and, if not, why not. It keeps a note
-for each slot and looks again only at those that an event touched, so an event costs the same however many tasks there
-are. The runner asks it as the run goes (`steady`, the end); the check `Convergence` asks it again, offline.
+`ConvergenceWatch` receives each event, and can report at any time whether the swarm has converged and why not. It only
+re-evaluates the slots that an event affected, so the cost per event does not depend on the number of tasks. The runner
+uses it during a run to detect `steady` and the end. The check `Convergence` uses it again on the finished trace.
 """
 
 from __future__ import annotations
@@ -69,35 +70,35 @@ from .slots import (
 from .verdict import FAIL, PASS, UNKNOWN, Expectation, Handlers, State, Verdict, listen, seconds
 from .violation import SlotKey, Violation, violation
 
-#: What takes longer to stop is named: new tasks may have been there all the while.
+#: If convergence took this long and ended with an old container stopping, the verdict names that container.
 SLOW_STOP: Micros = 5_000_000
 
 UNDER_WAY = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 class ConvergenceWatch:
-    """Feed it the events of a run; `converged` and `reasons()` say how things are after the last one."""
+    """An incremental tracker of convergence. `converged` and `reasons()` describe the state after the last event."""
 
     def __init__(self) -> None:
         self.services: dict[str, Watched] = {}
-        self.nodes: dict[str, NodeChanged] = {}  # by id: a host that left and joined again has two
-        self._on_host: dict[str, str] = {}  # the node that a host is, or was last
+        self.nodes: dict[str, NodeChanged] = {}  # by id; a host that left and joined again has two
+        self._on_host: dict[str, str] = {}  # host -> the id of its most recent READY node
         self.leadership = Leadership()
         self.roles = Roles()
         self.members = Members()
-        self.unplaced: dict[str, str] = {}  # task id -> what the scheduler or the allocator says of it
+        self.unplaced: dict[str, str] = {}  # task id -> the scheduler's or allocator's explanation
         self._unaddressed: dict[str, str] = {}  # node -> why it got no address on a network
         self._problems = Problems(self.nodes, self.unplaced)
-        self.ended: tuple[ContainerExited, Micros] | None = None  # the latest container that ended, and when
+        self.ended: tuple[ContainerExited, Micros] | None = None  # the latest container exit and its time
         self._slots: dict[str, Slot] = {}  # task id -> its slot
-        self._by_node: dict[str, dict[Slot, None]] = {}  # slots that have something on a node
+        self._by_node: dict[str, dict[Slot, None]] = {}  # node -> slots with a task or container on it
         self._dirty: dict[Slot, None] = {}
-        self._unsettled: dict[Slot, None] = {}  # touched before the last answer, which did not depend on them
-        self._wrong_slot: Slot | None = None  # one that keeps its service from being fine
+        self._unsettled: dict[Slot, None] = {}  # dirty slots that the last answer did not need to evaluate
+        self._wrong_slot: Slot | None = None  # a slot that proves that the swarm has not converged
         self._check: dict[Watched, None] = {}
-        self._recount: dict[Watched, None] = {}  # services of which a slot was judged anew
+        self._recount: dict[Watched, None] = {}  # services with a slot that was re-evaluated
         self._led = False
-        self._wrong = 0  # services that are not as they shall be
+        self._wrong = 0  # the number of services that do not match their spec
         self.handlers: Handlers = {
             NodeChanged: self._node,
             ServiceChanged: self._service,
@@ -113,23 +114,23 @@ class ConvergenceWatch:
         self._hears = listen([self, self.leadership, self.roles, self.members])
 
     def feed(self, recorded: Recorded) -> None:
-        """Hear one event of the trace, in order."""
+        """Process the next event of the trace."""
         for handler in self._hears.get(type(recorded.event), ()):
             handler(recorded)
 
     @property
     def heeds(self) -> Iterable[type]:
-        """The classes of events that may change the answer."""
+        """The event classes that can change `converged`."""
         return self._hears
 
     @property
     def touched(self) -> bool:
-        """May the answer be another than when it was last asked for?"""
+        """True if `converged` may have changed since it was last read."""
         return bool(self._dirty or self._check) or self.roles.touched or self._led is not (self.leadership.leader != "")
 
     @property
     def converged(self) -> bool:
-        """Is all as it shall be now?"""
+        """True if there is a leader, every service matches its spec, and all roles agree."""
         self._led = self.leadership.leader != ""
         self._unsettled.update(self._dirty)
         self._dirty.clear()
@@ -139,63 +140,63 @@ class ConvergenceWatch:
         return not self._wrong and self._led and self.roles.agreed
 
     def fine_services(self) -> dict[str, bool]:
-        """Whether each service matches its spec now."""
+        """Return, for each service, whether it matches its spec now."""
         self._settle()
         return {service.name: service.fine for service in self.services.values()}
 
     def problems(self, tolerated: bool = False) -> list[Violation]:
-        """Every reason why the swarm has not converged.
+        """Return every reason why the swarm has not converged.
 
-        `tolerated` adds what the check allows although a service is under-replicated: slots that their restart policy
-        left empty, and the slots of services whose containers exit by themselves.
+        With `tolerated`, also include the under-replication that the check allows: slots that their restart policy left
+        empty, and the slots of services whose containers are meant to exit.
         """
         self._settle()
-        found = []
+        problems = []
         if not self.leadership.leader:
-            gone, lost = self.members.said(), self.leadership.changed
+            gone, change = self.members.said(), self.leadership.changed
             template = "no manager leads; {gone}" if gone else "no manager leads"
-            found.append(violation(NO_LEADER, template, gone=gone, at=lost[0], cause=lost[1]))
+            problems.append(violation(NO_LEADER, template, gone=gone, at=change[0], cause=change[1]))
         for service in self.services.values():
             if tolerated or not service.fine:
-                found += self._problems.of(service, tolerated)
-        return found + self.roles.problems()
+                problems += self._problems.of(service, tolerated)
+        return problems + self.roles.problems()
 
     def reasons(self) -> list[str]:
-        """The problems as text, at most a few for each service."""
+        """Return the problems as text, at most a few for each service."""
         return first_reasons(self.problems())
 
     def notes(self) -> list[str]:
-        """What passes and deserves a word: slots that their restart policy leaves empty, services that owe nothing."""
+        """Return remarks that do not fail the check: slots left empty, exempt services and blocked updates."""
         self._settle()
-        out = []
+        notes = []
         for service in self.services.values():
             if service.is_exempt:
-                out.append(f"{service.name} is not required to keep running: its containers exit by themselves")
+                notes.append(f"{service.name} is not required to keep running: its containers exit by themselves")
             elif service.counts[EXCUSED]:
-                left = [s for s in service.slots.values() if s.state == EXCUSED]
-                names = ", ".join(f"{service.name}.{s.key}" for s in left[:MAX_REASONS]) + (
-                    ", ..." if len(left) > MAX_REASONS else ""
+                empty = [s for s in service.slots.values() if s.state == EXCUSED]
+                names = ", ".join(f"{service.name}.{s.key}" for s in empty[:MAX_REASONS]) + (
+                    ", ..." if len(empty) > MAX_REASONS else ""
                 )
-                out.append(f"{names} left empty: {self._problems.refusal(left[0])}")
+                notes.append(f"{names} left empty: {self._problems.refusal(empty[0])}")
             if service.fine and (awaited := self._problems.awaited(service)):
-                out.append(f"{service.name}: its update {awaited}")
-        return out
+                notes.append(f"{service.name}: its update {awaited}")
+        return notes
 
     def update_waits(self, service: str) -> str:
-        """`waits, without limit, for web.1, …`: what keeps the service's update from its end; "" if nothing does."""
+        """Return a text such as `waits indefinitely for web.1, …` if the service's update is blocked, or else ""."""
         return self._problems.awaited(self.services[service]) if service in self.services else ""
 
-    # -- what happens --
+    # -- event handlers --
     def _node(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
-        was = self.nodes.get(e.id)
+        previous = self.nodes.get(e.id)
         if e.action == "REMOVE":
             self.nodes.pop(e.id, None)
         else:
             self.nodes[e.id] = e
             if e.state is NodeState.READY:
                 self._on_host[e.node] = e.id
-            if was is not None and _same(was, e):
+            if previous is not None and _same(previous, e):
                 return
         for name in dict.fromkeys((e.id, e.node)):
             self._dirty.update(self._by_node.get(name, {}))
@@ -210,20 +211,20 @@ class ConvergenceWatch:
         service = self.services.get(e.service)
         if service is None:
             service = self.services[e.service] = Watched(e.service)
-        was = service.event
+        previous = service.event
         service.event = None if e.action == "REMOVE" else e
-        if was is None or was.spec_version != e.spec_version:
+        if previous is None or previous.spec_version != e.spec_version:
             service.lost = ""
-        if was is None or was.spec_version != e.spec_version or service.event is None:
+        if previous is None or previous.spec_version != e.spec_version or service.event is None:
             service.changed = recorded
-        # An update that changes nothing clears the status, and the one before it goes on (updater.go `Update`).
-        goes_on = service.updating and e.update is None and was is not None and was.template == e.template
-        service.updating = e.update in UNDER_WAY or goes_on
+        # An update that changes nothing clears the status, while the previous update continues (updater.go `Update`).
+        continues = service.updating and e.update is None and previous is not None and previous.template == e.template
+        service.updating = e.update in UNDER_WAY or continues
         self._check[service] = None
         if service.mode == "global-job":
             for node in self.nodes:
                 self._slot(service, node).owed = self._demands(node, e)
-        elif was is not None and service.event is not None and _same_wants(was, e):
+        elif previous is not None and service.event is not None and _same_wants(previous, e):
             return
         elif service.mode == "global":
             for node in self.nodes:
@@ -244,8 +245,8 @@ class ConvergenceWatch:
             service = self.services.get(e.service)
             if service is None:
                 service = self.services[e.service] = Watched(e.service)
-            bound = service.mode.startswith("global") or (not service.mode and not e.slot)
-            slot = self._slots[e.task] = self._slot(service, e.node if bound else e.slot)
+            is_per_node = service.mode.startswith("global") or (not service.mode and not e.slot)
+            slot = self._slots[e.task] = self._slot(service, e.node if is_per_node else e.slot)
             slot.refused, slot.removed = "", False
         slot.changed = recorded
         if e.desired is task_state.REMOVE and e.task in slot.tasks:
@@ -320,9 +321,9 @@ class ConvergenceWatch:
     def _placed(self, recorded: Recorded) -> None:
         self.unplaced.pop(recorded.event.task, None)
 
-    # -- looking again at what was touched --
+    # -- re-evaluating dirty slots --
     def _is_still_wrong(self) -> bool:
-        """One wrong slot is answer enough: while thousands of tasks start, the others can be judged later."""
+        """Evaluate slots until one has a problem. While thousands of tasks start, the others can wait until later."""
         if self._wrong_slot is not None and self._wrong_slot not in self._unsettled:
             return True
         self._wrong_slot = None
@@ -350,30 +351,33 @@ class ConvergenceWatch:
         self._check.clear()
         while self._recount:
             service, _ = self._recount.popitem()
-            fine = _fine(service)
-            self._wrong += service.fine - fine
-            service.fine = fine
+            is_converged = _fine(service)
+            self._wrong += service.fine - is_converged
+            service.fine = is_converged
 
     def _judge(self, slot: Slot) -> tuple[int, str, int]:
-        """The state of the slot, the kind of its problem, and its unwanted containers on READY nodes."""
+        """Return the slot's state, the kind of its problem, and its number of surplus containers on READY nodes."""
         service = slot.service.event
-        wanted = list(slot.tasks.values())
-        if len(wanted) > 1 and service is not None and service.mode == "global" and self._is_paused(slot.key):
+        tasks = list(slot.tasks.values())
+        if len(tasks) > 1 and service is not None and service.mode == "global" and self._is_paused(slot.key):
             # global.go `reconcileServices` skips a paused node, so the task of an abandoned update stays PENDING there.
-            wanted = [t for t in wanted if t.now >= task_state.ASSIGNED or t.template == service.template] or wanted
+            tasks = [t for t in tasks if t.now >= task_state.ASSIGNED or t.template == service.template] or tasks
         # A job's slot keeps the completed tasks of its earlier runs.
-        current = [task for task in wanted if service is not None and task.iteration == service.iteration]
-        meant = self._container_of(current[0]) if len(current) == 1 else None
-        extra = sum(one != meant and self._ready(self._on_host.get(one[1], one[1])) for one in slot.containers)
+        current = [task for task in tasks if service is not None and task.iteration == service.iteration]
+        expected = self._container_of(current[0]) if len(current) == 1 else None
+        extra = sum(
+            container != expected and self._ready(self._on_host.get(container[1], container[1]))
+            for container in slot.containers
+        )
         if service is None:
             return NOTHING, "", extra
         if service.mode.endswith("job"):
-            return (*self._judge_job(slot, service, wanted), extra)
-        if not wanted:
+            return (*self._judge_job(slot, service, tasks), extra)
+        if not tasks:
             return (*self._judge_empty(slot, service), extra)
-        if len(wanted) > 1:
+        if len(tasks) > 1:
             return WRONG, TOO_MANY, extra
-        why = self._why_not(slot, service, wanted[0])
+        why = self._why_not(slot, service, tasks[0])
         return (WRONG if why else OK), why, extra
 
     def _judge_empty(self, slot: Slot, service: ServiceChanged) -> tuple[int, str]:
@@ -383,10 +387,10 @@ class ConvergenceWatch:
             return WRONG, NO_TASK
         return NOTHING, ""
 
-    def _judge_job(self, slot: Slot, service: ServiceChanged, wanted: list[TaskChanged]) -> tuple[int, str]:
+    def _judge_job(self, slot: Slot, service: ServiceChanged, tasks: list[TaskChanged]) -> tuple[int, str]:
         if slot.done is not None and slot.done == service.iteration:
             return OK, ""
-        current = [t for t in wanted if t.iteration == service.iteration]
+        current = [t for t in tasks if t.iteration == service.iteration]
         if current and (slot.owed or service.mode != "global-job"):
             return WRONG, NOT_RUNNING
         if slot.refused:
@@ -396,10 +400,10 @@ class ConvergenceWatch:
         return NOTHING, ""
 
     def _why_not(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
-        """The kind of problem that the only task of a slot has; "" if it has none."""
+        """Return the kind of problem that a slot's only task has, or "" if it has none."""
         paused = service.mode == "global" and self._is_paused(slot.key)
         if paused and task.now < task_state.ASSIGNED:
-            return ""  # no task starts there
+            return ""  # no task can start on a paused node
         if task.now is not task_state.RUNNING:
             return NOT_RUNNING
         if task.template != service.template and not paused:
@@ -414,22 +418,22 @@ class ConvergenceWatch:
 
     # -- nodes --
     def _container_of(self, task: TaskChanged) -> tuple[str, str]:
-        known = self.nodes.get(task.node)
-        return task.task, task.node if known is None else known.node
+        node = self.nodes.get(task.node)
+        return task.task, task.node if node is None else node.node
 
     def _ready(self, node: str) -> bool:
-        known = self.nodes.get(node)
-        return known is not None and known.state is NodeState.READY
+        stored = self.nodes.get(node)
+        return stored is not None and stored.state is NodeState.READY
 
     def _demands(self, key: SlotKey, service: ServiceChanged) -> bool:
-        """Must a global service have a task there?"""
+        """Return whether a global service must have a task on this node."""
         node = self.nodes.get(str(key))
         if node is None or node.state is not NodeState.READY or node.availability is not Availability.ACTIVE:
             return False
         return _suits(service.constraints, node)
 
     def _allowed(self, key: SlotKey, service: ServiceChanged) -> bool:
-        """May a global service have a task there? A paused node keeps what it has."""
+        """Return whether a global service may have a task on this node. A paused node keeps its tasks."""
         node = self.nodes.get(str(key))
         if node is None or node.availability is Availability.DRAIN:
             return False
@@ -445,7 +449,7 @@ def _same(a: NodeChanged, b: NodeChanged) -> bool:
 
 
 def _same_wants(a: ServiceChanged, b: ServiceChanged) -> bool:
-    """Do both want the same of each slot?"""
+    """Return whether two versions of a service require the same of each slot."""
     return (a.mode, a.spec_version, a.template, a.constraints, a.condition, a.iteration, a.ends_alone) == (
         b.mode,
         b.spec_version,
@@ -463,20 +467,19 @@ def _suits(constraints: tuple[str, ...], node: NodeChanged) -> bool:
     try:
         parsed = parse_constraints(constraints)
     except ConstraintError:
-        return True  # as the global orchestrator: what cannot be parsed counts as none
-    labels, of_engine = dict(node.labels), dict(node.engine_labels)
-    return matches(parsed, Subject(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, of_engine))
+        return True  # like the global orchestrator, ignore constraints that cannot be parsed
+    labels, engine = dict(node.labels), dict(node.engine_labels)
+    return matches(parsed, Subject(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine))
 
 
 def _fine(service: Watched) -> bool:
-    """Is the service as it shall be?"""
     event = service.event
     if event is None:
         return service.extra == 0
     if service.is_exempt:
         return True
-    ok, excused, _, wrong = service.counts
-    if wrong or service.extra:
+    ok, excused, _, failing = service.counts
+    if failing or service.extra:
         return False
     if event.mode == "replicated":
         return ok <= event.replicas <= ok + excused
@@ -494,17 +497,17 @@ class Convergence:
 
     name = "convergence"
 
-    def __init__(self, wanted: Expectation | None = None, limits: Limits = SWARMKIT) -> None:
-        self.wanted = wanted
+    def __init__(self, expectation: Expectation | None = None, limits: Limits = SWARMKIT) -> None:
+        self.wanted = expectation
         self.watch = ConvergenceWatch()
         self.bound = Bound(limits)
-        self.since: Micros | None = None  # converged ever since
+        self.since: Micros | None = None  # None while not converged
         self.loop: EndlessLoopFound | None = None
-        self._awaited = ""  # the old task whose container was the last thing to be as it shall be
+        self._awaited = ""  # the old task whose container stopped at the time of convergence
         self._at: Micros = 0
         self._last_service = ""  # the service of the event with which the swarm converged
-        self._service = ""  # and of the latest event
-        self._fine_since: dict[str, Micros | None] = {}  # by service; kept only with a scenario's own bound
+        self._service = ""  # the service of the latest event
+        self._fine_since: dict[str, Micros | None] = {}  # kept only if the scenario sets its own bound
         self._late: list[Violation] = []
         self._hears = listen([self.watch, self.watch.leadership, self.watch.roles, self.watch.members, self.bound])
         self.handlers: Handlers = {**dict.fromkeys(self._hears, self._heard), EndlessLoopFound: self._loop_found}
@@ -521,11 +524,11 @@ class Convergence:
         self.loop = recorded.event
 
     def _look(self) -> None:
-        """After the whole microsecond."""
+        """Record whether the swarm is converged at the end of the current microsecond."""
         if self.wanted is not None and self.wanted.bound is not None:
-            for name, is_fine in self.watch.fine_services().items():
+            for name, is_converged in self.watch.fine_services().items():
                 before = self._fine_since.get(name)
-                self._fine_since[name] = None if not is_fine else self._at if before is None else before
+                self._fine_since[name] = None if not is_converged else self._at if before is None else before
         if not self.watch.converged:
             self.since = None
         elif self.since is None:
@@ -535,12 +538,12 @@ class Convergence:
             self._awaited = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
 
     def time_each_service(self, history: History) -> None:
-        """Count a scenario's own bound for each service from the last entry that is related to it.
+        """Apply the scenario's own bound to each service, counted from the last entry that is related to the service.
 
-        Otherwise any later entry would restart the bound. A service that no entry unsettled is not timed.
+        Otherwise any later entry would restart the bound. A service that no entry disturbed is not timed.
         """
         self._look()
-        first_entry = min((act.at for act in history.entries.acts), default=0)
+        first_entry = min((action.at for action in history.entries.acts), default=0)
         for name, since in self._fine_since.items():
             if since is None or since < first_entry:
                 continue
@@ -553,23 +556,23 @@ class Convergence:
 
     def verdict(self, end: Micros) -> Verdict:
         self._look()
-        wanted = self.wanted
-        name = wanted.text if wanted and wanted.text else self.name
-        line = wanted.line if wanted else 0
+        expectation = self.wanted
+        name = expectation.text if expectation and expectation.text else self.name
+        line = expectation.line if expectation else 0
         state, seen = self._seen(end)
         details = tuple(self.watch.notes())
-        found = tuple(self._violations(end))
-        listed = set(found)
+        violations = tuple(self._violations(end))
+        listed = set(violations)
         tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
-        verdict = Verdict(name, state, seen, line, details, always=True, violations=found, tolerated=tolerated)
-        if wanted is not None and wanted.waived:
+        verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)
+        if expectation is not None and expectation.waived:
             return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
         if state is not PASS:
             return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._bound_said()))
         return verdict
 
     def _violations(self, end: Micros) -> list[Violation]:
-        """Everything that keeps the swarm from matching its spec at the end, or that it got there too late."""
+        """Return the problems that remain at the end of the run, or a violation for converging too late."""
         if self.loop is not None:
             service = self.loop.name.rpartition(".")[0]
             return [
@@ -585,12 +588,12 @@ class Convergence:
 
     @property
     def limit(self) -> Micros:
-        own = self.wanted.bound if self.wanted is not None else None
-        return self.bound.total if own is None else own
+        custom = self.wanted.bound if self.wanted is not None else None
+        return self.bound.total if custom is None else custom
 
     def _bound_said(self) -> str:
-        own = self.wanted.bound if self.wanted is not None else None
-        return f"bound {seconds(own)}, set by the scenario" if own is not None else self.bound.said()
+        custom = self.wanted.bound if self.wanted is not None else None
+        return f"bound {seconds(custom)}, set by the scenario" if custom is not None else self.bound.said()
 
     def _seen(self, end: Micros) -> tuple[State, str]:
         last, limit = self.bound.last, self.limit
@@ -609,11 +612,11 @@ class Convergence:
         took = max(0, self.since - last)
         if took > limit:
             return FAIL, f"converged too late, {seconds(took)} {after}, {bound}"
-        kept = end - max(self.since, last)
-        if kept < self.bound.quiet:
+        stable_for = end - max(self.since, last)
+        if stable_for < self.bound.quiet:
             return (
                 UNKNOWN,
-                f"the run ended {seconds(kept)} after convergence, which must last {seconds(self.bound.quiet)}",
+                f"the run ended {seconds(stable_for)} after convergence, which must last {seconds(self.bound.quiet)}",
             )
         old = f", when the old {self._awaited} had stopped" if self._awaited and took >= SLOW_STOP else ""
         return PASS, f"{seconds(took)} {after}{old}, {bound}"

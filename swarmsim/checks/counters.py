@@ -15,7 +15,7 @@ from .verdict import FAIL, PASS, UNKNOWN, Expectation, counts_said, in_counts, s
 
 
 class EventCount(Property):
-    """Counts events of a service. `read` returns their times in ascending order."""
+    """The number of events of one kind for a service. `read` returns their times in ascending order."""
 
     is_counter = True
 
@@ -27,7 +27,7 @@ class EventCount(Property):
 
 
 class LeaderChanges(Property):
-    """Counts how often a manager became leader."""
+    """The number of times that a manager became leader."""
 
     is_counter = True
 
@@ -43,7 +43,7 @@ class LeaderChanges(Property):
 
 
 class LostRequests(Property):
-    """Counts the requests to a service that were not served, of all clients together."""
+    """The number of requests to a service that were not served, summed over all clients."""
 
     is_counter = True
 
@@ -60,7 +60,7 @@ class LostRequests(Property):
 
 
 def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
-    """How many of the ascending times lie in [start, end)."""
+    """Count the times in [start, end). `times` must be in ascending order."""
     return bisect_left(times, end) - bisect_left(times, start)
 
 
@@ -71,10 +71,10 @@ def _judge_count(e: Expectation, times: list[Micros], end: Micros) -> Answer:
     start, stop = e.from_, end + 1 if e.until is None else e.until
     n = count_between(times, start, min(stop, end + 1))
     seen = f"{n}, not {counts_said(counts)}"
-    _, most = counts
-    if most is not None and n > most:
-        over = times[count_between(times, 0, start) + most]
-        return Answer(FAIL, f"{seen}; the limit was exceeded at {seconds(over)}", end, "count")
+    _, maximum = counts
+    if maximum is not None and n > maximum:
+        exceeded_at = times[count_between(times, 0, start) + maximum]
+        return Answer(FAIL, f"{seen}; the limit was exceeded at {seconds(exceeded_at)}", end, "count")
     if stop > end + 1:
         return Answer(UNKNOWN, f"{n} when the run ended at {seconds(end)}, before {seconds(stop)}")
     if not in_counts(n, counts):

@@ -1,7 +1,7 @@
-"""Turns an `Expectation` and the `History` of a run into a `Verdict` (docs/scenarios.md#expectations).
+"""Turns a `BoundExpectation` and the `History` of a run into a `Verdict` (docs/scenarios.md#expectations).
 
-The table in `properties` says how each property is judged. The verdict is UNKNOWN if a moment never came, or if the run
-ended before the answer was certain.
+The table in `properties` says how each property is judged. The verdict is UNKNOWN if a time that the expectation refers
+to never occurred, or if the run ended before the answer was certain.
 """
 
 from __future__ import annotations
@@ -16,19 +16,19 @@ from .violation import violation
 
 
 def evaluate(expectation: Expectation, history: History, end: Micros) -> Verdict:
-    """The verdict on one expectation about services, nodes or leaders, of a run that ended at `end`."""
+    """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
     e = expectation
     answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
     if answer.state is not FAIL:
         return Verdict(e.text, answer.state, answer.seen, e.line, undisturbed=answer.undisturbed)
-    about = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
+    subject = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
-    problem = violation("expectation", "{wanted}: {seen}", **facts, **about)
+    problem = violation("expectation", "{wanted}: {seen}", **facts, **subject)
     return Verdict(e.text, FAIL, answer.seen, e.line, at=answer.failed_at, violations=(problem,))
 
 
 def holds_now(e: Expectation, history: History) -> bool:
-    """Is what it asks true after the last event that the history heard? For a trigger's condition."""
+    """Return whether the condition is true after the history's latest event. Triggers use this during a run."""
     level = PROPERTIES[e.subject][e.property]
     assert isinstance(level, Level), f"`{e.text}` has no value at one time"
     return not e.missing and level.holds_now(e, history)

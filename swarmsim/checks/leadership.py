@@ -1,6 +1,6 @@
-"""Who leads now, for *convergence*: the manager that is up and leads in the highest term.
+"""Tracks the current leader for the *convergence* check: the running manager that leads in the highest term.
 
-A reading of its own, apart from `history.nodes`: a check must not share a mistake with the reports.
+This is deliberately independent of `history.nodes`, so that a check cannot share a bug with the reports.
 """
 
 from __future__ import annotations
@@ -22,9 +22,10 @@ from .verdict import Handlers
 
 
 class Leadership:
-    """`leader` is "" while there is none. A cut-off leader leads until it steps down or a higher term has one."""
+    """A listener that tracks the leader. A partitioned leader counts until it steps down or a higher term has one."""
 
     def __init__(self) -> None:
+        # "" while there is none.
         self.leader = ""
         self.changed = (0, 0)  # the time and `seq` of the event with which `leader` last changed
         self._terms: dict[str, int] = {}  # leading node -> its term
@@ -44,7 +45,7 @@ class Leadership:
     def _ready(self, recorded: Recorded) -> None:
         self.leader = recorded.event.leader
         if self.leader:
-            self._terms[self.leader] = 0  # told by RaftRestarted
+            self._terms[self.leader] = 0  # the term follows in a RaftRestarted event
 
     def _restarted(self, recorded: Recorded) -> None:
         node = recorded.event.node
@@ -62,7 +63,7 @@ class Leadership:
             self._choose(recorded)
 
     def _forced(self, recorded: Recorded) -> None:
-        """Whoever led the old cluster leads no more."""
+        """Forget the leaders of the old cluster."""
         self._terms.clear()
         self._choose(recorded)
 

@@ -1,11 +1,13 @@
 """Judges the properties that have a value at every instant, such as `running` (docs/scenarios.md#expectations).
 
-An expectation says when the value must be right, in one of four ways:
+An expectation says when its condition on the value must hold, in one of four ways:
 
-    within, after           it becomes right by the deadline, and stays so until a related entry or the end of the run
-    reached_within, after   it becomes right by the deadline, however briefly
-    from, until             it is right at every instant of [from, until)
-    none of these           it is right at the end of the run
+    within, after           it becomes true by the deadline, and stays so until a related entry or the end of the run
+    reached_within, after   it becomes true by the deadline, however briefly
+    from, until             it is true at every instant of [from, until)
+    none of these           it is true at the end of the run
+
+A *related entry* is a fault or step that can explain a change of the value (see `related`).
 """
 
 from __future__ import annotations
@@ -24,14 +26,14 @@ from .verdict import FAIL, PASS, UNKNOWN, Expectation, seconds
 
 
 class Quantity(NamedTuple):
-    """Something that an expectation is about: its value over time, when that is right, and how to say it."""
+    """A value over time, with the expectation's condition on it and a function that formats it."""
 
     steps: StepFunction[Any]
     right: Callable[[Any], bool]
     said: Callable[[Any], str]
     relation: related.Relation
     whose: str = ""
-    #: If the value is a number of containers: returns whether a container is one of them.
+    #: Set if the value is a number of containers. Returns whether a container is among those counted.
     counts: Callable[[TimedContainer], bool] | None = None
 
 
@@ -81,7 +83,7 @@ class Level(Property):
 
 
 def _together(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
-    """Each of several nodes: the worst counts, and is named."""
+    """Combine the answers for several nodes. The worst answer decides, and its node is named."""
     for state in (FAIL, UNKNOWN):
         bad = [(q.whose, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
         if bad:
@@ -92,15 +94,15 @@ def _together(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answ
 
 
 def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
-    """Return whether the value was right at every instant of [start, stop)."""
+    """Return whether the condition held at every instant of [start, stop)."""
     return all(q.right(value) for _, _, value in q.steps.spans(start, stop))
 
 
 def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, history: History) -> Period | None:
-    """Return an outage that a condition has not noticed, if one began before the next related entry.
+    """Return an outage during which the condition stayed true, if one began before the next related entry.
 
-    An outage that is under way at `after` counts only if the condition is older. Otherwise the condition describes that
-    outage, as `leader: none` does.
+    An outage that is in progress at `after` counts only if the condition was already true before it began. Otherwise
+    the condition describes that outage, as `leader: none` does.
     """
 
     def is_next_entry(history: History, disturbance: related.Disturbance, change: Micros) -> bool:
@@ -113,7 +115,7 @@ def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, histor
 
 
 class Stretch(NamedTuple):
-    """A time in which the value was right, or not; `until` None: to the end of the run."""
+    """A period in which the condition was either met or not. `until` is None if it lasts to the end of the run."""
 
     since: Micros
     until: Micros | None
@@ -122,65 +124,65 @@ class Stretch(NamedTuple):
 
 
 def _stretches(q: Quantity, start: Micros, end: Micros) -> list[Stretch]:
-    """Right and wrong by turns from `start` to the end of the run, the last microsecond included."""
-    out: list[Stretch] = []
+    """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
+    spans: list[Stretch] = []
     for since, until, value in q.steps.spans(start, end + 1):
-        right = q.right(value)
-        if out and out[-1].right == right:
-            since, value = out[-1].since, value if not right else out[-1].value
-            out.pop()
-        out.append(Stretch(since, None if until > end else until, right, value))
-    return out
+        is_met = q.right(value)
+        if spans and spans[-1].right == is_met:
+            since, value = spans[-1].since, value if not is_met else spans[-1].value
+            spans.pop()
+        spans.append(Stretch(since, None if until > end else until, is_met, value))
+    return spans
 
 
 def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
     low, high = within
     deadline = after + high
-    stretches = _stretches(q, after, end)
-    for stretch in stretches:
-        if stretch.since > deadline or (stretch.until is None and end < deadline):
+    spans = _stretches(q, after, end)
+    for span in spans:
+        if span.since > deadline or (span.until is None and end < deadline):
             break
-        is_left_over = stretch.since == after and _held_before(q, after)
-        if not stretch.right or (is_left_over and stretch.until is not None and stretch.until <= deadline):
+        held_already = span.since == after and _held_before(q, after)
+        if not span.right or (held_already and span.until is not None and span.until <= deadline):
             continue
-        until = _until(stretch, q, history)
+        until = _until(span, q, history)
         if until is None:
             continue
-        took = stretch.since - after
+        took = span.since - after
         if took < low:
             return Answer(FAIL, _too_soon(took, low), min(end, deadline))
-        if stretch.until is None and _is_about_to_break(q, history):
+        if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
-        return Answer(PASS, f"held throughout, {until}" if is_left_over else f"after {seconds(took)}, {until}")
+        return Answer(PASS, f"held throughout, {until}" if held_already else f"after {seconds(took)}, {until}")
     if end < deadline:
         return _cut_short(q, after, end)
-    return Answer(FAIL, _too_late(stretches, after, deadline, q, history), deadline)
+    return Answer(FAIL, _too_late(spans, after, deadline, q, history), deadline)
 
 
 def _is_about_to_break(q: Quantity, history: History) -> bool:
-    """Return whether the value is right at the end only thanks to containers that are known to crash."""
+    """Return whether the condition holds at the end only because of containers that are known to crash."""
     if q.counts is None:
         return False
-    crashing = sum(one.will_crash and q.counts(one) for one in history.crash_loops.timed_containers())
+    crashing = sum(container.will_crash and q.counts(container) for container in history.crash_loops.timed_containers())
     return not q.right(max(0, q.steps.now - crashing))
 
 
 def _reached(within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
-    """Judge `reached_within`. As with `within`, the state from before `after` proves nothing by itself."""
+    """Judge `reached_within`. As with `within`, a condition that already held before `after` proves nothing."""
     low, high = within
     deadline = after + high
-    stretches = [stretch for stretch in _stretches(q, after, end) if stretch.right]
-    left_over = stretches.pop(0) if _held_before(q, after) and not nothing_happens else None
-    if stretches and stretches[0].since <= deadline:
-        took = stretches[0].since - after
+    spans = [span for span in _stretches(q, after, end) if span.right]
+    initial_span = spans.pop(0) if _held_before(q, after) and not nothing_happens else None
+    if spans and spans[0].since <= deadline:
+        took = spans[0].since - after
         if took < low:
-            return Answer(FAIL, _too_soon(took, low), stretches[0].since)
+            return Answer(FAIL, _too_soon(took, low), spans[0].since)
         return Answer(PASS, f"after {seconds(took)}")
     if end < deadline:
         return _cut_short(q, after, end)
-    if left_over is not None:
+    if initial_span is not None:
         return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
-    late = f"; true only after {seconds(stretches[0].since - after)}" if stretches else ""
+    late = f"; true only after {seconds(spans[0].since - after)}" if spans else ""
     return Answer(FAIL, _at_deadline(q, deadline) + late, deadline)
 
 
@@ -198,37 +200,37 @@ def _at_deadline(q: Quantity, deadline: Micros) -> str:
 
 
 def _held_before(q: Quantity, after: Micros) -> bool:
-    """What a fault brings about in its own microsecond is not left over from before it."""
+    """Return whether the condition held both just before `after` and at `after`, when a fault may have changed it."""
     return q.right(q.steps.at(after - 1)) and q.right(q.steps.at(after))
 
 
-def _until(stretch: Stretch, q: Quantity, history: History) -> str | None:
-    """How the stretch ended, if that was with the run or after a related entry; None if it ended by itself."""
-    if stretch.until is None:
+def _until(span: Stretch, q: Quantity, history: History) -> str | None:
+    """Describe how the span ended, if it ended with the run or after a related entry. Otherwise return None."""
+    if span.until is None:
         return "to the end"
-    disturbance = related.last_related(history, q.relation, stretch.since, stretch.until)
+    disturbance = related.last_related(history, q.relation, span.since, span.until)
     if disturbance is None:
         return None
-    if stretch.until - disturbance.at <= 1_000_000:
+    if span.until - disturbance.at <= 1_000_000:
         return f"until {disturbance}"
-    return f"until {seconds(stretch.until)}, after {disturbance}"
+    return f"until {seconds(span.until)}, after {disturbance}"
 
 
-def _too_late(stretches: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, history: History) -> str:
-    """`7 from 85.3 s to the end`; `only after 31.2 s`; `only temporarily, from 2.0 s to 3.1 s, then 0`."""
-    late = next((s for s in stretches if s.right and s.since > deadline), None)
-    passing = next((s for s in reversed(stretches) if s.right and s.since <= deadline), None)
-    if passing is not None and passing.until is not None:
-        if _held_before(q, after) and passing.until <= deadline:
-            text = f"{_at_deadline(q, deadline)}; it held until {seconds(passing.until)}"
-            if cause := related.last_related(history, q.relation, max(after, passing.since), passing.until):
+def _too_late(spans: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, history: History) -> str:
+    """Explain why `within` failed, such as `only after 31.2 s` or `only temporarily, from 2.0 s to 3.1 s, then 0`."""
+    late = next((s for s in spans if s.right and s.since > deadline), None)
+    temporary = next((s for s in reversed(spans) if s.right and s.since <= deadline), None)
+    if temporary is not None and temporary.until is not None:
+        if _held_before(q, after) and temporary.until <= deadline:
+            text = f"{_at_deadline(q, deadline)}; it held until {seconds(temporary.until)}"
+            if cause := related.last_related(history, q.relation, max(after, temporary.since), temporary.until):
                 text += f", after {cause}"
             return f"{text}, and again from {seconds(late.since)}" if late is not None else text
-        then = q.said(q.steps.at(passing.until))
-        text = f"only temporarily, from {seconds(passing.since)} to {seconds(passing.until)}, then {then}"
+        next_value = q.said(q.steps.at(temporary.until))
+        text = f"only temporarily, from {seconds(temporary.since)} to {seconds(temporary.until)}, then {next_value}"
         if late is not None:
             return f"{text}; again after {seconds(late.since - after)}"
-        # Containers that run only briefly are a problem, so the user is not advised to ask for less of them.
+        # Containers that run only briefly are a real problem, so do not suggest a weaker expectation for them.
         return text if q.counts is not None else f"{text}; if it need not last, use `reached_within`"
     if late is not None:
         cause = related.last_related(history, q.relation, deadline, late.since)

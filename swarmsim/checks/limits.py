@@ -1,4 +1,4 @@
-"""Time limits that depend on the user's components: a dispatcher may wait longer for a heartbeat than SwarmKit's."""
+"""Defines the time limits that a user's components can change, such as a dispatcher's heartbeat timeout."""
 
 from __future__ import annotations
 
@@ -7,26 +7,26 @@ from typing import NamedTuple
 
 from ..api.values import Micros
 
-#: The longest wait of a component that the checks allow for. A longer one is judged by SwarmKit's own limits.
+#: The longest wait by a component that the checks allow for. A longer wait is judged by SwarmKit's own limits.
 #: It leaves room for a backoff that is capped at five minutes and adds jitter or the service's own delay.
 LONGEST_WAIT: Micros = 360_000_000
 
 
 class Limits(NamedTuple):
-    """The defaults describe unmodified SwarmKit."""
+    """The timing that the checks assume. The defaults describe unmodified SwarmKit."""
 
-    #: Given a heartbeat period: how long the dispatcher waits for a node that is silent, and for one that is UNKNOWN.
+    #: Maps a heartbeat period to the dispatcher's timeouts for a silent node and for a node that is UNKNOWN.
     grace: Callable[[Micros], tuple[Micros, Micros]] | None = None
     own_restart_delay: bool = False  # a component chooses restart delays
     own_update_delay: bool = False  # a component chooses the delays between the slots of an update
 
     def detection(self, period: Micros, new_leader: bool) -> Micros:
-        """How long it takes at most until a silent node is marked DOWN."""
-        usual = 3 * period * (2 if new_leader else 1)
+        """Return the maximum time until a silent node is marked DOWN."""
+        default = 3 * period * (2 if new_leader else 1)
         if self.grace is None:
-            return usual
+            return default
         silent, unknown = self.grace(period)
-        return usual if silent > LONGEST_WAIT else max(usual, silent, unknown if new_leader else 0)
+        return default if silent > LONGEST_WAIT else max(default, silent, unknown if new_leader else 0)
 
 
 SWARMKIT = Limits()

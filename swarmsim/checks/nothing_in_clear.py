@@ -1,7 +1,7 @@
-"""*nothing in clear*: whoever listens on a link can read nothing. It judges runs in which somebody does (`eavesdrop`).
+"""The check *nothing in clear*: an eavesdropper on a link cannot read anything. It applies to runs with `eavesdrop`.
 
-What the swarm says itself, secrets too, goes by mutual TLS, and gossip is encrypted. So what can be read is what
-containers are asked and answer, on its way between two nodes by a network that has no `encrypted` option.
+The swarm's own traffic, including secrets, uses mutual TLS, and gossip is encrypted. The only readable traffic is
+therefore the requests and responses of containers that cross between two nodes on a network without `encrypted`.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from ..trace.events import FaultStarted
 from ..trace.recorder import Recorded
 from .verdict import PASS, Broken, Handlers, Verdict, judged
 
-#: So many are named.
+#: The maximum number of links that a message names.
 MAX_LINKS = 6
 
 
@@ -24,20 +24,20 @@ class NothingInClear:
 
     def __init__(self, history: History) -> None:
         self.history = history
-        self.concerned = False  # does anybody listen?
+        self.concerned = False  # the check applies only if there is an eavesdropper
         self.handlers: Handlers = {FaultStarted: self._fault}
 
     def verdict(self, end: Micros) -> Verdict:
-        found, encrypted = [], 0
+        violations, encrypted = [], 0
         for client in self.history.clients if self.concerned else ():
-            for heard in client.overheard:
+            for intercepted in client.overheard:
                 if client.event.encrypted:
-                    encrypted += heard.count
+                    encrypted += intercepted.count
                     continue
-                text = f"{_requests(heard.count)} {_whose(client)} can be read {_where(heard)}"
-                found.append(Broken(heard.since, heard.tap, self.name, text))
-        if found:
-            return judged(self.name, sorted(found))
+                text = f"{_requests(intercepted.count)} {_whose(client)} can be read {_where(intercepted)}"
+                violations.append(Broken(intercepted.since, intercepted.tap, self.name, text))
+        if violations:
+            return judged(self.name, sorted(violations))
         seen = f"{_requests(encrypted)} crossed the link, all encrypted" if encrypted else "no request crossed the link"
         return Verdict(self.name, PASS, seen)
 
@@ -49,14 +49,14 @@ def _requests(count: int) -> str:
     return f"{count} request" + "s" * (count != 1)
 
 
-def _where(heard: Overheard) -> str:
-    """Between which nodes, and of several links how many on each, those with most first."""
-    links = sorted(heard.links.items(), key=lambda link: (-link[1], link[0]))
+def _where(intercepted: Overheard) -> str:
+    """Name the links on which requests were intercepted. Several links are listed with counts, busiest first."""
+    links = sorted(intercepted.links.items(), key=lambda link: (-link[1], link[0]))
     if len(links) == 1:
         return "between {} and {}".format(*links[0][0])
-    told = [f"{count} between {a} and {b}" for (a, b), count in links[:MAX_LINKS]]
+    parts = [f"{count} between {a} and {b}" for (a, b), count in links[:MAX_LINKS]]
     rest = sum(count for _, count in links[MAX_LINKS:])
-    return f"({', '.join(told)}{f', {rest} on {len(links) - MAX_LINKS} more links' if rest else ''})"
+    return f"({', '.join(parts)}{f', {rest} on {len(links) - MAX_LINKS} more links' if rest else ''})"
 
 
 def _whose(client: Client) -> str:

@@ -1,4 +1,4 @@
-"""The outcome of a run: did the swarm recover, and if not, why not (docs/checks.md#outcomes)."""
+"""Defines the outcome of a run: whether the swarm recovered and, if not, why (docs/checks.md#outcomes)."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from typing import Any, NamedTuple
 
 from .violation import Violation
 
-#: The name of a violation that the scenario asks for with `violates`.
+#: The name of a violation that the scenario expects with `violates`.
 EXPECTED = "expected"
 
 
 class Outcome(StrEnum):
-    """From best to worst. A run has the worst outcome of its findings."""
+    """The possible outcomes, from best to worst. A run has the worst outcome among its findings."""
 
     RECOVERED = "recovered"
     UNSATISFIABLE = "unsatisfiable"
@@ -43,7 +43,7 @@ _RANK = {outcome: rank for rank, outcome in enumerate(Outcome)}
 
 
 class Finding(NamedTuple):
-    """Something that is wrong, and how it counts."""
+    """A problem in a run, classified by its outcome."""
 
     problem: Violation
     outcome: Outcome
@@ -68,7 +68,7 @@ class Finding(NamedTuple):
 
 @dataclass(frozen=True)
 class Judgement:
-    """Everything that was found in a run, worst first, and the invariants that were not checked in it."""
+    """All findings of a run, worst first, and the invariants that were not checked in it."""
 
     findings: tuple[Finding, ...] = ()
     disabled: tuple[str, ...] = ()
@@ -88,7 +88,7 @@ class Judgement:
 
     @property
     def signature(self) -> str:
-        """Equal for runs that failed in the same way, or did not recover for the same reason."""
+        """A key that is equal for runs that failed in the same way, or did not recover for the same reason."""
         return self.findings[0].problem.signature if self.outcome is Outcome.VIOLATION else self.name
 
     @property
@@ -97,12 +97,12 @@ class Judgement:
 
     @property
     def is_expected(self) -> bool:
-        """Whether there are violations, and the scenario asks for all of them with `violates`."""
+        """True if there are violations, and the scenario expects all of them with `violates`."""
         return {finding.name for finding in self.findings if finding.outcome is Outcome.VIOLATION} == {EXPECTED}
 
     @property
     def summary(self) -> str:
-        """`recovered`, or `SwarmKit limitation (update-paused)`."""
+        """A short text such as `recovered` or `SwarmKit limitation (update-paused)`."""
         names = dict.fromkeys(finding.name for finding in self.findings if finding.outcome is self.outcome)
         return f"{self.outcome.label} ({', '.join(names)})" if names else self.outcome.label
 
@@ -116,11 +116,11 @@ class Judgement:
 
 
 class Tally:
-    """Counts the outcomes of many runs, and remembers the first run of each limitation or reason."""
+    """The counts of outcomes over many runs, with the first seed that showed each limitation or reason."""
 
     def __init__(self) -> None:
         self.outcomes: Counter[Outcome] = Counter()
-        self.expected = 0  # of the runs with a violation, those whose scenario asks for it
+        self.expected = 0  # the number of runs whose violations were all expected
         self.names: Counter[tuple[Outcome, str]] = Counter()
         self.first_seed: dict[tuple[Outcome, str], int] = {}
         self.disabled: dict[str, None] = {}
@@ -134,7 +134,7 @@ class Tally:
             self.first_seed.setdefault((judgement.outcome, judgement.name), seed)
 
     def line(self) -> str:
-        """`recovered 140 · cannot be satisfied 6 · SwarmKit limitation 4 · not judged 0 · violation 0`."""
+        """Return a line such as `recovered 140 · cannot be satisfied 6 · SwarmKit limitation 4 · ...`."""
         counts = self.outcomes - Counter({Outcome.VIOLATION: self.expected})
         parts = [f"{outcome.label} {counts[outcome]}" for outcome in Outcome]
         return " · ".join([*parts, f"expected violation {self.expected}"] if self.expected else parts)

@@ -1,4 +1,4 @@
-"""Describes why a service has not converged: one `Violation` for each slot that has a problem, and for the service."""
+"""Describes why a service has not converged, with one `Violation` for each failing slot and for the service itself."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from . import slots as kinds
 from .slots import EXCUSED, OK, WRONG, Slot, Watched
 from .violation import Violation, violation
 
-#: How many slots of one service a report lists.
+#: The maximum number of slots of one service that a report lists.
 MAX_REASONS = 8
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
@@ -33,14 +33,14 @@ _TEMPLATES = {
 
 
 class Problems:
-    """`nodes` and `unplaced` are the tables of a `ConvergenceWatch`, which keeps them up to date."""
+    """A builder of violations. `nodes` and `unplaced` belong to a `ConvergenceWatch`, which keeps them up to date."""
 
     def __init__(self, nodes: Mapping[str, NodeChanged], unplaced: Mapping[str, str]) -> None:
         self._nodes = nodes
         self._unplaced = unplaced
 
     def of(self, service: Watched, tolerated: bool) -> Iterator[Violation]:
-        """`tolerated`: include the slots that their restart policy left empty."""
+        """Yield the service's problems. With `tolerated`, include the slots that their restart policy left empty."""
         event, slots = service.event, sorted(service.slots.values(), key=lambda s: (isinstance(s.key, str), s.key))
         if event is not None:
             update = self._stalled_update(service)
@@ -71,7 +71,7 @@ class Problems:
 
     def _task_state(self, slot: Slot, service: ServiceChanged, task: TaskChanged) -> str:
         state = task.now.name
-        words = self._unplaced.get(task.task) or task.error
+        explanation = self._unplaced.get(task.task) or task.error
         if task.now is task_state.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
             # scheduler.go `noSuitableNode`: such a task is not queued again, until another manager leads.
             state += " and will not be retried, because its service has changed since"
@@ -79,26 +79,26 @@ class Problems:
             state += ", to start later"
         elif task.node and not self._ready(task.node):
             state += f" on {task.node}, which is {self._node_state(task.node)}"
-            if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` hears of no nodes
+            if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` ignores node events
                 state += ", and a job waits for its node"
         if task.now < task_state.RUNNING and slot.failure:
-            words = words or f"the previous task was {slot.failure}"
-        return f"{state}: {words}" if words else state
+            explanation = explanation or f"the previous task was {slot.failure}"
+        return f"{state}: {explanation}" if explanation else state
 
     def _stalled_update(self, service: Watched) -> str:
-        """Why tasks stay outdated, if the update will not continue by itself."""
+        """Return the reason why tasks stay outdated if the update is paused or blocked, or else ""."""
         if service.event is not None and service.event.update in PAUSED:
             return f"the update is paused ({service.event.message})"
         awaited = self.awaited(service)
         return f"the update {awaited}" if awaited else ""
 
     def awaited(self, service: Watched) -> str:
-        """The task that an update waits for although it cannot start. There is no time limit (updater.go)."""
+        """Describe the task that blocks an update because it cannot start, or return "". updater.go has no timeout."""
         event = service.event
         if event is None or not service.updating:
             return ""
-        wanted = [task for slot in service.slots.values() for task in slot.tasks.values()]
-        for task in (*wanted, *service.unheard.values()):
+        tasks = [task for slot in service.slots.values() for task in slot.tasks.values()]
+        for task in (*tasks, *service.unheard.values()):
             if task.template != event.template or task.now >= task_state.RUNNING:
                 continue
             where = ""
@@ -113,30 +113,30 @@ class Problems:
         return f"waits indefinitely for {service.lost}, which was deleted" if service.lost else ""
 
     def _ready(self, node: str) -> bool:
-        known = self._nodes.get(node)
-        return known is not None and known.state is NodeState.READY
+        stored = self._nodes.get(node)
+        return stored is not None and stored.state is NodeState.READY
 
     def _node_state(self, node: str) -> str:
-        known = self._nodes.get(node)
-        if known is None:
+        stored = self._nodes.get(node)
+        if stored is None:
             return "gone"
-        if known.state is not NodeState.READY:
-            return known.state.name
-        if known.availability is Availability.ACTIVE:
+        if stored.state is not NodeState.READY:
+            return stored.state.name
+        if stored.availability is Availability.ACTIVE:
             return "excluded by the constraints"
-        return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[known.availability]
+        return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[stored.availability]
 
 
 def _only_start_first(slots: Sequence[Slot]) -> bool:
-    """Are all extra containers old ones that are still wanted beside their replacements? Their slots report that."""
+    """Return whether all surplus containers are old ones in a start-first update. Their slots already report them."""
     affected = (slot for slot in slots if slot.extra)
     return all(s.why == kinds.TOO_MANY and all(task in s.tasks for task, _ in s.containers) for s in affected)
 
 
 def _has_enough(service: Watched, event: ServiceChanged) -> bool:
-    """A slot that was left empty does not matter once the service has been scaled down to the remaining ones."""
-    wanted = {"replicated": event.replicas, "replicated-job": event.completions}.get(event.mode)
-    return wanted is not None and service.counts[OK] >= wanted
+    """Return whether enough slots are filled. An empty slot does not matter once the service is scaled down."""
+    desired = {"replicated": event.replicas, "replicated-job": event.completions}.get(event.mode)
+    return desired is not None and service.counts[OK] >= desired
 
 
 def _when(*events: Recorded | None) -> dict[str, int]:
@@ -158,7 +158,7 @@ def _extra_containers(service: Watched, slots: Sequence[Slot]) -> Violation:
 
 
 def _wrong_count(service: Watched, event: ServiceChanged) -> Iterator[Violation]:
-    """Slots that have a problem of their own count as filled, so that the problem is not reported twice."""
+    """Yield a violation if the number of slots is incorrect. Failing slots count as filled, to avoid duplicates."""
     ok, excused = service.counts[OK] + service.counts[WRONG], service.counts[EXCUSED]
     values = {"service": service.name, "count": ok, "left_empty": excused}
     values |= _when(service.changed, *(slot.changed for slot in service.slots.values()))
@@ -173,7 +173,7 @@ def _wrong_count(service: Watched, event: ServiceChanged) -> Iterator[Violation]
 
 
 def first_reasons(problems: Sequence[Violation]) -> list[str]:
-    """The text of each problem, but of at most `MAX_REASONS` slots for each service."""
+    """Return the text of each problem, for at most `MAX_REASONS` slots of each service."""
     totals = Counter(problem.service for problem in problems if problem.slot is not None)
     listed: Counter[str] = Counter()
     reasons = []

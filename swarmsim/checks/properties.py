@@ -1,7 +1,7 @@
-"""Everything that an expectation can ask about, and how each property is read and judged.
+"""Lists the properties that an expectation can test, and defines how each is read and judged.
 
-`PROPERTIES`, at the end of this file, is the only list of them. The scenario schema takes its keys from it, and
-`expectations.evaluate` its judges. The kinds of property are in `levels`, `counters` and `restored`.
+`PROPERTIES`, at the end of this file, is the only list of them. The scenario schema takes its keys from that table, and
+`expectations.evaluate` looks properties up in it. The kinds of property are in `levels`, `counters` and `restored`.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class ServiceCount(Level):
         return answer
 
     def _explain(self, e: Expectation, history: History, deadline: Micros) -> str:
-        """Add to the message of an expectation that asks for all replicas, and found more or fewer."""
+        """Return a hint for a failed expectation that asks for all replicas but found more or fewer."""
         service, counts = service_in(e, history), e.wanted
         assert isinstance(counts, tuple), f"`{e.text}` has no counts"
         value, desired = self._read(service, e).at(deadline), service.wanted.at(deadline)
@@ -65,13 +65,13 @@ class UpdateStatus(Level):
     """The state of a service's rolling update."""
 
     def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        wanted = None if e.wanted == "none" else UpdateState[str(e.wanted).upper()]
+        expected = None if e.wanted == "none" else UpdateState[str(e.wanted).upper()]
 
         def text(state: UpdateState | None) -> str:
             return "no update" if state is None else state.name.lower()
 
         relation = partial(related.to_service, e.names[0])
-        return [Quantity(service_in(e, history).update, lambda state: state is wanted, text, relation)]
+        return [Quantity(service_in(e, history).update, lambda state: state is expected, text, relation)]
 
     def outages(self, e: Expectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
@@ -81,13 +81,13 @@ class NodeStatus(Level):
     """A node's state in the store."""
 
     def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        wanted = NodeState[str(e.wanted).upper()]
+        expected = NodeState[str(e.wanted).upper()]
 
         def text(state: NodeState | None) -> str:
             return "not in the swarm" if state is None else state.name
 
         return [
-            Quantity(node.state, lambda state: state is wanted, text, partial(related.to_node_state, name), name)
+            Quantity(node.state, lambda state: state is expected, text, partial(related.to_node_state, name), name)
             for name, node in _nodes(e, history).items()
         ]
 
@@ -98,7 +98,7 @@ class NodeContainers(Level):
     def quantities(self, e: Expectation, history: History) -> list[Quantity]:
         def quantity(name: str, node: Node) -> Quantity:
             relation = partial(related.to_node_containers, name)
-            return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda one: one.node == name)
+            return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda c: c.node == name)
 
         return [quantity(name, node) for name, node in _nodes(e, history).items()]
 
@@ -107,7 +107,7 @@ class Leader(Level):
     """The manager that leads in the highest term, whether or not it can commit."""
 
     def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        def is_right(leader: str) -> bool:
+        def is_met(leader: str) -> bool:
             if e.names == ("any",):
                 return leader != ""
             return leader == "" if e.names == ("none",) else leader in e.names
@@ -115,10 +115,10 @@ class Leader(Level):
         def text(leader: str) -> str:
             return f"{leader} leads" if leader else "no leader"
 
-        return [Quantity(history.nodes.leader, is_right, text, related.to_leader)]
+        return [Quantity(history.nodes.leader, is_met, text, related.to_leader)]
 
     def outages(self, e: Expectation, history: History) -> list[Period]:
-        """Leave out the periods after which the same leader commits again by the deadline: it was never lost."""
+        """Return the leaderless periods, except those after which the same leader commits again by the deadline."""
         assert e.after is not None
         assert e.within is not None
         leader, deadline = history.nodes.leader, e.after + e.within[1]
@@ -135,7 +135,7 @@ def _has_count(e: Expectation, value: int) -> bool:
 
 
 def _nodes(e: Expectation, history: History) -> dict[str, Node]:
-    """Return the expectation's nodes. One that the trace does not know has no containers and no state."""
+    """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
     return {name: history.nodes.by_name.get(name) or Node(name) for name in e.names}
 
 

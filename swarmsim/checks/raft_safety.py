@@ -1,21 +1,26 @@
-"""*raft safety*: the properties of the Raft paper's Figure 3, and their kin, as each event arrives.
+"""The check *raft safety*: verifies the properties in Figure 3 of the Raft paper, and related ones, at every event.
 
-Figure 3: election safety, leader append-only, log matching, leader completeness, state machine safety. Their kin
-(etcd-io/raft tla/etcdraft.tla: LogInv, QuorumLogInv, ElectionSafetyInv, CommittedIsDurableInv): a vote is given once,
-to a log that is up to date (Raft section 5.4.1), and survives a crash, as all does that was durable; a leader has a
-majority of votes and every entry of its term; terms never go back; what is applied is durable on a majority and is
-applied in order; members change one at a time.
+Figure 3 lists election safety, leader append-only, log matching, leader completeness and state machine safety. The
+related properties follow LogInv, QuorumLogInv, ElectionSafetyInv and CommittedIsDurableInv in etcd-io/raft
+tla/etcdraft.tla:
 
-Left out on purpose: MoreUpToDateCorrectInv, which holds in the three servers of etcd's model and not in five. S3 has an
-old entry of term 2 at index 1; S1, leader of term 3, has brought its entry of term 1 at index 1 to S2, and with it the
-entry of term 3 that commits both to S4 and S5. S2 knows that index 1 is committed, S3's log counts as more up to date
-than S2's and lacks it, and nothing is wrong. Its use, that votes go to fresh logs only, is checked at each vote.
+- A server votes once per term, and only for a log that is up to date (Raft section 5.4.1).
+- Votes and all other durable state survive a crash, and terms never decrease.
+- A leader has a majority of the votes, and every entry of its own term.
+- Entries are applied in order, and only once they are durable on a majority.
+- Members change one at a time.
 
-Logs are chains: an `Item` is an entry together with all that stands before it, made once for each (index, term). Two
-logs that hold the same item are equal up to there, so each property compares two references: constant time per entry.
+MoreUpToDateCorrectInv is left out on purpose, because it holds for the three servers of etcd's model but not for five.
+Suppose S3 has an old entry of term 2 at index 1. S1, the leader of term 3, replicates its entry of term 1 at index 1 to
+S2, S4 and S5, and commits it by replicating an entry of term 3 to S4 and S5. S2 now knows that index 1 is committed,
+while S3's log is more up to date than S2's and lacks that entry. This is still safe. The invariant's purpose, that only
+up-to-date logs get votes, is checked at each vote instead.
 
-What a crash leaves behind may be more than was told: an entry that reached the disk in the very moment. After a
-restart, entries that the trace cannot vouch for are unknown (None) and judge nobody.
+There is one `LinkedEntry` for each (index, term), and it links to its predecessor. Two logs that hold the same object
+are equal up to that index, so each property compares two references and takes constant time per entry.
+
+After a crash, a disk may hold an entry that the trace never reported, because it was written just as the host crashed.
+Entries that the trace cannot confirm after a restart are unknown (None), and never cause a violation.
 """
 
 from __future__ import annotations
@@ -48,15 +53,12 @@ from ..trace.events import (
 from ..trace.recorder import Recorded
 from .verdict import Broken, Handlers, Verdict, judged
 
-#: How many violations are kept; the first of them is the one to look at.
+#: The number of violations that are kept. The first one is usually the root cause.
 MAX_VIOLATIONS = 10
 
 
 class Item:
-    """A log entry and, through `before`, the whole log up to it. `before` None: unknown.
-
-    `applied`: how far the leader was that wrote it; None: unknown.
-    """
+    """A log entry that links to its predecessor, and so identifies the whole log up to its index."""
 
     __slots__ = ("applied", "before", "index", "term")
 
@@ -64,11 +66,12 @@ class Item:
         self.before = before
         self.index = index
         self.term = term
+        # How far the leader had applied its log when it wrote this entry, if known.
         self.applied: int | None = None
 
 
 class Log:
-    """A member's durable log: `items[i]` is that of index `base + 1 + i`, None where it is unknown."""
+    """A member's durable log. `entries[i]` has the index `base.index + 1 + i`, and is None if it is unknown."""
 
     __slots__ = ("base", "items")
 
@@ -81,7 +84,7 @@ class Log:
         return self.base.index + len(self.items)
 
     def at(self, index: int) -> Item | None:
-        """The item there; None where it is unknown, or compacted away, or not there (see `last`)."""
+        """Return the entry at `index`, or None if it is unknown, compacted or beyond `last`."""
         offset = index - self.base.index
         if offset == 0:
             return self.base
@@ -91,31 +94,31 @@ class Log:
         """Drop everything after `index`."""
         del self.items[max(0, index - self.base.index) :]
 
-    def holds(self, item: Item) -> bool:
-        """Is the item in this log, as far as is known?"""
-        if item.index > self.last:
+    def holds(self, entry: Item) -> bool:
+        """Return whether the log contains the entry. An unknown entry at its index counts as a match."""
+        if entry.index > self.last:
             return False
-        found = self.at(item.index)
-        return found is None or found is item or not found.term  # term 0: what a formed cluster was handed over with
+        stored = self.at(entry.index)
+        return stored is None or stored is entry or not stored.term  # term 0: the log of a pre-formed cluster
 
     def end_before(self, term: int) -> tuple[int, int] | None:
-        """(term, index) of the last entry of an earlier term; None where it is unknown."""
-        item = self.at(self.last)
-        while item is not None and item.term >= term:
-            item = item.before
-        return None if item is None else (item.term, item.index)
+        """Return (term, index) of the last entry of an earlier term, or None if it is unknown."""
+        entry = self.at(self.last)
+        while entry is not None and entry.term >= term:
+            entry = entry.before
+        return None if entry is None else (entry.term, entry.index)
 
 
 class Group(NamedTuple):
-    """A configuration: the members, and those of C_old while it is a joint one (Raft section 6)."""
+    """A Raft configuration. While it is a joint one (Raft section 6), `outgoing` has the members of C_old."""
 
     members: tuple[str, ...]
     outgoing: tuple[str, ...] = ()
 
-    def lacks(self, has: Callable[[str], bool]) -> str:
-        """How few those are who have something, where they are no majority; "" where they are one, of both halves."""
+    def lacks(self, predicate: Callable[[str], bool]) -> str:
+        """Return a text such as "1 of 3" if `predicate` holds for no majority of either half, or else ""."""
         for half in (self.members, self.outgoing):
-            count = sum(map(has, half))
+            count = sum(map(predicate, half))
             if half and count < len(half) // 2 + 1:
                 return f"{count} of {len(half)}"
         return ""
@@ -129,7 +132,7 @@ class Group(NamedTuple):
 
 
 class Member:
-    """What the trace has told of one member of the Raft group."""
+    """The state of one Raft member, as far as the trace shows it."""
 
     __slots__ = (
         "ahead", "applied", "applied_ever", "before", "campaign", "durable_term", "group", "leads", "log", "term",
@@ -139,35 +142,36 @@ class Member:
     def __init__(self, log: Log, group: Group) -> None:
         self.log = log
         self.group = group
-        self.before: int = 0  # so far its log was on a majority of an earlier group, while that was in force
+        # Its log up to this index was durable on a majority of an earlier configuration, while that one was in force.
+        self.before: int = 0
         self.term = 0
         self.durable_term = 0
         self.leads: int | None = None  # the term in which it leads
-        self.applied: int | None = None  # None: not known in this life
-        self.applied_ever = 0  # how far it has ever been
-        self.ahead = 0  # up to this index its members may be later ones than the log makes
+        self.applied: int | None = None  # None if unknown since its last restart
+        self.applied_ever = 0  # the highest index applied, across restarts
+        self.ahead = 0  # up to this index, a snapshot may have given it a newer configuration
         self.votes: dict[int, str] = {}  # term -> candidate
-        self.campaign: tuple[int, tuple[int, int] | None] = (0, None)  # its latest: term, where its log ended then
+        self.campaign: tuple[int, tuple[int, int] | None] = (0, None)  # its latest candidacy: (term, end of its log)
 
 
 class Frontier:
-    """The furthest item that was first applied in each term; asked for the furthest of all earlier terms."""
+    """The highest entry committed in each term, for looking up the highest one committed before a given term."""
 
     def __init__(self) -> None:
         self._terms: list[int] = []
-        self._items: list[Item] = []  # ascending, as the terms are
+        self._items: list[Item] = []  # in ascending order, like the terms
 
-    def put(self, term: int, item: Item) -> None:
+    def put(self, term: int, entry: Item) -> None:
         at = bisect_left(self._terms, term)
-        if at and self._items[at - 1].index >= item.index:
+        if at and self._items[at - 1].index >= entry.index:
             return
         until = at
-        while until < len(self._items) and (self._items[until].index <= item.index or self._terms[until] == term):
-            if self._items[until].index > item.index:
+        while until < len(self._items) and (self._items[until].index <= entry.index or self._terms[until] == term):
+            if self._items[until].index > entry.index:
                 return
             until += 1
         self._terms[at:until] = [term]
-        self._items[at:until] = [item]
+        self._items[at:until] = [entry]
 
     def before(self, term: int) -> Item | None:
         at = bisect_left(self._terms, term)
@@ -182,21 +186,23 @@ class RaftSafety:
     def __init__(self) -> None:
         self.violations: list[Broken] = []
         self._ready: SwarmReady | None = None
-        self._alone = ""  # who goes on alone, until it has begun
+        self._alone = ""  # the sole member of a forced new cluster, until it has started
         self._members: dict[str, Member] = {}
         self._items: dict[tuple[int, int], Item] = {}
+        # The ends of pre-formed logs, by index.
         self._formed: dict[int, Item] = {}
         self._leaders: dict[int, str] = {}
+        # (candidate, term) -> its voters.
         self._polls: dict[tuple[str, int], dict[str, None]] = {}
         self._applied: dict[int, Item] = {}
-        self._furthest = 0  # that anybody has applied
-        self._handed_over = 0  # what a formed cluster had applied: whoever restarts may apply it again
+        self._furthest = 0  # the highest index that any member has applied
+        self._handed_over = 0  # applied by the pre-formed cluster; may be applied again after a restart
         self._committed = Frontier()
         self._groups: dict[int, Group] = {}
-        self._changes: list[int] = []  # the indices of the groups, ascending
-        self._removed: dict[str, None] = {}  # members that were removed and are not back yet
-        self._wiped: dict[str, None] = {}  # hosts whose log is gone, and that are not back yet
-        self._reads: dict[tuple[str, int], int] = {}  # how far anybody had applied when the read was asked for
+        self._changes: list[int] = []  # the keys of `_groups`, in ascending order
+        self._removed: dict[str, None] = {}  # members that were removed and have not rejoined
+        self._wiped: dict[str, None] = {}  # hosts that lost their log and have not rejoined
+        self._reads: dict[tuple[str, int], int] = {}  # `_highest_applied` when each read was requested
         self.handlers: Handlers = {
             SwarmReady: self._swarm_ready,
             NewClusterForced: self._forced,
@@ -234,65 +240,65 @@ class RaftSafety:
         return member
 
     def _group_at(self, index: int | None) -> Group | None:
-        """The group as the log up to `index` makes it (None: all that is known of it)."""
+        """Return the configuration in force at `index`, or the latest known one if `index` is None."""
         at = len(self._changes) if index is None else bisect_right(self._changes, index)
         if at:
             return self._groups[self._changes[at - 1]]
         return Group(tuple(sorted(self._ready.managers))) if self._ready else None
 
     def _formed_item(self, index: int, term: int) -> Item:
-        """The end of the log that a formed cluster was handed over with: the same for all members."""
-        item = self._formed.get(index)
-        if item is None:
-            item = self._formed[index] = Item(None, index, term)
+        """Return the last entry of a pre-formed cluster's initial log. All members share this object."""
+        entry = self._formed.get(index)
+        if entry is None:
+            entry = self._formed[index] = Item(None, index, term)
             if term:
-                self._items[index, term] = item
-        return item
+                self._items[index, term] = entry
+        return entry
 
     def _swarm_ready(self, recorded: Recorded) -> None:
         self._ready = recorded.event
 
     def _forced(self, recorded: Recorded) -> None:
-        """An operator gave the majority up: one member goes on alone, and all that it has counts as committed."""
+        """Reset all state after `--force-new-cluster`. One member continues alone, and its log counts as committed."""
         kept = ("handlers", "violations")
         vars(self).update({name: value for name, value in vars(RaftSafety()).items() if name not in kept})
         self._ready = SwarmReady(recorded.event.node, (recorded.event.node,), ())
         self._alone = recorded.event.node
 
     def _disk_wiped(self, recorded: Recorded) -> None:
-        """What was durable is durable no more: a breach of Raft's premise, and not of its rules."""
+        """Record the loss of a Raft log. That breaks Raft's assumptions and not its rules, so it is no violation."""
         if "raft" in recorded.event.machines:
             self._wiped[recorded.event.node] = None
 
     def _restarted(self, recorded: Recorded) -> None:
-        """A member begins with what its disk holds: nothing durable may be missing (Raft Figure 2)."""
+        """Reload a member's state from its disk, and check that nothing durable is missing (Raft Figure 2)."""
         e: RaftRestarted = recorded.event
         if (e.node in self._removed or e.node in self._wiped) and not (e.term or e.last_index):
-            self._removed.pop(e.node, None)  # it joins anew, as another member of the same name
+            self._removed.pop(e.node, None)  # it rejoins as a new member with the same name
             self._wiped.pop(e.node, None)
             self._members.pop(e.node, None)
-        first_life = e.node not in self._members
+        is_first_start = e.node not in self._members
         member = self._member(e.node)
         member.leads = member.applied = None
-        if first_life and recorded.at == 0:
+        if is_first_start and recorded.at == 0:
             member.log = Log(self._formed_item(e.last_index, e.last_term))
             member.applied = member.applied_ever = e.commit
             self._handed_over = max(e.commit, self._handed_over)
             if self._ready is not None and self._ready.leader == e.node:
                 self._leaders[e.term] = e.node
                 member.leads = e.term
-        elif first_life and e.node == self._alone:
+        elif is_first_start and e.node == self._alone:
             self._alone = ""
             member.log = Log(self._formed_item(e.last_index, e.last_term))
             member.applied_ever = self._handed_over = e.commit
         else:
             self._remembers(recorded, e, member)
-            if e.commit > member.log.last:  # a snapshot that reached the disk in the moment of the crash
+            if e.commit > member.log.last:  # a snapshot that reached the disk just as the host crashed
                 member.applied_ever = max(member.applied_ever, e.commit)
             self._revise(e, member)
-            # A change that it does not know to be committed is not in force yet: it may campaign in the older group.
+            # A change that it does not know to be committed is not in force yet, so it may campaign in the older group.
             member.group = self._group_at(e.commit) or member.group
-        if e.voted_for:  # a vote that reached the disk in the moment of a crash is told here only
+        if e.voted_for:  # a vote that reached the disk just as the host crashed appears only in this event
             member.votes[e.term] = e.voted_for
             self._polls.setdefault((e.voted_for, e.term), {})[e.node] = None
         member.term = member.durable_term = e.term
@@ -316,23 +322,23 @@ class RaftSafety:
             self._violated(recorded, "committed is durable", text)
 
     def _lost_its_end(self, e: RaftRestarted, log: Log) -> bool:
-        """Is the log now a beginning of what it was? (One that was overwritten last of all ends in another term.)"""
+        """Return whether the log is now a proper prefix of the old one. An overwritten log ends in another term."""
         known = log.at(e.last_index)
         return e.last_index < log.last and known is not None and known.term == e.last_term
 
     def _revise(self, e: RaftRestarted, member: Member) -> None:
-        """Keep of the known log what the restarted member surely has."""
+        """Update the tracked log after a restart, keeping only the entries that the member certainly has."""
         log = member.log
         known = log.at(e.last_index)
         if log.last == e.last_index and (not e.last_term or known is None or known.term == e.last_term):
             return
-        told = self._items.get((e.last_index, e.last_term))
+        entry = self._items.get((e.last_index, e.last_term))
         keep = min(max(member.applied_ever, log.base.index), e.last_index)
         log.cut(keep)
         tail: list[Item | None] = []
-        while told is not None and told.index > log.last:
-            tail.append(told)
-            told = told.before
+        while entry is not None and entry.index > log.last:
+            tail.append(entry)
+            entry = entry.before
         tail += [None] * (e.last_index - log.last - len(tail))
         log.items += reversed(tail)
 
@@ -352,9 +358,9 @@ class RaftSafety:
         if other != e.node:
             self._violated(recorded, "election safety", f"{other} and {e.node} both led in term {e.term}")
         self._check_majority(recorded, e, member)
-        furthest = self._committed.before(e.term)
-        if furthest is not None:
-            self._check_completeness(recorded, e.node, member, furthest)
+        highest_committed = self._committed.before(e.term)
+        if highest_committed is not None:
+            self._check_completeness(recorded, e.node, member, highest_committed)
 
     def _check_majority(self, recorded: Recorded, e: BecameLeader, member: Member) -> None:
         voters = {**self._polls.get((e.node, e.term), {}), e.node: None}
@@ -363,10 +369,10 @@ class RaftSafety:
             text = f"{e.node} became leader of term {e.term} with only {votes} votes"
             self._violated(recorded, "a leader has a majority", text)
 
-    def _check_completeness(self, recorded: Recorded, leader: str, member: Member, item: Item) -> None:
-        """Raft Figure 3: what was committed in earlier terms is in the log of every later leader."""
-        if not member.log.holds(item):
-            text = f"{leader} is the leader of term {member.leads} but lacks the committed entry {_named(item)}"
+    def _check_completeness(self, recorded: Recorded, leader: str, member: Member, entry: Item) -> None:
+        """Check that a leader has an entry that was committed in an earlier term (Raft Figure 3)."""
+        if not member.log.holds(entry):
+            text = f"{leader} is the leader of term {member.leads} but lacks the committed entry {_named(entry)}"
             self._violated(recorded, "leader completeness", text)
 
     def _became_candidate(self, recorded: Recorded) -> None:
@@ -394,7 +400,7 @@ class RaftSafety:
             self._violated(recorded, "terms never go back", text)
         member.durable_term = max(member.durable_term, e.term)
         self._polls.setdefault((e.candidate, e.term), {})[e.node] = None
-        if e.node == e.candidate and member.campaign[0] == e.term:  # its disk holds this, and all that it got before
+        if e.node == e.candidate and member.campaign[0] == e.term:  # its vote is durable, and so are all earlier writes
             member.campaign = e.term, member.log.end_before(e.term)
         first = member.votes.get(e.term)
         if first is None:
@@ -405,15 +411,18 @@ class RaftSafety:
             self._violated(recorded, "one vote a term", text)
 
     def _check_up_to_date(self, recorded: Recorded, e: VoteGranted, member: Member) -> None:
-        """Raft section 5.4.1: a later last term wins, then the longer log. What a new leader sent since is left out."""
+        """Check that the candidate's log is at least as up to date as the voter's (Raft section 5.4.1).
+
+        The later last term wins, and then the longer log. Entries that a new leader has sent since are ignored.
+        """
         candidate = self._members.get(e.candidate)
         if candidate is None or candidate is member or candidate.campaign[0] != e.term:
             return
-        theirs, ours = candidate.campaign[1], member.log.end_before(e.term)
-        if theirs is not None and ours is not None and theirs < ours:
+        candidate_end, voter_end = candidate.campaign[1], member.log.end_before(e.term)
+        if candidate_end is not None and voter_end is not None and candidate_end < voter_end:
             text = (
-                f"{e.node}, whose log ends with {ours[1]} of term {ours[0]}, voted for {e.candidate}, "
-                f"whose log ends with {theirs[1]} of term {theirs[0]}, in term {e.term}"
+                f"{e.node}, whose log ends with {voter_end[1]} of term {voter_end[0]}, voted for {e.candidate}, "
+                f"whose log ends with {candidate_end[1]} of term {candidate_end[0]}, in term {e.term}"
             )
             self._violated(recorded, "voted for a log that is behind", text)
 
@@ -447,32 +456,32 @@ class RaftSafety:
         self._check_origin(recorded, e, log)
 
     def _append(self, recorded: Recorded, e: EntriesAppended, before: Item | None, index: int, term: int) -> Item:
-        item = self._items.get((index, term))
-        if item is None:
-            item = self._items[index, term] = Item(before, index, term)
-        elif item.before is None:
-            item.before = before
-        elif before is not None and item.before is not before:
-            theirs, ours = _named(item.before), _named(before)
-            text = f"entry {_named(item)} follows {theirs} elsewhere and {ours} on {e.node}"
+        entry = self._items.get((index, term))
+        if entry is None:
+            entry = self._items[index, term] = Item(before, index, term)
+        elif entry.before is None:
+            entry.before = before
+        elif before is not None and entry.before is not before:
+            elsewhere, here = _named(entry.before), _named(before)
+            text = f"entry {_named(entry)} follows {elsewhere} elsewhere and {here} on {e.node}"
             self._violated(recorded, "log matching", text)
         if term > e.term or (before is not None and term < before.term):
             limit = e.term if term > e.term else before.term if before is not None else 0
-            text = f"{e.node} has entry {_named(item)} out of order with term {limit}"
+            text = f"{e.node} has entry {_named(entry)} out of order with term {limit}"
             self._violated(recorded, "terms in a log only grow", text)
-        return item
+        return entry
 
     def _check_cut(self, recorded: Recorded, e: EntriesAppended, member: Member) -> None:
-        """AppendEntries rule 3: an old message that brings nothing new takes nothing away."""
-        there = [member.log.at(e.first + i) for i in range(len(e.terms))]
+        """Check that a stale message without conflicting entries does not truncate the log (AppendEntries rule 3)."""
+        existing = [member.log.at(e.first + i) for i in range(len(e.terms))]
         end = e.first + len(e.terms) - 1
-        same = all(item is not None and item.term == term for item, term in zip(there, e.terms, strict=True))
-        if member.leads is None and same:
+        all_match = all(entry is not None and entry.term == term for entry, term in zip(existing, e.terms, strict=True))
+        if member.leads is None and all_match:
             text = f"{e.node}, whose log reached index {member.log.last}, truncated it after {end} without a conflict"
             self._violated(recorded, "a log is cut where entries differ", text)
 
     def _check_committed(self, recorded: Recorded, e: EntriesAppended, member: Member) -> None:
-        """LogInv: what a member has applied is never overwritten by another entry."""
+        """Check that an applied entry is never overwritten by a different one (LogInv)."""
         for index in range(e.first, min(e.first + len(e.terms), member.applied_ever + 1)):
             applied, term = self._applied.get(index), e.terms[index - e.first]
             if applied is not None and applied.term != term:
@@ -481,11 +490,11 @@ class RaftSafety:
                 return
 
     def _check_origin(self, recorded: Recorded, e: EntriesAppended, log: Log) -> None:
-        """ElectionSafetyInv: nobody has an entry of a term that its leader, while it leads, has not."""
+        """Check that no member has an entry of the current leader's term that the leader lacks (ElectionSafetyInv)."""
         term = e.terms[-1]
         leader = self._leaders.get(term, e.node)
-        known = self._members.get(leader)
-        if leader != e.node and known is not None and known.leads == term and known.log.last < log.last:
+        origin = self._members.get(leader)
+        if leader != e.node and origin is not None and origin.leads == term and origin.log.last < log.last:
             text = f"{e.node} has index {log.last} of term {term}, but the log of the leader, {leader}, ends before it"
             self._violated(recorded, "a leader has every entry of its term", text)
 
@@ -498,17 +507,17 @@ class RaftSafety:
         elif e.first > member.applied_ever + 1:
             text = f"{e.node} applied index {e.first} after reaching {member.applied_ever} before it restarted"
             self._violated(recorded, "entries are applied in order", text)
-        news: Item | None = None
+        newly_committed: Item | None = None
         for i, term in enumerate(e.terms):
-            item, new = self._apply(recorded, e, member, e.first + i, term)
-            news = item if new else news
+            entry, is_new = self._apply(recorded, e, member, e.first + i, term)
+            newly_committed = entry if is_new else newly_committed
         last = e.first + len(e.terms) - 1
         self._applies(member, last)
         if last > member.log.last:
             text = f"{e.node} applied index {last}, but its durable log ends at {member.log.last}"
             self._violated(recorded, "committed is durable", text)
-        if news is not None:
-            self._first_applied(recorded, e, member, news)
+        if newly_committed is not None:
+            self._first_applied(recorded, e, member, newly_committed)
 
     def _applies(self, member: Member, index: int) -> None:
         member.applied = index
@@ -516,42 +525,42 @@ class RaftSafety:
         self._furthest = max(index, self._furthest)
 
     def _apply(self, recorded: Recorded, e: EntriesApplied, member: Member, index: int, term: int) -> tuple[Item, bool]:
-        item = self._items.get((index, term))
-        if item is None:
-            item = self._items[index, term] = Item(None, index, term)
+        entry = self._items.get((index, term))
+        if entry is None:
+            entry = self._items[index, term] = Item(None, index, term)
         known = self._applied.get(index)
         if known is None:
-            self._applied[index] = item
-        elif known is not item:
+            self._applied[index] = entry
+        elif known is not entry:
             text = f"index {index} was applied with term {known.term} elsewhere and with term {term} on {e.node}"
             self._violated(recorded, "state machine safety", text)
-            return item, False
-        mine = member.log.at(index)
-        if mine is not None and mine is not item and mine.term:
-            text = f"{e.node} applied entry {_named(item)}, but its log has {_named(mine)}"
+            return entry, False
+        stored = member.log.at(index)
+        if stored is not None and stored is not entry and stored.term:
+            text = f"{e.node} applied entry {_named(entry)}, but its log has {_named(stored)}"
             self._violated(recorded, "state machine safety", text)
-        return item, known is None and index > self._handed_over
+        return entry, known is None and index > self._handed_over
 
-    def _first_applied(self, recorded: Recorded, e: EntriesApplied, member: Member, item: Item) -> None:
-        """QuorumLogInv: an entry that someone applies is durable on a majority; and who leads a later term has it."""
-        self._committed.put(e.term, item)
-        holders = self._too_few(member.group, item)
-        if holders and item.index > member.before:  # what was committed before a change was applied counted then
-            text = f"{e.node} applied entry {_named(item)}, which is durable on only {holders} members"
+    def _first_applied(self, recorded: Recorded, e: EntriesApplied, member: Member, entry: Item) -> None:
+        """Check that a newly committed entry is durable on a majority (QuorumLogInv), and held by later leaders."""
+        self._committed.put(e.term, entry)
+        holders = self._too_few(member.group, entry)
+        if holders and entry.index > member.before:  # otherwise an earlier configuration had committed it
+            text = f"{e.node} applied entry {_named(entry)}, which is durable on only {holders} members"
             self._violated(recorded, "committed is on a majority", text)
-        if member.leads is not None and item.term < member.leads:
+        if member.leads is not None and entry.term < member.leads:
             text = (
-                f"{e.node}, the leader of term {member.leads}, committed entry {_named(item)} before any "
+                f"{e.node}, the leader of term {member.leads}, committed entry {_named(entry)} before any "
                 "entry of its own term"
             )
             self._violated(recorded, "a leader commits by entries of its own term", text)
         for name in member.group.everybody():
             other = self._member(name)
             if other.leads is not None and other.leads > e.term:
-                self._check_completeness(recorded, name, other, item)
+                self._check_completeness(recorded, name, other, entry)
 
-    def _too_few(self, group: Group, item: Item) -> str:
-        return group.lacks(lambda name: self._member(name).log.holds(item))
+    def _too_few(self, group: Group, entry: Item) -> str:
+        return group.lacks(lambda name: self._member(name).log.holds(entry))
 
     def _snapshot_installed(self, recorded: Recorded) -> None:
         e: SnapshotInstalled = recorded.event
@@ -571,18 +580,19 @@ class RaftSafety:
         member.ahead = self._furthest
         self._applies(member, e.index)
 
-    # -- members --
+    # -- membership changes --
     def _membership_changed(self, recorded: Recorded) -> None:
-        """All members make the same of the same index.
+        """Check that all members derive the same configuration from the same index.
 
-        Except who caught up from a snapshot: it left with the members of that moment, which may be later ones than its
-        index has (SwarmKit raft.go `Run`, MsgSnap). What follows in the log, up to there, changes them once more.
+        A member that caught up from a snapshot is exempt for a while. A snapshot carries the members at the time it was
+        sent, which may be newer than its index (SwarmKit raft.go `Run`, MsgSnap). The log entries between that index
+        and that time then change the members a second time.
         """
         e: MembershipChanged = recorded.event
         member, group = self._member(e.node), Group(e.members, e.outgoing)
         for index in range(max(e.index, member.before) + 1, member.log.last + 1):
-            item = member.log.at(index)
-            if item is not None and self._too_few(member.group, item):
+            entry = member.log.at(index)
+            if entry is not None and self._too_few(member.group, entry):
                 break
             member.before = index
         member.group = group
@@ -599,28 +609,31 @@ class RaftSafety:
             self._violated(recorded, "state machine safety", text)
 
     def _check_step(self, recorded: Recorded, index: int, before: Group, group: Group) -> None:
-        """Raft section 6, dissertation 4.1: the majorities of two groups that follow each other meet.
+        """Check that the majorities of two consecutive configurations overlap (Raft section 6, dissertation 4.1).
 
-        They do where one member comes or goes, and where a joint configuration lies between C_old and C_new.
+        They overlap if a single member is added or removed, or if a joint configuration separates C_old from C_new.
         """
-        gone = [name for name in before.everybody() if name not in group.everybody()]
-        come = [name for name in group.members if name not in before.members]
-        self._removed.update(dict.fromkeys(gone))
+        removed = [name for name in before.everybody() if name not in group.everybody()]
+        added = [name for name in group.members if name not in before.members]
+        self._removed.update(dict.fromkeys(removed))
         if before.outgoing:
-            meet = group == Group(before.members)
+            overlap = group == Group(before.members)
         elif group.outgoing:
-            meet = group.outgoing == before.members
+            overlap = group.outgoing == before.members
         else:
-            meet = len(gone) + len(come) <= 1
-        if not meet:
+            overlap = len(removed) + len(added) <= 1
+        if not overlap:
             text = f"index {index} changed the members from {before} to {group}"
             self._violated(recorded, "members change one at a time", text)
 
     def _check_one_at_a_time(self, recorded: Recorded, index: int) -> None:
-        """Dissertation 4.1: a leader takes a change when the one before is in force (etcd: pendingConfIndex)."""
+        """Check that a change was written only after the previous one took effect.
+
+        See dissertation 4.1, and pendingConfIndex in etcd.
+        """
         at = bisect_left(self._changes, index)
-        item = self._applied.get(index)
-        if at and item is not None and item.applied is not None and item.applied < self._changes[at - 1]:
+        entry = self._applied.get(index)
+        if at and entry is not None and entry.applied is not None and entry.applied < self._changes[at - 1]:
             text = (
                 f"index {index} changes the members, but was written before the change at index "
                 f"{self._changes[at - 1]} took effect"
@@ -633,17 +646,17 @@ class RaftSafety:
         self._reads[e.node, e.request] = self._furthest
 
     def _read_answered(self, recorded: Recorded) -> None:
-        """Raft section 8: a read sees all that was committed before it was asked for."""
+        """Check that a read sees everything that was committed before it was requested (Raft section 8)."""
         e: ReadAnswered = recorded.event
-        furthest = self._reads.pop((e.node, e.request), 0)
-        if e.index < furthest:
+        required = self._reads.pop((e.node, e.request), 0)
+        if e.index < required:
             text = (
-                f"{e.node} served a read at index {e.index}, although index {furthest} had been applied when "
+                f"{e.node} served a read at index {e.index}, although index {required} had been applied when "
                 "the read was requested"
             )
             self._violated(recorded, "linearizable reads", text)
 
 
-def _named(item: Item) -> str:
-    """`12 of term 3`."""
-    return f"{item.index} of term {item.term}" if item.term else f"{item.index}"
+def _named(entry: Item) -> str:
+    """Return a text such as `12 of term 3`."""
+    return f"{entry.index} of term {entry.term}" if entry.term else f"{entry.index}"

@@ -1,7 +1,7 @@
-"""Which timeline entries are related to the subject of an expectation (docs/scenarios.md#related-entries).
+"""Decides which timeline entries are related to the subject of an expectation (docs/scenarios.md#related-entries).
 
-A related entry may end what `within` demands, because the author of the scenario asked for that change. Any other
-entry must leave the verdict as it is.
+After a related entry, the condition of a `within` may stop being true, because the scenario's author asked for that
+change. Any other entry must not affect the verdict. Each `to_...` function is the `Relation` for one kind of subject.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ SERVICE_UPDATES = frozenset({"scale", "update", "deploy"})
 NODE_UPDATES = frozenset({*NEED_CONSTRAINTS, "drain", "pause", "activate"})
 #: Entries that change nothing about a node, although they name one.
 NEUTRAL = HARMLESS | {"pause", "read"}
-#: Entries that cannot help a waiting task to a node.
+#: Entries that cannot help a pending task to get a node.
 MAKE_NO_ROOM = NEUTRAL | {"join_token", "unlock_key", "push", "request"}
 
 
@@ -50,7 +50,7 @@ class Disturbance(NamedTuple):
 
     @property
     def over_at(self) -> Micros:
-        """For a command, when it was answered."""
+        """The time at which a command was answered. For anything else, the same as `at`."""
         return (self.act.over_at if isinstance(self.act.event, StepSent) else None) or self.at
 
     def __str__(self) -> str:
@@ -62,25 +62,25 @@ class Disturbance(NamedTuple):
         return f"`{event.entry}` {'ended' if self.is_end else 'began'}"
 
 
-#: Is the disturbance related to a change at that time?
+#: A function that returns whether a disturbance is related to a change of the subject at the given time.
 Relation = Callable[[History, Disturbance, Micros], bool]
 
 
 def last_related(history: History, related: Relation, after: Micros, change: Micros) -> Disturbance | None:
-    """The last related disturbance that is later than `after`, and not later than the change."""
-    found = []
-    for act in history.entries.acts:
-        if not act.error:  # a refused command changes nothing
-            found.append(Disturbance(act.at, act))
-        if act.over_at is not None and not isinstance(act.event, StepSent):
-            found.append(Disturbance(act.over_at, act, is_end=True))
-    between = sorted((one for one in found if after < one.at <= change), key=lambda one: one.at)
-    return next((one for one in reversed(between) if related(history, one, change) and _counts(history, one)), None)
+    """Return the last related disturbance in (after, change], or None."""
+    disturbances = []
+    for action in history.entries.acts:
+        if not action.error:  # a refused command changes nothing
+            disturbances.append(Disturbance(action.at, action))
+        if action.over_at is not None and not isinstance(action.event, StepSent):
+            disturbances.append(Disturbance(action.over_at, action, is_end=True))
+    between = sorted((item for item in disturbances if after < item.at <= change), key=lambda item: item.at)
+    return next((item for item in reversed(between) if related(history, item, change) and _counts(history, item)), None)
 
 
 def _counts(history: History, disturbance: Disturbance) -> bool:
-    """A command that sets a value of a node or a service counts only if the value was different before."""
-    verb, act = _verb(disturbance), disturbance.act
+    """Return False for a command that updates a node or service without changing any value, and otherwise True."""
+    verb, action = _verb(disturbance), disturbance.act
     if verb not in NODE_UPDATES and verb not in SERVICE_UPDATES:
         return True
     before: dict[str, object] = {}
@@ -94,7 +94,7 @@ def _counts(history: History, disturbance: Disturbance) -> bool:
         )
         if verb == "scale":  # it also clears the status of the last update, which changes no task
             value = value[:-1]
-        if history.roots[write.seq] == act.seq and before.get(key) != value:
+        if history.roots[write.seq] == action.seq and before.get(key) != value:
             return True
         before[key] = value
     return False
@@ -113,7 +113,7 @@ def to_node_state(name: str, history: History, disturbance: Disturbance, change:
 
 
 def to_node_containers(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    """Is it related to a service of which a container starts or stops on that node at the time of the change?"""
+    """Return whether the disturbance is related to a service whose container starts or stops on the node then."""
     services = {
         task.last.service
         for task in history.tasks.by_id.values()
@@ -125,23 +125,23 @@ def to_node_containers(name: str, history: History, disturbance: Disturbance, ch
 def to_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     if _exits_by_itself(name, history, change):
         return _changes_service(name, history, disturbance)
-    return any(_to_one_service(one, history, disturbance, change) for one in _with_dependencies(name, history))
+    return any(_to_one_service(service, history, disturbance, change) for service in _with_dependencies(name, history))
 
 
 def _exits_by_itself(name: str, history: History, at: Micros) -> bool:
-    """Does a container of the service reach the end of its `run` time then? Nothing done to a node explains that."""
+    """Return whether a container of the service reaches the end of its `run` time at `at`. No fault explains that."""
     return any(
-        one.at == at
-        and (one.event.service, one.event.why) == (name, "exited")
-        and not (one.cause and isinstance(history.trace[one.cause].event, ContainerFailing))
-        for one in history.trace.of(ContainerExited)
+        recorded.at == at
+        and (recorded.event.service, recorded.event.why) == (name, "exited")
+        and not (recorded.cause and isinstance(history.trace[recorded.cause].event, ContainerFailing))
+        for recorded in history.trace.of(ContainerExited)
     )
 
 
 def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:
-    act = disturbance.act
+    action = disturbance.act
     writes = history.services.by_name[name].events
-    return isinstance(act.event, StepSent) and any(history.roots[write.seq] == act.seq for write in writes)
+    return isinstance(action.event, StepSent) and any(history.roots[write.seq] == action.seq for write in writes)
 
 
 def _to_one_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
@@ -156,7 +156,11 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     if _verb(disturbance) == "registry":
         return any(_pulls_during(task, disturbance.act, change) for task in tasks)
     if _verb(disturbance) == "storage":
-        hung = {one.event.task for one in history.trace.of(ContainerFailing) if one.cause == disturbance.act.seq}
+        hung = {
+            recorded.event.task
+            for recorded in history.trace.of(ContainerFailing)
+            if recorded.cause == disturbance.act.seq
+        }
         ended = (task.last for task in tasks if task.last.node in _nodes(disturbance))
         return any(task.last.task in hung for task in tasks) or any("mount" in e.error for e in ended)
     attribute = NEED_CONSTRAINTS.get(_verb(disturbance))
@@ -178,18 +182,19 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
 
 
 def _with_dependencies(name: str, history: History) -> list[str]:
-    """The service, and those whose absence made its containers fail, directly or through another service."""
-    missed = dict.fromkeys((one.event.service, one.event.needs) for one in history.trace.of(ContainerFailing))
+    """Return the service and all services whose absence made its containers fail, directly or indirectly."""
+    dependencies = dict.fromkeys((r.event.service, r.event.needs) for r in history.trace.of(ContainerFailing))
     names = [name]
-    for known in names:
-        names += [needs for service, needs in missed if service == known and needs and needs not in names]
+    for dependent in names:
+        names += [needs for service, needs in dependencies if service == dependent and needs and needs not in names]
     return names
 
 
 def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
-    """Did it wait for a node before `start`, and stop waiting by `end`? Entries of many kinds can make room.
+    """Return whether the task was waiting for a node before `start`, and stopped waiting by `end`.
 
-    Every task is NEW and PENDING for a moment. It waits if the scheduler has refused it, or it gets no address.
+    Entries of many kinds can free capacity. Every task is briefly NEW and PENDING, so a task only counts as waiting if
+    the scheduler has found no node for it or it gets no address.
     """
     before, after = task.at(start - 1), task.at(end)
     if before is None or before.now > TaskState.PENDING:
@@ -200,7 +205,10 @@ def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
 
 
 def _pulls_during(task: Task, fault: Act, end: Micros) -> bool:
-    """A task is reported PREPARING soon after it has begun to pull its image, or REJECTED if that fails at once."""
+    """Return whether the task pulled its image during the fault.
+
+    A task is reported PREPARING soon after its pull starts, or REJECTED if the pull fails immediately.
+    """
     assert isinstance(fault.event, FaultStarted)
     until = end if fault.over_at is None else min(end, fault.over_at + 1_000_000)
     states = {write.event.now for write in task.events if fault.at <= write.at <= until}
@@ -225,7 +233,7 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
 
 
 def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micros) -> tuple[str, ...]:
-    """The other side of a link fault that names a manager."""
+    """Return the other side of a link fault that names a manager."""
     event = disturbance.act.event
     if isinstance(event, FaultStarted) and _has_manager(_nodes(disturbance), history, disturbance, change):
         return event.peers

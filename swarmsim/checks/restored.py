@@ -43,9 +43,9 @@ class Restored(Property):
         if (unknown := empty_period(e, end)) is not None:
             return unknown
         overlapping = recoveries(e, history)
-        # A crash loop that is older than `from` has further outages that begin in the period.
-        covered = [one for one in overlapping if one.since >= e.from_ or one.is_crash_loop]
-        late = [one for one in covered if _is_late(one, e, end)]
+        # A crash loop that began before `from` still has outages that begin in the period.
+        covered = [recovery for recovery in overlapping if recovery.since >= e.from_ or recovery.is_crash_loop]
+        late = [recovery for recovery in covered if _is_late(recovery, e, end)]
         if late:
             deadline = deadline_of(late[0], e)
             seen = _describe_failure(late, deadline, history, end)
@@ -67,15 +67,18 @@ class Restored(Property):
 def recoveries(e: Expectation, history: History) -> list[Recovery]:
     """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
     if e.subject == "leader":
-        every = [Recovery("", since, until) for since, until in history.without_leader]
+        periods = [Recovery("", since, until) for since, until in history.without_leader]
     else:
-        every = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
+        periods = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
     until = FOREVER if e.until is None else e.until
-    return sorted((one for one in every if e.from_ < one.until and one.since < until), key=lambda one: one.since)
+    return sorted(
+        (r for r in periods if e.from_ < r.until and r.since < until),
+        key=lambda r: r.since,
+    )
 
 
 def deadline_of(recovery: Recovery, e: Expectation) -> Micros:
-    """Return when the recovery must be over. One that is under way at `from` is timed from there."""
+    """Return the time by which the recovery must end. One that is in progress at `from` is timed from there."""
     assert e.restored_within is not None
     return max(recovery.since, e.from_) + e.restored_within
 
@@ -102,10 +105,10 @@ def _of_service(name: str, history: History) -> list[Recovery]:
 
 
 def _outages(name: str, history: History) -> list[Period]:
-    """Return the service's outages, including what happens in the last microsecond, which the measure leaves out."""
+    """Return the service's outages, including changes in the last microsecond, which the measure leaves out."""
     outages, end = outage_periods(history, name), history.end
     changed = any(level.at == end for level in history.services.by_name[name].levels[-1:])
-    if not changed and not any(end in (act.at, act.over_at) for act in history.entries.acts):
+    if not changed and not any(end in (action.at, action.over_at) for action in history.entries.acts):
         return outages
     is_open = bool(outages) and outages[-1].until == FOREVER
     if shortfall(history, name, end) is None:
@@ -117,7 +120,7 @@ def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History
     """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
     for recovery in overlapping:
         if _is_late(recovery, e, end):
-            # It is not covered, but no other outage can begin while it lasts, so it hides what happens in the period.
+            # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
             text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
             return f"{text}, {seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
         if recovery.until == FOREVER:
@@ -171,7 +174,7 @@ def _describe_failure(late: list[Recovery], deadline: Micros, history: History, 
         text += f"; replicas missing at the deadline: {missing}"
     if len(late) == 1:
         return text
-    return f"{text}; {len(late) - 1} more took too long, up to {seconds(max(one.length(end) for one in late[1:]))}"
+    return f"{text}; {len(late) - 1} more took too long, up to {seconds(max(r.length(end) for r in late[1:]))}"
 
 
 def _describe_managers(history: History, at: Micros) -> str:

@@ -1,11 +1,10 @@
-"""Who is a manager: the swarm's word, the nodes' certificates and the Raft group must come to agree.
+"""Checks that the store, the nodes' certificates and the Raft configuration agree on which nodes are managers.
 
-Two properties of *convergence*. A node that is up has the role that it should have: its certificate is of the role that
-is desired. And the members of the Raft group are exactly the managers: whoever is a member has a manager's node object,
-and a manager that is up is a member. While a node is promoted, demoted or joins neither holds; the bound has a part for
-it (`bound`).
+This is part of the *convergence* check, and has two rules. First, every running node has a certificate for its desired
+role. Second, the Raft members are exactly the managers: every member has a manager's node object, and every running
+manager is a member. Neither holds while a node joins, is promoted or is demoted, so `bound` allows time for that.
 
-A manager that is off, or has left by force, stays a member until somebody demotes and removes it: that is no fault.
+A manager that is off, or has left by force, stays a member until it is demoted and removed. That is not a violation.
 """
 
 from __future__ import annotations
@@ -40,15 +39,15 @@ MANAGER_NOT_MEMBER = "manager-not-member"
 
 
 class Roles:
-    """Hears of nodes, certificates and members. `problems()` says what does not agree; empty where all does."""
+    """A listener that tracks nodes, certificates and Raft members. `problems()` returns their disagreements."""
 
     def __init__(self) -> None:
         self._nodes: dict[str, dict[str, NodeChanged]] = {}  # host -> its node objects, by id
-        self._has: dict[str, tuple[str, NodeRole]] = {}  # host -> the node that it is, and its certificate's role
+        self._has: dict[str, tuple[str, NodeRole]] = {}  # host -> (its node id, its certificate's role)
         self._off: dict[str, None] = {}  # hosts on which no node runs
         self._members: frozenset[str] = frozenset()
-        self._index = 0  # of the latest change of members
-        self._look: dict[str, Recorded] = {}  # hosts to judge again, and the last event about each
+        self._index = 0  # of the latest membership change
+        self._look: dict[str, Recorded] = {}  # hosts to re-evaluate, with the last event about each
         self._wrong: dict[str, Violation] = {}
         self.handlers: Handlers = {
             SwarmReady: self._ready,
@@ -78,7 +77,7 @@ class Roles:
         self._settle()
         return [self._wrong[host] for host in sorted(self._wrong)]
 
-    # -- what happens --
+    # -- event handlers --
     def _ready(self, recorded: Recorded) -> None:
         e: SwarmReady = recorded.event
         self._members = frozenset(e.managers)
@@ -87,12 +86,12 @@ class Roles:
     def _node(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
         nodes = self._nodes.setdefault(e.node, {})
-        was = nodes.get(e.id)
+        previous = nodes.get(e.id)
         if e.action == "REMOVE":
             nodes.pop(e.id, None)
         else:
             nodes[e.id] = e
-            if was is not None and (was.role, was.desired_role) == (e.role, e.desired_role):
+            if previous is not None and (previous.role, previous.desired_role) == (e.role, e.desired_role):
                 return
         self._look[e.node] = recorded
 
@@ -105,14 +104,14 @@ class Roles:
     def _membership(self, recorded: Recorded) -> None:
         e: MembershipChanged = recorded.event
         if e.index <= self._index:
-            return  # another member applies what is known
+            return  # another member has already applied this change
         members = frozenset((*e.members, *e.outgoing))
         self._index = e.index
         self._look.update(dict.fromkeys(sorted(members ^ self._members), recorded))
         self._members = members
 
     def _forced(self, recorded: Recorded) -> None:
-        """One member is left; the log goes on, perhaps from an index that was there before."""
+        """Reset to a single member. The new cluster's log may reuse earlier indexes."""
         self._look.update(dict.fromkeys((*sorted(self._members), recorded.event.node), recorded))
         self._members, self._index = frozenset((recorded.event.node,)), 0
 
@@ -134,7 +133,7 @@ class Roles:
             self._has.pop(recorded.event.node, None)
             self._look[recorded.event.node] = recorded
 
-    # -- looking again at what was touched --
+    # -- re-evaluating dirty hosts --
     def _settle(self) -> None:
         while self._look:
             host, recorded = self._look.popitem()
@@ -147,7 +146,7 @@ class Roles:
     def _judge(self, host: str) -> Violation | None:
         nodes = self._nodes.get(host)
         if nodes is None:
-            return None  # a Raft group without a swarm
+            return None  # a Raft-only cluster has no node objects
         member = host in self._members
         if member and not any(node.role is MANAGER for node in nodes.values()):
             return violation(MEMBER_NOT_MANAGER, "{node} is a member of the Raft group but is not a manager")

@@ -1,7 +1,7 @@
-"""*secrets stay*: only nodes that run a task that mounts a secret have it, and they lose it with the last such task.
+"""The check *secrets stay*: a node holds a secret only while it runs a task that mounts the secret.
 
-Judged from what each agent holds in its memory and from what the store says of tasks. A node that is cut off cannot be
-told that a task is over, so one that is DOWN may keep what it has.
+The check compares the secrets in each agent's memory with the tasks in the store. A node that is cut off cannot learn
+that a task has ended, so a node that is DOWN may keep its secrets.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from ..trace.events import HostCrashed, NodeChanged, SecretsHeld, SecretsUsed, T
 from ..trace.recorder import Recorded
 from .verdict import Broken, Handlers, Verdict, judged
 
-#: Until a node that hears nothing is DOWN, and a little more: so long it may keep a secret that it needs no more.
+#: How long a node may keep a secret that it no longer needs: a little more than it takes to be marked DOWN.
 GRACE: Micros = 20_000_000
 
 
@@ -23,14 +23,14 @@ class SecretsStay:
 
     def __init__(self) -> None:
         self.violations: list[Broken] = []
-        self.concerned = False  # is there a secret at all?
+        self.concerned = False  # the check applies only if a task uses a secret
         self._mounts: dict[str, tuple[str, ...]] = {}  # task -> secrets
-        self._users: dict[tuple[str, str], dict[str, None]] = {}  # node id, secret -> tasks that may run there
+        self._users: dict[tuple[str, str], dict[str, None]] = {}  # (node id, secret) -> tasks that may run there
         self._hosts: dict[str, str] = {}  # node id -> host
         self._held: dict[str, dict[str, None]] = {}  # host -> secrets
-        self._needless: dict[tuple[str, str], Micros] = {}  # host, secret -> since when it is held for nothing
-        self._assigned: dict[tuple[str, str], None] = {}  # host, secret: a task has needed it there
-        self._away: dict[str, None] = {}  # hosts that managers cannot tell anything
+        self._needless: dict[tuple[str, str], Micros] = {}  # (host, secret) -> since when it is not needed
+        self._assigned: dict[tuple[str, str], None] = {}  # (host, secret) pairs that a task has ever needed
+        self._away: dict[str, None] = {}  # hosts that the managers cannot reach
         self.handlers: Handlers = {
             SecretsUsed: self._used,
             SecretsHeld: self._holds,
@@ -55,7 +55,7 @@ class SecretsStay:
             host = self._hosts.get(e.node, e.node)
             if e.action != "REMOVE" and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
                 users[e.task] = self._assigned[host, secret] = None
-                self._check_gone(host, secret, recorded.at, recorded.seq)  # from now on it is needed again
+                self._check_gone(host, secret, recorded.at, recorded.seq)  # the secret is needed again
             elif users.pop(e.task, True) is None and not users and secret in self._held.get(host, ()):
                 self._needless[host, secret] = recorded.at
 
@@ -66,7 +66,7 @@ class SecretsStay:
         for secret in e.secrets:
             if secret in before or self._needed(e.node, secret):
                 continue
-            if (e.node, secret) in self._assigned:  # its task was removed while both were on their way
+            if (e.node, secret) in self._assigned:  # its task was removed while the assignment was in flight
                 self._needless[e.node, secret] = recorded.at
             else:
                 text = f"{e.node} was sent `{secret}` but has no task that mounts it"
@@ -76,9 +76,12 @@ class SecretsStay:
                 self._check_gone(e.node, secret, recorded.at, recorded.seq)
 
     def _needed(self, host: str, secret: str) -> bool:
-        """A secret that no task ever mounted is a volume's: of these the trace tells nothing."""
-        known = any(secret in mounted for mounted in self._mounts.values())
-        return not known or any(
+        """Return whether a task on the host needs the secret.
+
+        A secret that no task has ever mounted belongs to a volume. The trace does not cover those, so they pass.
+        """
+        is_task_secret = any(secret in mounted for mounted in self._mounts.values())
+        return not is_task_secret or any(
             users and name == secret and self._hosts.get(node, node) == host
             for (node, name), users in self._users.items()
         )
@@ -95,14 +98,14 @@ class SecretsStay:
         e: NodeChanged = recorded.event
         self._hosts[e.id] = e.node
         if e.state is NodeState.READY and e.action != "REMOVE":
-            if self._away.pop(e.node, True) is None:  # it is told now
+            if self._away.pop(e.node, True) is None:  # reachable again, so the grace period restarts
                 for key in [key for key in self._needless if key[0] == e.node]:
                     self._needless[key] = recorded.at
         else:
             self._away[e.node] = None
 
     def _crashed(self, recorded: Recorded) -> None:
-        """They are in memory only."""
+        """Forget the host's secrets, which are only kept in memory."""
         host = recorded.event.node
         self._held.pop(host, None)
         for key in [key for key in self._needless if key[0] == host]:

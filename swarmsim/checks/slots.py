@@ -1,4 +1,4 @@
-"""What *convergence* remembers about each service and slot, and the kinds of problem that it can find."""
+"""Defines the state that the *convergence* check tracks per service and slot, and the kinds of problem it finds."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .violation import SlotKey
 #: The states of a slot: it matches the spec; its restart policy left it empty; it is unused; it has a problem.
 OK, EXCUSED, NOTHING, WRONG = 0, 1, 2, 3
 
-# Kinds of problem of a slot.
+# The kinds of problem of a slot.
 NO_TASK = "no-task"
 JOB_NOT_STARTED = "job-not-started"
 TOO_MANY = "too-many-tasks"
@@ -19,18 +19,18 @@ NODE_NOT_READY = "task-on-unready-node"
 NODE_EXCLUDED = "task-on-excluded-node"
 NO_CONTAINER = "container-missing"
 LEFT_EMPTY = "slot-left-empty"
-# Of a service.
+# The kinds of problem of a service.
 EXTRA_CONTAINERS = "extra-containers"
 REPLICA_COUNT = "wrong-replica-count"
 JOB_INCOMPLETE = "job-incomplete"
-# Of the swarm.
+# The kinds of problem of the whole swarm.
 NO_LEADER = "no-leader"
 LATE = "late-recovery"
 ENDLESS_LOOP = "endless-loop"
 
 
 class Slot:
-    """The tasks that are wanted in one slot (a global service's: on one node), and its containers that run."""
+    """One slot (for a global service, one node) with the tasks that should run in it and its running containers."""
 
     __slots__ = (
         "changed", "containers", "done", "extra", "failure", "key", "left", "owed", "refused", "removed", "service",
@@ -41,21 +41,22 @@ class Slot:
         self.service = service
         self.key = key
         self.tasks: dict[str, TaskChanged] = {}
-        self.containers: dict[tuple[str, str], None] = {}  # task and host; a forced new cluster may place a task twice
-        self.refused = ""  # why the restart policy leaves it empty
-        self.left = False  # a task has been here and ended
-        self.removed = False  # a scale-down has given it up, and it has had no new task since
-        self.failure = ""  # how the last one ended that said an error
-        self.owed = False  # a global job's: was the node fit when the service was last written, and ever since?
-        self.done: int | None = None  # the job iteration that is completed here
+        self.containers: dict[tuple[str, str], None] = {}  # (task, host); a forced new cluster may place a task twice
+        self.refused = ""  # the reason why the restart policy leaves it empty
+        self.left = False  # whether a task has ended in this slot
+        self.removed = False  # whether a scale-down removed it, with no new task since
+        self.failure = ""  # the state and error of the last task that ended with an error
+        self.owed = False  # for a global job: the node has been eligible since the service was last written
+        self.done: int | None = None  # the latest job iteration that completed in this slot
         self.state = NOTHING
+        # The number of surplus containers on READY nodes.
         self.extra = 0
         self.why = ""  # the kind of its problem
         self.changed: Recorded | None = None  # the last event about its tasks or containers
 
 
 class Watched:
-    """One service: what is wanted, its slots, and how many of them are what."""
+    """One service, with its latest spec and its slots."""
 
     __slots__ = (
         "changed", "counts", "event", "extra", "fine", "interrupted", "lost", "name", "slots", "unheard", "updating",
@@ -66,13 +67,14 @@ class Watched:
         self.event: ServiceChanged | None = None  # None: removed, or not yet seen
         self.changed: Recorded | None = None  # the last event that changed what is desired
         self.slots: dict[SlotKey, Slot] = {}
+        # The number of slots in each state, indexed by state.
         self.counts = [0, 0, 0, 0]
         self.extra = 0
         self.fine = True
-        self.interrupted: dict[Slot, None] = {}  # slots that lack a container for another reason than its own exit
+        self.interrupted: dict[Slot, None] = {}  # slots that lack a container for a reason other than its own exit
         self.updating = False
-        self.unheard: dict[str, TaskChanged] = {}  # tasks that shall stop before they ran, and have not said so
-        self.lost = ""  # the last task that was deleted before it ran: a rolling update may wait for it
+        self.unheard: dict[str, TaskChanged] = {}  # tasks shut down before they ran, not yet confirmed by the agent
+        self.lost = ""  # the last task that was deleted before it ran; a rolling update may wait for it
 
     @property
     def mode(self) -> str:
@@ -80,7 +82,7 @@ class Watched:
 
     @property
     def is_exempt(self) -> bool:
-        """Do its containers exit by themselves? Then *convergence* does not require that all of them run at once.
+        """True if its containers are meant to exit, so that they need not all be running at the same time.
 
         A slot that has lost its container in another way must still run again, if its restart policy says so.
         """

@@ -1,11 +1,16 @@
-"""*task transitions*: no component makes a change of state that is not its own.
+"""The check *task transitions*: each component makes only the changes to a task that it is responsible for.
 
-SwarmKit design/tla/Tasks.tla, `Transitions` and `Inv`: observed states only grow, each change belongs to one component
-(`api.states.TRANSITIONS`), desired states only grow, nothing is observed in REMOVE, what is assigned has a node, every
-task has a service, ids are unique. Where the code is wider than the model: the orchestrators, too, delete tasks (dead
-slots, deleted services); and the reaper, which notes what was not assigned when its end was desired, deletes it up to
-250 ms later, whatever the scheduler has done in between (orchestrator/taskreaper, `tick`). The constraint
-enforcer rejects a task that it has chosen even if the task has ended or was orphaned since, as long as it is wanted.
+The rules are `Transitions` and `Inv` in SwarmKit's design/tla/Tasks.tla. Observed and desired states only move forward,
+and each change of the observed state belongs to one component (`api.states.TRANSITIONS`). REMOVE is never an observed
+state, an assigned task has a node, every task has a service, and ids are unique.
+
+SwarmKit's code allows more than that model, and so does this check:
+
+- The orchestrators also delete tasks, of dead slots and of deleted services.
+- The reaper queues a task that is shut down before it is assigned. It deletes the task up to 250 ms later, even if the
+  scheduler has assigned it in the meantime (orchestrator/taskreaper, `tick`).
+- The constraint enforcer rejects a task that it has selected even if the task has since ended or been orphaned, as long
+  as its desired state is before SHUTDOWN.
 """
 
 from __future__ import annotations
@@ -20,7 +25,8 @@ from .verdict import Broken, Handlers, Verdict, judged
 MAX_VIOLATIONS = 10
 
 _NEVER_RAN_OR_ENDED = frozenset(s for s in TaskState if s < task_state.ASSIGNED or s > task_state.RUNNING)
-#: Who creates tasks, and who deletes them in which states (orchestrators delete dead slots even while they run).
+#: The components that may create tasks, and the states in which each may delete them.
+#: Orchestrators delete the tasks of dead slots even while they run.
 CREATORS = frozenset({Component.ORCHESTRATOR})
 DELETERS: dict[Component, frozenset[TaskState]] = {
     Component.REAPER: _NEVER_RAN_OR_ENDED,
@@ -35,10 +41,10 @@ class TaskTransitions:
 
     def __init__(self) -> None:
         self.violations: list[Broken] = []
-        self._tasks: dict[str, tuple[TaskState, TaskState]] = {}  # id -> observed, desired
+        self._tasks: dict[str, tuple[TaskState, TaskState]] = {}  # id -> (observed state, desired state)
         self._gone: dict[str, None] = {}
-        self._noted: dict[str, None] = {}  # by the reaper: its end was desired while it was not assigned
-        self._older = 0  # the index at which an older state of the store came into force again
+        self._noted: dict[str, None] = {}  # tasks that the reaper may have queued for deletion
+        self._older = 0  # the index at which the store was rolled back to an older state
         self.handlers: Handlers = {TaskChanged: self._changed, StoreTurnedBack: self._turned_back}
 
     def verdict(self, end: Micros) -> Verdict:
@@ -49,27 +55,27 @@ class TaskTransitions:
 
     def _changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
-        if e.index == self._older:  # whatever is there now counts
+        if e.index == self._older:  # accept the rolled-back state as it is
             self._tasks[e.task] = (e.now, e.desired)
             self._gone.pop(e.task, None)
             if e.action == "REMOVE":
                 del self._tasks[e.task]
             return
         if e.action == "UPDATE":
-            wrong = self._update(e)
+            problem = self._update(e)
             self._tasks[e.task] = (e.now, e.desired)
             if e.now < task_state.ASSIGNED and e.desired > task_state.RUNNING:
                 self._noted[e.task] = None
         elif e.action == "CREATE":
-            wrong = self._create(e)
+            problem = self._create(e)
             self._tasks[e.task] = (e.now, e.desired)
         else:
-            wrong = self._remove(e)
+            problem = self._remove(e)
             self._tasks.pop(e.task, None)
             self._noted.pop(e.task, None)
             self._gone[e.task] = None
-        if wrong and len(self.violations) < MAX_VIOLATIONS:
-            self.violations.append(Broken(recorded.at, recorded.seq, f"{e.name}#{e.generation}", wrong))
+        if problem and len(self.violations) < MAX_VIOLATIONS:
+            self.violations.append(Broken(recorded.at, recorded.seq, f"{e.name}#{e.generation}", problem))
 
     def _create(self, e: TaskChanged) -> str:
         if e.task in self._tasks or e.task in self._gone:

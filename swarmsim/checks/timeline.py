@@ -1,6 +1,7 @@
-"""*timeline*: every entry fired; no step was refused without `refused`, none was accepted in spite of it.
+"""The check *timeline*: every entry fired, and a step was refused if and only if it is marked `refused`.
 
-What did not fire is UNKNOWN, for nothing was learnt; what fired and was answered otherwise than the file says is FAIL.
+An entry that did not fire gives UNKNOWN, because the run did not test it. A step whose answer differs from what the
+scenario expects gives FAIL.
 """
 
 from __future__ import annotations
@@ -50,12 +51,12 @@ class Timeline:
         for label, entry in self._entries.items():
             if label not in self._fired:
                 unknown.append(Finding("entry-not-fired", "", f"`{label}` did not fire", entry.line, end))
-        found = self._wrong + unknown
-        if not found:
+        problems = self._wrong + unknown
+        if not problems:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
         state: State = FAIL if self._wrong else UNKNOWN
-        first, details = found[0], tuple(one.text for one in found[1:])
-        records = tuple(violation(f.kind, "{text}", text=f.text, variant=f.verb, at=f.at) for f in found)
+        first, details = problems[0], tuple(problem.text for problem in problems[1:])
+        records = tuple(violation(f.kind, "{text}", text=f.text, variant=f.verb, at=f.at) for f in problems)
         return Verdict(self.name, state, first.text, first.line, details, always=True, violations=records)
 
     def _line(self, label: str) -> int:
@@ -80,17 +81,19 @@ class Timeline:
         e: StepAnswered = recorded.event
         self._waiting.pop((e.entry, e.target), None)
         entry = self._entries.get(e.entry)
-        wanted = entry.refused if entry else ""
-        what = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
-        said = e.error.replace("\n", "; ")
-        if not wanted and e.error:
-            kind, text = "step-refused", f"{what} was refused at {seconds(recorded.at)}: {said}"
-        elif wanted and not e.error:
+        refusal = entry.refused if entry else ""
+        step = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
+        error = e.error.replace("\n", "; ")
+        if not refusal and e.error:
+            kind, text = "step-refused", f"{step} was refused at {seconds(recorded.at)}: {error}"
+        elif refusal and not e.error:
             kind = "step-accepted"
-            text = f"{what} was accepted at {seconds(recorded.at)}, but was expected to be refused with `{wanted}`"
-        elif wanted not in e.error:
+            text = f"{step} was accepted at {seconds(recorded.at)}, but was expected to be refused with `{refusal}`"
+        elif refusal not in e.error:
             kind = "step-refused-differently"
-            text = f"{what} was refused at {seconds(recorded.at)}, but not with the expected message `{wanted}`: {said}"
+            text = (
+                f"{step} was refused at {seconds(recorded.at)}, but not with the expected message `{refusal}`: {error}"
+            )
         else:
             return
         self._wrong.append(Finding(kind, e.verb, text, self._line(e.entry), recorded.at))

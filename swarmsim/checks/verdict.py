@@ -1,6 +1,6 @@
-"""What a check says, and what an expectation asks: plain data, with every moment and every name resolved.
+"""Defines the plain data that checks work with: expectations as input, and verdicts as output.
 
-The scenario's words become these in `binding`; nothing here knows a file. Times are microseconds since 0 s.
+`binding` builds the input from a scenario, and resolves all names and times. Times are microseconds since 0 s.
 """
 
 from __future__ import annotations
@@ -14,11 +14,14 @@ from ..api.values import Micros
 from ..trace.recorder import Recorded
 from .violation import Violation, violation
 
-Counts = tuple[int, int | None]  # at least, at most (None: no limit)
+Counts = tuple[int, int | None]  # (minimum, maximum or None for no limit)
 
 
 class State(StrEnum):
-    """UNKNOWN: an entry did not fire, an anchor never came, or the run ended before the matter was decided."""
+    """The result of a check or expectation.
+
+    UNKNOWN means that an entry did not fire, an anchor never occurred, or the run ended too early to decide.
+    """
 
     PASS = "PASS"
     FAIL = "FAIL"
@@ -27,12 +30,12 @@ class State(StrEnum):
 
 PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 
-#: What is said of a check that runs in every scenario and found nothing wrong.
+#: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"
 
 
 class Broken(NamedTuple):
-    """A property that an event broke, and how."""
+    """A property that one event violated, with a description of the violation."""
 
     at: Micros
     seq: int
@@ -40,39 +43,39 @@ class Broken(NamedTuple):
     text: str
 
     def said(self, check: str) -> str:
-        """Beside the name of the check, which needs no repetition."""
-        what = "" if self.property == check else f"{self.property}: "
-        return f"{what}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
+        """Return the text to print after the check's name. The property is left out if it equals that name."""
+        prefix = "" if self.property == check else f"{self.property}: "
+        return f"{prefix}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
 
     def violation(self, check: str) -> Violation:
-        """The same as data: the kind is the check, and the variant is the property."""
+        """Convert to a `Violation` whose kind is the check and whose variant is the property."""
         where = {"at": self.at, "cause": self.seq, "variant": self.property}
         return violation(check.replace(" ", "-"), "{check}: {text}", check=check, text=self.said(check), **where)
 
 
 @dataclass(frozen=True)
 class Verdict:
-    """One check or expectation. `seen`: what was seen and when; `details`: more lines, such as the bound's parts.
-
-    `broken`: the events that were wrong, of a check that judges each event by itself; `at`: when an expectation failed.
-    `violations`: what is wrong, as data; `seen` and `details` are the same as text.
-    `tolerated`: under-replicated slots that *convergence* allows; they still count for the outcome of the run.
-    `undisturbed`: it passed although its condition was never false, or there was no outage, and it is not marked
-    `nothing_happens`.
-    """
+    """The result of one check or expectation."""
 
     name: str
     state: State
+    #: A description of what was observed, and when.
     seen: str
     line: int = 0
+    #: Further lines, such as the parts of the convergence bound.
     details: tuple[str, ...] = ()
-    always: bool = False  # one of the checks that run in every scenario
+    always: bool = False  # whether it is from a check that runs in every scenario
+    #: The violating events, for a check that judges each event separately.
     broken: tuple[Broken, ...] = ()
+    #: The time at which an expectation failed.
     at: Micros | None = field(default=None, repr=False)
+    #: The violations as data. `seen` and `details` describe them as text.
     violations: tuple[Violation, ...] = field(default=(), repr=False)
+    #: Under-replicated slots that *convergence* allows. They still count for the outcome of the run.
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
+    #: True if it passed because nothing happened (never false, or no outage), and is not marked `nothing_happens`.
     undisturbed: bool = field(default=False, repr=False)
-    violates: str = field(default="", repr=False)  # of a `violates` expectation: the check that must fail
+    violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
 
     @property
     def text(self) -> str:
@@ -80,7 +83,7 @@ class Verdict:
 
     @property
     def is_quiet(self) -> bool:
-        """Is it a check of every run that passed and has nothing to add?"""
+        """True for a standard check that passed and has nothing to report."""
         return self.always and self.passed and self.seen == NOTHING_SEEN
 
     @property
@@ -93,13 +96,14 @@ class Verdict:
 
 @dataclass(frozen=True)
 class Expectation:
-    """What must hold (docs/scenarios.md#expectations). A moment that never came is None and is named in `missing`.
+    """A scenario's expectation with its times and names resolved (docs/scenarios.md#expectations).
 
-    `names`: the service, or the nodes; for `leader` the nodes, ("any",) or ("none",). With `within` the moment `after`
-    counts; else `from_` (0: the beginning) and `until` (None: the end of the run); `at_end` where neither is given.
+    With `within`, the period starts at `after`. Otherwise it runs from `from_` to `until` (None: the end of the run).
+    If the scenario gives none of these, `at_end` is set. A time that never occurred is None, and `missing` says why.
     """
 
     subject: str  # service, node, leader, leader_changes, convergence, violates
+    #: The service or the nodes; for `leader` also ("any",) or ("none",).
     names: tuple[str, ...] = ()
     property: str = ""  # a key of `properties.PROPERTIES[subject]`
     wanted: Counts | str | None = None  # counts, a node's state, or the name of a check
@@ -110,12 +114,12 @@ class Expectation:
     from_: Micros = 0
     until: Micros | None = None
     at_end: bool = False
-    error: str = ""  # pending: a part of the task's error
-    bound: Micros | None = None  # convergence: another bound
-    waived: bool = False  # convergence: no demand
-    missing: str = ""  # why a moment or a name is not there
-    state: str = ""  # tasks: which state is meant
-    nothing_happens: bool = False  # its author knows that the condition is never disturbed
+    error: str = ""  # for `pending`: text that the task's error must contain
+    bound: Micros | None = None  # for `convergence`: the scenario's own bound
+    waived: bool = False  # for `convergence`: the check is turned off
+    missing: str = ""  # the reason why a time or a name could not be resolved
+    state: str = ""  # for `tasks`: the task state to count
+    nothing_happens: bool = False  # the author declares that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
     restored_within: Micros | None = None  # `names` is empty if it covers all services
     #: If the anchor of `after` has several batches or repetitions: the label of each, and the expectation for it.
@@ -124,31 +128,32 @@ class Expectation:
 
 @dataclass(frozen=True)
 class Entry:
-    """One entry of the timeline, as the check *timeline* needs it. `refused`: the text that must refuse it."""
+    """A timeline entry, with the fields that the checks need."""
 
     label: str
     line: int = 0
+    #: The error text with which the step must be refused.
     refused: str = ""
-    is_request: bool = False  # of the Engine API
+    is_request: bool = False  # whether it is an Engine API request
 
 
 def judged(name: str, broken: list[Broken]) -> Verdict:
-    """The verdict of a check that judges each event by itself: the first that was wrong is the one to look at."""
+    """Return the verdict of a check that judges each event separately. The first violation is the headline."""
     if not broken:
         return Verdict(name, PASS, NOTHING_SEEN, always=True)
-    first, *more = (one.said(name) for one in broken)
-    found = tuple(one.violation(name) for one in broken)
-    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken), violations=found)
+    first, *more = (item.said(name) for item in broken)
+    violations = tuple(item.violation(name) for item in broken)
+    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken), violations=violations)
 
 
 class Listener(Protocol):
-    """Hears the events of the classes it names, in order."""
+    """An object that receives, in order, the events of the classes in its `handlers`."""
 
     handlers: Mapping[type, Callable[[Recorded], None]]
 
 
 class Check(Listener, Protocol):
-    """A listener that has something to say once the run is over, at `end`."""
+    """A listener that returns a verdict once the run has ended at `end`."""
 
     name: str
 
@@ -159,7 +164,7 @@ Handlers = dict[type, Callable[[Recorded], None]]
 
 
 def seconds(us: Micros) -> str:
-    """`11.1 s`, as reports say a time; milliseconds where a tenth of a second would say nothing."""
+    """Format a time for reports, such as `11.1 s`. A time that would round to 0.0 s is given in milliseconds."""
     if 0 < us < 50_000:
         return f"{max(1, round(us / 1000))} ms"
     return f"{us / 1e6:.1f} s"
@@ -180,9 +185,9 @@ def in_counts(value: int, counts: Counts) -> bool:
 
 
 def listen(listeners: list[Any]) -> Mapping[type, list[Callable[[Recorded], None]]]:
-    """Who hears which class of events: one dictionary for all."""
-    hears: dict[type, list[Callable[[Recorded], None]]] = {}
+    """Merge the handlers of all listeners into one table, by event class."""
+    handlers: dict[type, list[Callable[[Recorded], None]]] = {}
     for listener in listeners:
         for kind, handler in listener.handlers.items():
-            hears.setdefault(kind, []).append(handler)
-    return hears
+            handlers.setdefault(kind, []).append(handler)
+    return handlers
